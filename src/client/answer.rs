@@ -1,7 +1,7 @@
 //! What an action answers: a view, whether the answer is yes or no, notes, and the next step.
 
 use super::code::{Code, Exit};
-use super::next::NextStep;
+use super::next_step::NextStep;
 use super::note::Note;
 
 /// What an action found or did.

@@ -4,7 +4,7 @@
 use super::charter_file::{RulesInput, assemble};
 use super::code::Code;
 use super::error::{Error, Result};
-use super::next::NextStep;
+use super::next_step::NextStep;
 use crate::charter::{
     Charter, Condition, Holders, Member, MemberName, PublicKey, RefPattern, Removal, Threshold,
 };
@@ -166,11 +166,10 @@ impl Draft {
     }
 
     fn take_member(&mut self, name: &MemberName) -> Result<Member> {
-        let place = self.members.iter().position(|member| member.name == *name);
-        let place = place.ok_or_else(|| {
+        let Some(place) = self.members.iter().position(|member| member.name == *name) else {
             let message = format!("The charter in force has no member {name}.");
-            Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter)
-        })?;
+            return Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter));
+        };
         Ok(self.members.remove(place))
     }
 }
@@ -181,7 +180,7 @@ impl RulesInput {
         let (rules, threshold) = (charter.rules(), charter.threshold());
         let is_smallest = Threshold::of(threshold.n).q == threshold.q;
         Self {
-            quorum: (!is_smallest).then_some(threshold.q),
+            quorum: if is_smallest { None } else { Some(threshold.q) },
             own_approval_counts: rules.own_approval_counts,
             allow_concentrated_domains: rules.allow_concentrated_domains,
             carry_over: rules.carry_over,

@@ -10,7 +10,7 @@ use super::charter_mistake::{List, Mistake, Source, parse_error};
 use super::code::Code;
 use super::error::{Error, Result};
 use super::input::{parse_key, parse_name, public_key};
-use super::next::NextStep;
+use super::next_step::NextStep;
 use crate::charter::{
     Charter, CharterError, CharterRules, Condition, Holders, Member, MemberKind, MemberName,
     PathPattern, PathPatternError, RefNameError, RefPattern, Removal, Threshold, limits,
@@ -273,15 +273,14 @@ impl ConditionTable {
                 return Err(Mistake { key, error });
             }
         }
-        let pattern = |text: &String| {
-            text.parse().map_err(|error: PathPatternError| {
-                Error::new(Code::BadCharter, format!("{error}."))
-            })
-        };
-        let paths: Result<Vec<PathPattern>> = self.paths.iter().map(pattern).collect();
-        let refs: Result<Vec<_>> = self.refs.iter().map(|text| parse_pattern(text)).collect();
-        let mut paths = paths.map_err(Mistake::at("paths"))?;
-        let mut refs = refs.map_err(Mistake::at("refs"))?;
+        let mut paths = Vec::new();
+        for text in &self.paths {
+            paths.push(parse_path_pattern(text).map_err(Mistake::at("paths"))?);
+        }
+        let mut refs = Vec::new();
+        for text in &self.refs {
+            refs.push(parse_pattern(text).map_err(Mistake::at("refs"))?);
+        }
         paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
         paths.dedup();
         refs.sort();
@@ -296,6 +295,11 @@ impl ConditionTable {
             refs,
         })
     }
+}
+
+fn parse_path_pattern(text: &str) -> Result<PathPattern> {
+    text.parse()
+        .map_err(|error: PathPatternError| Error::new(Code::BadCharter, format!("{error}.")))
 }
 
 impl CharterFile {
@@ -345,25 +349,18 @@ impl CharterFile {
         self.check_sizes()?;
         let mut members = Vec::new();
         for (index, table) in self.members.iter().enumerate() {
-            let member = table.member(folder);
-            let located = |mistake| self.source.in_table(List::Members, index, mistake);
-            members.push(member.map_err(located)?);
+            match table.member(folder) {
+                Ok(member) => members.push(member),
+                Err(mistake) => return Err(self.source.in_table(List::Members, index, mistake)),
+            }
         }
         let mut protect = Vec::new();
         for (index, text) in self.protect.iter().enumerate() {
             let pattern = parse_pattern(text);
             protect.push(pattern.map_err(|error| self.source.in_protect(index, error))?);
         }
-        let conditions = |list: List, tables: &[ConditionTable]| -> Result<Vec<Condition>> {
-            let checked = tables.iter().map(ConditionTable::checked).enumerate();
-            checked
-                .map(|(index, condition)| {
-                    condition.map_err(|mistake| self.source.in_table(list, index, mistake))
-                })
-                .collect()
-        };
-        let requirements = conditions(List::Requirements, &self.requirements)?;
-        let checks = conditions(List::Checks, &self.checks)?;
+        let requirements = self.conditions(List::Requirements, &self.requirements)?;
+        let checks = self.conditions(List::Checks, &self.checks)?;
         let default = RulesInput::default();
         let table = &self.rules;
         let rules = RulesInput {
@@ -381,6 +378,17 @@ impl CharterFile {
         };
         let removed = removed(&members);
         assemble(members, protect, removed, rules)
+    }
+
+    fn conditions(&self, list: List, tables: &[ConditionTable]) -> Result<Vec<Condition>> {
+        let mut conditions = Vec::new();
+        for (index, table) in tables.iter().enumerate() {
+            match table.checked() {
+                Ok(condition) => conditions.push(condition),
+                Err(mistake) => return Err(self.source.in_table(list, index, mistake)),
+            }
+        }
+        Ok(conditions)
     }
 }
 
@@ -483,8 +491,10 @@ fn toml_value(value: &impl Serialize) -> String {
 /// somebody adds a member to it.
 fn quorum_lines(charter: &Charter) -> String {
     let Threshold { n, q, .. } = charter.threshold();
-    let least = |n: usize| format!("{} of {n}", Threshold::of(n).q);
-    let others: Vec<_> = (n.max(2) - 1..=n + 2).map(least).collect();
+    let nearby_sizes = n.max(2) - 1..=n + 2;
+    let others: Vec<_> = nearby_sizes
+        .map(|size| format!("{} of {size}", Threshold::of(size).q))
+        .collect();
     let comment = format!(
         "# The smallest quorum is {} voting members. It is the default.\n",
         others.join(", ")

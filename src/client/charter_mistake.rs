@@ -184,5 +184,9 @@ fn remedy(what: &str) -> Option<String> {
     let plain = wrong.to_lowercase().replace('-', "_");
     let close = known.map(|key| (strsim::osa_distance(&plain, key), key));
     let (distance, key) = close.min()?;
-    (distance <= 1 + key.len() / 4).then(|| format!("write `{key}` instead of `{wrong}`"))
+    if distance <= 1 + key.len() / 4 {
+        Some(format!("write `{key}` instead of `{wrong}`"))
+    } else {
+        None
+    }
 }

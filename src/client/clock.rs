@@ -33,7 +33,6 @@ pub struct SystemClock {
 
 impl Clock for SystemClock {
     fn now(&self) -> i64 {
-        let millis = |d: Duration| i64::try_from(d.as_millis()).unwrap_or(i64::MAX);
         match SystemTime::now().duration_since(UNIX_EPOCH) {
             Ok(after) => millis(after),
             Err(before) => -millis(before.duration()),
@@ -48,4 +47,8 @@ impl Clock for SystemClock {
     fn sleep(&self, pause: Duration) {
         std::thread::sleep(pause);
     }
+}
+
+fn millis(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::code::{Code, Exit, Retry};
-use super::next::NextStep;
+use super::next_step::NextStep;
 use crate::quote;
 use crate::reader::ReadError;
 use crate::repo::{GitError, RefError, RepoError, TransportError};

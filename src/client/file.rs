@@ -37,7 +37,7 @@ pub(super) fn json_line(value: &impl Serialize) -> Result<String> {
 
 /// Writes a new file, whole or not at all.
 pub(super) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
-    let failed = |error: std::io::Error| {
+    write_atomically(path, bytes).map_err(|error| {
         if error.kind() == std::io::ErrorKind::AlreadyExists {
             let message = format!(
                 "{} exists already, and is not overwritten.",
@@ -47,17 +47,25 @@ pub(super) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
             return Error::new(Code::FileExists, message).next(next);
         }
         Error::file(path, error)
-    };
-    let parent = path.parent();
-    let folder = parent.filter(|folder| !folder.as_os_str().is_empty());
-    let folder = folder.unwrap_or(Path::new("."));
+    })
+}
+
+fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut builder = tempfile::Builder::new();
     make_readable(&mut builder);
-    let mut file = builder.tempfile_in(folder).map_err(failed)?;
-    file.write_all(bytes).map_err(failed)?;
-    file.as_file().sync_all().map_err(failed)?;
-    let persisted = file.persist_noclobber(path);
-    persisted.map(drop).map_err(|error| failed(error.error))
+    let mut file = builder.tempfile_in(folder_of(path))?;
+    file.write_all(bytes)?;
+    file.as_file().sync_all()?;
+    file.persist_noclobber(path)?;
+    Ok(())
+}
+
+/// Returns the folder that holds `path`, or `.` for a bare name.
+pub(super) fn folder_of(path: &Path) -> &Path {
+    match path.parent() {
+        Some(folder) if !folder.as_os_str().is_empty() => folder,
+        _ => Path::new("."),
+    }
 }
 
 /// Makes the file as readable as any other new file, because it is for other people.

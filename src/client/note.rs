@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::owners::Remark;
 use crate::charter::{MemberName, RefName};
 use crate::consensus::Subject;
 use crate::id::EntryId;
@@ -13,6 +12,7 @@ use crate::ledger::Reject;
 use crate::quote::shell_word;
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, LaneEvent, Resettled, Untracked};
+use git_quorum_owners::Remark;
 
 /// Something to know beside the answer.
 #[derive(Debug, Clone, PartialEq, Eq)]

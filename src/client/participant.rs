@@ -124,7 +124,7 @@ impl Participant {
     pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {
         match self {
             Participant::Member(writer) => writer.finish(updates),
-            Participant::Observer(observer) => observer.push(updates),
+            Participant::Observer(observer) => observer.push_updates(updates),
         }
     }
 }
@@ -137,7 +137,7 @@ impl Observer {
         }
     }
 
-    fn push(&mut self, updates: &[RefUpdate]) -> Result<()> {
+    fn push_updates(&mut self, updates: &[RefUpdate]) -> Result<()> {
         if updates.is_empty() {
             return Ok(());
         }

@@ -9,7 +9,7 @@ use super::workspace::{MemberClone, Workspace};
 use super::{Code, NextStep};
 use crate::charter::MemberName;
 use crate::id::Oid;
-use crate::store::{Detour, PushOutcome, RefUpdate, push, push_others};
+use crate::store::{Detour, PushOutcome, RefUpdate, push_others, push_own};
 
 /// How often a push is tried again because something moved on the remote.
 pub(super) const PUSH_TRIES: usize = 8;
@@ -81,7 +81,7 @@ impl GitRemote {
     ) -> Result<PushOutcome> {
         let Session { repo, loaded, .. } = session;
         let before = self.refs.clone();
-        let outcome = push(repo, loaded, &self.name, &mut self.refs, member, updates)?;
+        let outcome = push_own(repo, loaded, &self.name, &mut self.refs, member, updates)?;
         self.has_news |= self.refs != before;
         Ok(outcome)
     }
@@ -196,14 +196,10 @@ impl PushReply {
     /// The reasons that the remote gave. A reason that its hooks explain at length is not repeated
     /// for each ref.
     fn explanation(&self) -> String {
-        let is_explained = |why: &str| {
-            let short = why.starts_with("gate: ") || why == "pre-receive hook declined";
-            !self.lines.is_empty() && short
-        };
         let why: Vec<_> = self
             .reasons
             .iter()
-            .filter(|(_, why)| !is_explained(why))
+            .filter(|(_, why)| !self.lines_explain(why))
             .map(|(name, why)| format!("{name}: {why}"))
             .collect();
         let mut text = if why.is_empty() {
@@ -216,5 +212,11 @@ impl PushReply {
             text.push_str(line);
         }
         text
+    }
+
+    /// Whether the server's lines already give this short reason in full.
+    fn lines_explain(&self, reason: &str) -> bool {
+        let is_short = reason.starts_with("gate: ") || reason == "pre-receive hook declined";
+        is_short && !self.lines.is_empty()
     }
 }

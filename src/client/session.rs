@@ -15,8 +15,7 @@ use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::{Succession, parse_again};
 use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
 use crate::store::{
-    Exchange, KeptRemote, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, load,
-    resettle,
+    Exchange, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, load, resettle,
 };
 
 /// The setting that names the remote to exchange entries with.
@@ -89,9 +88,8 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
         }
         None if names.is_empty() => return Ok(None),
         None => {
-            let names: Vec<_> = names.into_iter().collect();
-            let names = names.join(", ");
-            format!("This clone has several remotes ({names}), and none is chosen.")
+            let listed = Vec::from_iter(names).join(", ");
+            format!("This clone has several remotes ({listed}), and none is chosen.")
         }
     };
     Err(Error::new(Code::NoRemote, message).next(choose))
@@ -278,9 +276,13 @@ impl Session {
         if let Some(remote) = usual_remote(&self.repo)? {
             let seen = self.repo.list(&[&refs.incoming_prefix(&remote)])?;
             if self.kept_remotes(&seen)?.holds(&remote) {
-                let value =
-                    |name: &&'a str| Some((*name, *seen.get(&refs.incoming(&remote, name))?));
-                return Ok(names.iter().filter_map(value).collect());
+                let mut values = BTreeMap::new();
+                for name in names {
+                    if let Some(value) = seen.get(&refs.incoming(&remote, name)) {
+                        values.insert(name, *value);
+                    }
+                }
+                return Ok(values);
             }
             // A clone that has not exchanged with the remote yet knows what git fetched.
             for name in &names {
@@ -288,14 +290,17 @@ impl Session {
                 tracking.extend(first.map(|found| (*name, found.name)));
             }
         }
-        let asked = names.iter().copied();
-        let asked: Vec<_> = asked.chain(tracking.values().map(String::as_str)).collect();
+        let tracking_names = tracking.values().map(String::as_str);
+        let asked: Vec<_> = names.iter().copied().chain(tracking_names).collect();
         let here = self.repo.list(&asked)?;
-        let value = |name: &&'a str| {
+        let mut values = BTreeMap::new();
+        for name in names {
             let fetched = tracking.get(name).and_then(|tracking| here.get(tracking));
-            Some((*name, *fetched.or_else(|| here.get(*name))?))
-        };
-        Ok(names.iter().filter_map(value).collect())
+            if let Some(value) = fetched.or_else(|| here.get(name)) {
+                values.insert(name, *value);
+            }
+        }
+        Ok(values)
     }
 
     /// Refuses to certify anything while an entry is missing.
@@ -317,8 +322,13 @@ impl Session {
         let known = known_values(&self.loaded, &kept, remote.as_deref())?;
         let names: BTreeSet<_> = known.into_iter().map(|value| value.name).collect();
         let values = self.ref_values(names.iter().map(RefName::as_str))?;
-        let value = |name: &RefName| Some((name.clone(), *values.get(name.as_str())?));
-        Ok(names.iter().filter_map(value).collect())
+        let mut protected = BTreeMap::new();
+        for name in &names {
+            if let Some(value) = values.get(name.as_str()) {
+                protected.insert(name.clone(), *value);
+            }
+        }
+        Ok(protected)
     }
 
     /// Whether a decision can move its ref, where the refs have these values.
@@ -334,11 +344,13 @@ impl Session {
     /// The id of the proposal that begins with these digits.
     pub fn proposal(&self, typed: &str) -> Result<EntryId> {
         let digits = typed.to_ascii_lowercase();
-        let first = format!("{digits:0<64}").parse().ok();
-        // Ids are sorted by their digits.
-        let from_first = first.map(|first| self.loaded.tally.proposals_from(first));
-        let ids = from_first.into_iter().flatten().map(|p| p.id);
-        let ids = ids.take_while(|id| id.to_string().starts_with(&digits));
+        // Ids are sorted by their digits, so the search starts at the lowest id with this prefix.
+        let lowest = format!("{digits:0<64}").parse().ok();
+        let ids = lowest
+            .into_iter()
+            .flat_map(|lowest| self.loaded.tally.proposals_from(lowest))
+            .map(|proposal| proposal.id)
+            .take_while(|id| id.to_string().starts_with(&digits));
         find_id(typed, "proposal", ids).map_err(|error| self.or_not_fetched(error))
     }
 
@@ -385,19 +397,20 @@ impl Session {
     /// Notes about former remotes, each with the remote whose next exchange clears it away.
     pub(super) fn former_remotes(&self, kept: &KeptRemotes) -> Result<Vec<Note>> {
         let usual = usual_remote(&self.repo)?;
-        let note = |remote: &KeptRemote| {
+        let mut notes = Vec::new();
+        for remote in kept.former() {
             let has_moved = self.repo.remote_exists(&remote.name)?;
             let ask = if has_moved {
                 Some(remote.name.clone())
             } else {
                 usual.clone()
             };
-            Ok(Note::FormerRemote {
+            notes.push(Note::FormerRemote {
                 remote: remote.clone(),
                 ask,
-            })
-        };
-        kept.former().map(note).collect()
+            });
+        }
+        Ok(notes)
     }
 
     /// The remote to exchange entries with. `None` if the caller wants no network, or if this
@@ -475,8 +488,10 @@ impl Session {
     /// What the genesis says about the ledger that this one continues. `None` for most ledgers.
     pub fn succession(&self) -> Result<Option<Succession>> {
         let dag = self.loaded.tally.dag();
-        let missing = || Error::internal("The genesis is not here.");
-        let genesis = dag.entry(dag.find(dag.ledger()).ok_or_else(missing)?).oid;
+        let Some(index) = dag.find(dag.ledger()) else {
+            return Err(Error::internal("The genesis is not here."));
+        };
+        let genesis = dag.entry(index).oid;
         let raw = self.loaded.objects().expect(genesis, ObjectKind::Commit)?;
         let entry = parse_again(&raw).map_err(|reject| Error::internal(reject.to_string()))?;
         Ok(entry.genesis().and_then(|genesis| genesis.succeeds.clone()))
@@ -492,8 +507,8 @@ impl Session {
             remote: remote.to_owned(),
             event,
         });
-        let broken = self.loaded.tally.broken_slots().next();
-        let broken = broken.map(|slot| Note::AgreementBroken(slot.subject.clone()));
+        let broken_slot = self.loaded.tally.broken_slots().next();
+        let broken = broken_slot.map(|slot| Note::AgreementBroken(slot.subject.clone()));
         // A command can fetch several times. Each fetch notes things in the same order, so one walk
         // finds what is noted already, however much a remote gives cause for.
         let mut noted = self.notes.iter();
@@ -567,8 +582,11 @@ impl Session {
 
     /// Whether the last exchange left something out, here or on the remote.
     pub fn is_exchange_incomplete(&self) -> bool {
-        let not_passed_on = |note: &Note| matches!(note, Note::NotPassedOn { .. });
-        self.is_fetch_incomplete() || self.notes.iter().any(not_passed_on)
+        self.is_fetch_incomplete()
+            || self
+                .notes
+                .iter()
+                .any(|note| matches!(note, Note::NotPassedOn { .. }))
     }
 }
 
@@ -592,7 +610,11 @@ fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
 /// Notes that settings which the user made for this command have no effect.
 fn settings_note(repo: &Repo) -> Option<Note> {
     let names = repo.environment().settings_set_aside().to_vec();
-    (!names.is_empty()).then_some(Note::SettingsSetAside { names })
+    if names.is_empty() {
+        None
+    } else {
+        Some(Note::SettingsSetAside { names })
+    }
 }
 
 /// Notes why other git commands show something else than what is checked here. An auditor reads the

@@ -30,10 +30,13 @@ impl Timers {
     /// How long each timer has run at this moment, with the unit of patience under this charter.
     pub fn patience(&self, charter: &Charter, now: i64) -> Patience {
         let of_charter = Duration::from_secs(charter.rules().patience_seconds);
-        let ran = |(timer, at): (&Timer, &i64)| (timer.clone(), ran_for(*at, now));
         Patience {
             unit: self.unit.map_or(of_charter, Duration::from_millis),
-            elapsed: self.started.iter().map(ran).collect(),
+            elapsed: self
+                .started
+                .iter()
+                .map(|(timer, start)| (timer.clone(), ran_for(*start, now)))
+                .collect(),
         }
     }
 

@@ -195,7 +195,7 @@ impl Workspace for MemberClone {
 
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId> {
         let Session { repo, loaded, .. } = &mut self.session;
-        let index = self.author.append(repo, loaded, entry)?;
+        let index = self.author.sign_and_store(repo, loaded, entry)?;
         Ok(loaded.tally.dag().entry(index).id)
     }
 

@@ -197,11 +197,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Fails if the charter in force does not list the member. Before that, pushes what others
     /// still accept of it.
     fn stop_if_removed(&mut self) -> Result<()> {
-        let tally = self.workspace.tally();
-        let charter = tally.dag().charter(tally.charter_in_force());
-        let charter = &charter
-            .ok_or_else(|| Error::internal("The charter in force is not known."))?
-            .charter;
+        let (_, charter) = self.charter_in_force()?;
         let member = self.workspace.member();
         if charter.member(member).is_some() {
             return Ok(());
@@ -269,8 +265,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         }
         self.is_withheld = lacking == Lacking::Withheld;
         let remote = self.remote.as_ref();
-        let is_shown = |name: &str| remote.is_some_and(|remote| remote.value(name).is_some());
-        self.workspace.repair_refs(&is_shown)?;
+        self.workspace
+            .repair_refs(&|name| remote.is_some_and(|remote| remote.value(name).is_some()))?;
         let Lacking::Buried(judgements) = lacking else {
             return Ok(());
         };
@@ -300,16 +296,14 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let mut draft = Draft::new(tally, self.member(), tally.charter_in_force(), &parents);
         let count = judgements.len();
         // The charter may have changed since. A judgement that would not count now is dropped.
-        let mut still_counts = |judgement: &Statement| {
+        let mut repeated = Vec::new();
+        for judgement in judgements {
             let mut next = draft.clone();
-            let counts = next.add(judgement.clone()).is_ok();
-            if counts {
+            if next.add(judgement.clone()).is_ok() {
                 draft = next;
+                repeated.push(judgement);
             }
-            counts
-        };
-        let mut repeated = judgements;
-        repeated.retain(&mut still_counts);
+        }
         let note = Note::Buried {
             repeated: repeated.len(),
             dropped: count - repeated.len(),
@@ -385,8 +379,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let votes = statements
             .iter()
             .any(|statement| statement.vote().is_some());
-        let is_judgement = |said: &&Statement| said.vote().is_none() && !said.has_entry_id();
-        let judgements: Vec<_> = statements.iter().filter(is_judgement).cloned().collect();
+        let judgements: Vec<_> = statements
+            .iter()
+            .filter(|statement| statement.vote().is_none() && !statement.has_entry_id())
+            .cloned()
+            .collect();
         let is_own_home = self.home() == Home::Here;
         let id = self.workspace.append(NewEntry {
             charter,
@@ -444,8 +441,9 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     fn charter_in_force(&self) -> Result<(EntryId, &Charter)> {
         let tally = self.workspace.tally();
         let id = tally.charter_in_force();
-        let node = tally.dag().charter(id);
-        let node = node.ok_or_else(|| Error::internal("The charter in force is not known."))?;
+        let Some(node) = tally.dag().charter(id) else {
+            return Err(Error::internal("The charter in force is not known."));
+        };
         Ok((id, &node.charter))
     }
 
@@ -473,8 +471,9 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         self.timers.not_after(now);
         draft.distrust(self.unsound());
         let must_relay = loop {
-            let node = draft.tally().dag().charter(charter);
-            let node = node.ok_or_else(|| Error::internal("The charter in force is not known."))?;
+            let Some(node) = draft.tally().dag().charter(charter) else {
+                return Err(Error::internal("The charter in force is not known."));
+            };
             let due = draft.due(&self.timers.patience(&node.charter, now));
             if !due.start.is_empty() {
                 self.timers.start(&due.start, now);

@@ -97,7 +97,8 @@ fn notes_about(session: &Session, in_force: &Charter, next: &Charter) -> Result<
 fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
     let (id, in_force) = session.charter()?;
     if let NextCharter::File { file, .. } = next
-        && let Some(old) = file.follows.filter(|old| *old != id)
+        && let Some(old) = file.follows
+        && old != id
     {
         let message = format!(
             "The file was made from the charter {}, and another one is in force now. The file \
@@ -132,7 +133,7 @@ pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<
     let existing = find_existing(writer, base, &charter);
     let id = match existing {
         Some(id) => id,
-        None => append(writer, base, charter, request)?,
+        None => append_charter_proposal(writer, base, charter, request)?,
     };
     if request.approve {
         approve(writer, id)?;
@@ -143,7 +144,7 @@ pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<
     Ok(answer.notes(notes))
 }
 
-fn append(
+fn append_charter_proposal(
     writer: &mut Writer,
     base: EntryId,
     charter: Charter,
@@ -162,14 +163,21 @@ fn append(
 /// The member's own open proposal of the same charter.
 fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
-    let is_same = |old: &CharterProposal| match &old.charter {
-        ProposedCharter::Known(known) => old.base == base && **known == *charter,
-        ProposedCharter::Newer { .. } => false,
-    };
-    let is_open = |id| matches!(tally.state(id), Some(State::Open | State::Approved));
-    let mut mine = tally.proposals().filter(|p| p.proposer == *writer.member());
-    mine.find(|p| tally.charter_change(p.id).is_some_and(is_same) && is_open(p.id))
-        .map(|p| p.id)
+    for proposal in tally.proposals() {
+        if proposal.proposer == *writer.member()
+            && let Some(change) = tally.charter_change(proposal.id)
+            && let ProposedCharter::Known(proposed) = &change.charter
+            && change.base == base
+            && **proposed == *charter
+            && matches!(
+                tally.state(proposal.id),
+                Some(State::Open | State::Approved)
+            )
+        {
+            return Some(proposal.id);
+        }
+    }
+    None
 }
 
 /// Former members: those of the charter in force, and the members that the new charter leaves out,
@@ -177,18 +185,20 @@ fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<En
 fn removals(session: &Session, in_force: &Charter, members: &[Member]) -> Vec<Removal> {
     let tally = &session.loaded.tally;
     let dag = tally.dag();
-    let last = |member: &Member| {
-        let tips = own_tips(tally, &member.name);
-        let entries = tips.into_iter().map(|tip| dag.entry(tip));
-        let latest = entries.max_by_key(|entry| (entry.seq, entry.id));
-        latest.map(|entry| entry.id)
-    };
-    let is_left_out = |old: &&Member| !members.iter().any(|member| member.name == old.name);
-    let left_out = in_force.members().iter().filter(is_left_out);
-    let new = left_out.map(|member| Removal {
-        key: member.key,
-        last: last(member),
-        name: member.name.clone(),
-    });
-    in_force.removed().iter().cloned().chain(new).collect()
+    let mut removals = in_force.removed().to_vec();
+    for old in in_force.members() {
+        if members.iter().any(|member| member.name == old.name) {
+            continue;
+        }
+        let latest = own_tips(tally, &old.name)
+            .into_iter()
+            .map(|tip| dag.entry(tip))
+            .max_by_key(|entry| (entry.seq, entry.id));
+        removals.push(Removal {
+            key: old.key,
+            last: latest.map(|entry| entry.id),
+            name: old.name.clone(),
+        });
+    }
+    removals
 }

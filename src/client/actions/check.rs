@@ -5,12 +5,13 @@ use std::path::Path;
 use serde_json::json;
 
 use super::ProposalAnswer;
-use super::last_word::{after_objection, check_may_still_count};
+use super::last_word::check_may_still_count;
 use super::review::{check_not_superseded, check_objects};
 use super::withdrawn::check_not_withdrawn;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
+use crate::client::views::proposal_step::after_objection;
 use crate::client::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::id::{Digest, EntryId, Oid};

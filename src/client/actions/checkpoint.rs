@@ -80,8 +80,8 @@ fn checkpoint_of(session: &Session, time: String) -> Result<Checkpoint> {
             seq: entry.seq,
         }
     });
-    let refs = session.protected_values()?.into_iter();
-    let refs = refs.map(|(name, value)| SeenRef {
+    let values = session.protected_values()?;
+    let refs = values.into_iter().map(|(name, value)| SeenRef {
         decision: audit_ref(tally, &name, Place::Here, Some(value))
             .and_then(|audit| audit.decision),
         name,

@@ -19,7 +19,7 @@ use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
 use crate::repo::{Expect, RefEdit, Repo};
 use crate::signer::Signer;
-use crate::store::{Trust, find_ledgers, is_genesis_name, load, push};
+use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 
 /// What to found.
 #[derive(Debug, Clone)]
@@ -198,18 +198,21 @@ impl<'a> Founder<'a> {
             nonce: request.nonce,
             v: FORMAT_VERSION,
         };
-        let broken = |reject: Reject| Error::new(Code::BadCharter, reject.to_string());
         let time = context.clock.entry_time();
-        let unsigned = encode_genesis(&payload, repo.object_format(), time).map_err(broken)?;
+        let unsigned = encode_genesis(&payload, repo.object_format(), time).map_err(bad_charter)?;
         let signature = self.signer.sign_entry(&unsigned.signed_bytes)?;
         let raw = unsigned
             .with_signature(&self.key, &signature)
-            .map_err(broken)?;
+            .map_err(bad_charter)?;
         // Everything that is written must be readable. A charter over the limits of an entry fails
         // here.
-        parse(&raw).map_err(broken)?;
+        parse(&raw).map_err(bad_charter)?;
         Ok((unsigned.id, repo.objects()?.write_commit(&raw)?))
     }
+}
+
+fn bad_charter(reject: Reject) -> Error {
+    Error::new(Code::BadCharter, reject.to_string())
 }
 
 /// Whether the ledger here has the founder and the charter of this request.
@@ -247,10 +250,11 @@ fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
     let mut loaded = load(repo, ledger, Trust::Cache)?;
     let mut remote_refs = repo.ls_remote(remote, &["refs/quorum/*"])?;
     let genesis = LedgerRefs::of(ledger).genesis();
-    let is_other = |name: &&String| is_genesis_name(name) && **name != genesis;
-    if let Some(other) = remote_refs.keys().find(is_other) {
-        return Err(has_ledger(remote, other).next(NextStep::GiveUpOwnLedger { genesis }));
+    for name in remote_refs.keys() {
+        if is_genesis_name(name) && *name != genesis {
+            return Err(has_ledger(remote, name).next(NextStep::GiveUpOwnLedger { genesis }));
+        }
     }
-    let outcome = push(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;
+    let outcome = push_own(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;
     PushReply::require_done(outcome, remote)
 }

@@ -1,7 +1,5 @@
 //! Taking part in a ledger from a clone, or following it as an observer.
 
-use std::path::PathBuf;
-
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -105,7 +103,9 @@ impl Choice {
                 error
             }
         })?;
-        if let Some(pin) = pin.filter(|pin| *pin != ledger) {
+        if let Some(pin) = pin
+            && pin != ledger
+        {
             let message = format!("This clone is pinned to ledger {pin}.");
             return Err(Error::new(Code::OtherLedger, message).next(NextStep::Unpin));
         }
@@ -199,8 +199,8 @@ fn check_member(
     remember(&session.repo, ledger, Some(membership))?;
     let mut entries = session.loaded.tally.dag().entries();
     let is_known = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
-    let has_state = |root: &PathBuf| has_signed(root, ledger, *key.bytes());
-    if is_known && !context.sign_state.as_ref().is_ok_and(has_state) {
+    let state_folder = context.sign_state.as_ref();
+    if is_known && !state_folder.is_ok_and(|root| has_signed(root, ledger, *key.bytes())) {
         let note = Note::NoSignState(identity.member.clone());
         session.notes.push(note);
     }

@@ -78,7 +78,7 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
         None => land_all(participant)?,
     };
     for landing in &found.moving {
-        check(participant, landing)?;
+        check_landing(participant, landing)?;
     }
     if participant.has_remote() {
         let updates: Vec<_> = found.moving.iter().map(|l| l.update.clone()).collect();
@@ -97,12 +97,11 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
         stuck: found.stuck,
     };
     let session = participant.session();
-    let is_broken = |stuck: &Stuck| !stuck.rivals.is_empty();
     let answer = if session.is_fetch_incomplete() && view.landed.is_empty() {
         // A decision can be among what was not fetched, also one that moves a stuck ref.
         view.stuck.clear();
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
-    } else if view.stuck.iter().any(is_broken) {
+    } else if view.stuck.iter().any(|stuck| !stuck.rivals.is_empty()) {
         Answer::no(Code::AgreementBroken, view).next(NextStep::ListFaults)
     } else if !view.stuck.is_empty() {
         Answer::no(Code::CannotLand, view).next(NextStep::Verify)
@@ -138,14 +137,14 @@ fn land_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     if proposal.is_some_and(|proposal| progress.has_landed(proposal)) {
         return Ok(None);
     }
-    let place = progress.ahead.iter().position(|decided| *decided == id);
-    let place = place.ok_or_else(|| {
+    let Some(place) = progress.ahead.iter().position(|decided| *decided == id) else {
         let message = format!("The decision is no longer on the chain of {name}.");
-        Error::new(Code::Stale, message)
-    })?;
+        return Err(Error::new(Code::Stale, message));
+    };
     let moves = &progress.moves;
-    let run = moves.get(place).and_then(|m| path(moves, now, m.to));
-    let run = run.ok_or_else(|| cannot_land(name.as_str(), now))?;
+    let Some(run) = moves.get(place).and_then(|last| path(moves, now, last.to)) else {
+        return Err(cannot_land(name.as_str(), now));
+    };
     Ok(landing(participant, &progress.ahead, run, now))
 }
 
@@ -223,8 +222,8 @@ fn landing(
     })
 }
 
-/// Nothing lands that is not what its decision says.
-fn check(participant: &Participant, landing: &Landing) -> Result<()> {
+/// Refuses a landing whose commits differ from what was decided.
+fn check_landing(participant: &Participant, landing: &Landing) -> Result<()> {
     let loaded = &participant.session().loaded;
     for id in &landing.decisions {
         check_binding(&loaded.tally, loaded.objects(), *id)

@@ -1,12 +1,13 @@
 //! What the rules about the last word mean for a member (`ledger-spec/deciding.md`, section 5).
 
 use crate::charter::MemberName;
+use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::views::proposal::{ProposalState, ProposalView};
+use crate::client::views::proposal_step::after_objection;
 use crate::client::writer::Writer;
-use crate::client::{Code, NextStep, Repeat, Replacement};
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
@@ -39,32 +40,12 @@ pub(super) fn check_may_still_count(
     Err(Error::new(Code::TakenBack, message).next(next))
 }
 
-/// What to do about an objection that a new version of the proposal has to answer. `member` is who
-/// asks, or `None` for an observer.
-pub(super) fn after_objection(proposal: &ProposalView, member: Option<&MemberName>) -> NextStep {
-    let id = proposal.id;
-    if member != Some(&proposal.proposer) {
-        let author = proposal.proposer.clone();
-        return NextStep::AuthorRevises {
-            proposal: id,
-            author,
-        };
-    }
-    if proposal.to.is_none() {
-        return NextStep::Withdraw(id);
-    }
-    NextStep::Repeat(Repeat {
-        proposal: id,
-        with: Replacement::Revised,
-    })
-}
-
 /// Notes for a member that has just judged a proposal: its word is final, or comes too late.
 pub(super) fn notes_on_last_word(
     session: &Session,
     proposal: &ProposalView,
     member: &MemberName,
-) -> Result<Vec<Note>> {
+) -> Vec<Note> {
     let tally = &session.loaded.tally;
     let id = proposal.id;
     let mut notes = Vec::new();
@@ -85,10 +66,10 @@ pub(super) fn notes_on_last_word(
             });
         }
     }
-    if speaks_against(session, proposal, member) && is_past_stopping(session, proposal)? {
+    if speaks_against(session, proposal, member) && is_past_stopping(session, proposal) {
         notes.push(Note::TooLateToStop(id));
     }
-    Ok(notes)
+    notes
 }
 
 /// Whether the last word of a member does not support the proposal.
@@ -104,14 +85,12 @@ fn speaks_against(session: &Session, proposal: &ProposalView, member: &MemberNam
 }
 
 /// Whether the proposal is decided, or a quorum has prevoted it. Then no change of mind stops it.
-fn is_past_stopping(session: &Session, proposal: &ProposalView) -> Result<bool> {
-    if proposal.state != ProposalState::Approved {
-        return Ok(proposal.state.is_decided());
+fn is_past_stopping(session: &Session, view: &ProposalView) -> bool {
+    if view.state != ProposalState::Approved {
+        return view.state.is_decided();
     }
-    let report = session.report(proposal.id)?;
-    let mut prevotes = report
-        .rounds
-        .iter()
-        .filter_map(|round| round.prevotes.get(&proposal.id));
-    Ok(prevotes.any(|members| members.len() >= report.quorum))
+    let tally = &session.loaded.tally;
+    tally
+        .proposal(view.id)
+        .is_some_and(|proposal| tally.is_past_doubt(proposal))
 }

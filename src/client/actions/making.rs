@@ -84,7 +84,7 @@ pub(super) fn bind(writer: &Writer, wanted: Wanted) -> Result<RefProposal> {
 
 /// Appends an entry that proposes, and that withdraws the replaced proposal if there is one. One
 /// entry holds both, so nobody ever sees the author without a proposal, or with two.
-pub(super) fn append(
+pub(super) fn append_proposal(
     writer: &mut Writer,
     proposal: RefProposal,
     withdrawal: Option<Statement>,

@@ -5,14 +5,14 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::making::{Wanted, append, approve, bind, expected_value};
-use super::next_for;
+use super::making::{Wanted, append_proposal, approve, bind, expected_value};
 use super::renew::carry_over;
-use crate::charter::{RefName, RefPattern};
+use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::views::proposal::{ProposalState, ProposalView};
+use crate::client::views::proposal_step::next_for;
 use crate::client::views::show::files;
 use crate::client::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, SHOWN};
@@ -21,6 +21,8 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Statement, Withdraw};
 use crate::quote::{self, shell_word};
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
+
+pub use crate::client::ref_choice::choose_ref;
 
 /// What to propose.
 #[derive(Debug, Clone)]
@@ -104,9 +106,10 @@ pub fn propose(
     context: &Context,
     request: &Propose,
 ) -> Result<Answer<Proposed>> {
-    let replaced = request.replaces.as_deref();
-    let replaced = replaced.map(|typed| find_replaced(writer, typed));
-    let replaced = replaced.transpose()?;
+    let replaced = match &request.replaces {
+        Some(typed) => Some(find_replaced(writer, typed)?),
+        None => None,
+    };
     let (title, text) = words(request, replaced.as_ref());
     check_title(&title)?;
     if let Some(replaced) = &replaced
@@ -163,7 +166,7 @@ pub fn propose(
         }
         None => {
             let proposal = bind(writer, wanted)?;
-            append(writer, proposal, withdrawal)?
+            append_proposal(writer, proposal, withdrawal)?
         }
     };
     if request.approve {
@@ -196,7 +199,11 @@ impl Replaced {
     /// The statement that withdraws the proposal. `None` if it is withdrawn already.
     fn withdrawal(&self) -> Option<Statement> {
         let withdraw = Withdraw { proposal: self.id };
-        (!self.is_withdrawn).then_some(Statement::Withdraw(withdraw))
+        if self.is_withdrawn {
+            None
+        } else {
+            Some(Statement::Withdraw(withdraw))
+        }
     }
 }
 
@@ -207,7 +214,9 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     let id = session.proposal(typed)?;
     let short = id.short();
     let author = tally.proposal(id).map(|proposal| &proposal.proposer);
-    if let Some(author) = author.filter(|author| *author != writer.member()) {
+    if let Some(author) = author
+        && author != writer.member()
+    {
         let message = format!("Proposal {short} is by {author}, so only {author} can replace it.");
         return Err(Error::new(Code::WouldNotCount, message).next(NextStep::Show(id)));
     }
@@ -245,7 +254,11 @@ fn goes_on(writer: &mut Writer, replaced: &Replaced, request: &Propose) -> Resul
     let is_renewed = latest != tally.first_version(replaced.id);
     let state = session.view(latest)?.state;
     let goes_on = state == ProposalState::Queued || (is_renewed && state.is_open());
-    Ok((goes_on || state.is_decided()).then_some(latest))
+    if goes_on || state.is_decided() {
+        Ok(Some(latest))
+    } else {
+        Ok(None)
+    }
 }
 
 /// Whether a request proposes the commit of a proposal again, in the same words.
@@ -257,11 +270,9 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
     if request.onto.is_some() && choose_ref(session, request.onto.as_deref())? != old.name {
         return Ok(false);
     }
-    let is_same = |new: &Option<String>, old: &String| new.as_ref().is_none_or(|new| new == old);
-    if !is_same(&request.title, &old.title)
-        || !is_same(&request.text, &old.text)
-        || !request.because.is_empty()
-    {
+    let has_new_title = request.title.as_ref().is_some_and(|new| *new != old.title);
+    let has_new_text = request.text.as_ref().is_some_and(|new| *new != old.text);
+    if has_new_title || has_new_text || !request.because.is_empty() {
         return Ok(false);
     }
     let tally = &session.loaded.tally;
@@ -295,16 +306,16 @@ fn answers_to_cite(
         let old = replaced.map(|replaced| replaced.change.because.clone());
         return Ok(old.unwrap_or_default());
     }
-    let answer = |typed: &String| {
+    let mut answers = BTreeSet::new();
+    for typed in questions {
         let question = session.find_question(typed)?;
         let chain = session.loaded.tally.chain(&Subject::Question(question));
-        let answer = chain.and_then(|chain| chain.decided.last().copied());
-        answer.ok_or_else(|| {
+        let Some(answer) = chain.and_then(|chain| chain.decided.last().copied()) else {
             let message = format!("Question {typed} has no decided answer yet.");
-            Error::new(Code::NotDecided, message).next(NextStep::Answer(question))
-        })
-    };
-    let answers: BTreeSet<_> = questions.iter().map(answer).collect::<Result<_>>()?;
+            return Err(Error::new(Code::NotDecided, message).next(NextStep::Answer(question)));
+        };
+        answers.insert(answer);
+    }
     Ok(answers.into_iter().collect())
 }
 
@@ -357,42 +368,6 @@ pub(super) fn check_title(title: &str) -> Result<()> {
 /// A value of a ref, for a message: "is absent" or "is at <id>".
 fn is_value(value: Option<Oid>) -> String {
     value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
-}
-
-/// The protected ref that was named, in full or as a branch, or the only protected one.
-pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
-    let (_, charter) = session.charter()?;
-    let Some(asked) = asked else {
-        let refs: Vec<_> = charter
-            .protected()
-            .iter()
-            .filter_map(RefPattern::exact)
-            .collect();
-        return match refs.as_slice() {
-            [one] => Ok(one.clone()),
-            _ => {
-                let message = "The charter protects several refs, or only patterns of refs.";
-                let first = charter.protected().first().map(RefPattern::as_str);
-                let example = first.unwrap_or_default().replace('*', "NAME");
-                Err(Error::new(Code::WhichRef, message).next(NextStep::NameRef(example)))
-            }
-        };
-    };
-    let candidates = [
-        asked.to_owned(),
-        format!("refs/heads/{asked}"),
-        format!("refs/tags/{asked}"),
-    ];
-    let mut names = candidates
-        .iter()
-        .filter_map(|text| text.parse::<RefName>().ok());
-    names.find(|name| charter.protects(name)).ok_or_else(|| {
-        let message = format!(
-            "The charter does not protect {}. It needs no decision: push it as usual.",
-            quote::line(asked)
-        );
-        Error::new(Code::NotProtected, message).next(NextStep::ShowCharter)
-    })
 }
 
 fn proposed_value(
@@ -510,17 +485,19 @@ fn merged_before(writer: &Writer, ours: Oid, theirs: Oid) -> Result<Option<Oid>>
 /// The member's own open proposal that asks for the same.
 fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
-    // Others may still decide a withdrawn proposal, but its author must not count on that.
-    let still_counts = |id| match tally.state(id) {
-        Some(State::Decided) => true,
-        Some(State::Open | State::Approved) => !tally.is_withdrawn(id),
-        _ => false,
-    };
-    let mut mine = tally.proposals().filter(|p| p.proposer == *writer.member());
-    let is_same = |id| {
-        let change = tally.ref_change(id);
-        change.is_some_and(|change| wanted.is_proposed_by(change))
-    };
-    mine.find(|p| is_same(p.id) && still_counts(p.id))
-        .map(|p| p.id)
+    for proposal in tally.proposals() {
+        let id = proposal.id;
+        if proposal.proposer == *writer.member()
+            && let Some(change) = tally.ref_change(id)
+            && wanted.is_proposed_by(change)
+        {
+            match tally.state(id) {
+                Some(State::Decided) => return Some(id),
+                // Others may still decide a withdrawn proposal, but its author cannot rely on it.
+                Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),
+                _ => {}
+            }
+        }
+    }
+    None
 }

@@ -82,27 +82,28 @@ pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<
     let (_, proposal) = next_answer(session, request)?;
     let tally = &session.loaded.tally;
     let question = proposal.question;
-    let asked = tally.question(question);
-    let asked = asked.ok_or_else(|| Error::internal("A question was found and lost."))?;
-    let supersedes = Some(proposal.base).filter(|base| *base != question);
-    let rests_on_it = |id: &EntryId| {
-        let change = tally.ref_change(*id);
-        let cited = change.is_some_and(|change| change.because.contains(&proposal.base));
-        cited
-            && matches!(
-                tally.state(*id),
-                Some(State::Open | State::Approved | State::Queued)
-            )
+    let Some(asked) = tally.question(question) else {
+        return Err(Error::internal("A question was found and lost."));
     };
+    let supersedes = if proposal.base == question {
+        None
+    } else {
+        Some(proposal.base)
+    };
+    let mut outdated = Vec::new();
+    for other in tally.unsettled() {
+        if let Some(change) = tally.ref_change(other.id)
+            && change.because.contains(&proposal.base)
+            && let Some(State::Open | State::Approved | State::Queued) = tally.state(other.id)
+        {
+            outdated.push(other.id);
+        }
+    }
     let plan = AnswerPlan {
         question,
         title: asked.title.clone(),
         supersedes,
-        outdated: tally
-            .unsettled()
-            .map(|p| p.id)
-            .filter(rests_on_it)
-            .collect(),
+        outdated,
         q: session.charter()?.1.threshold().q,
     };
     Ok(Answer::yes(plan).notes(session.notes.clone()))
@@ -134,13 +135,15 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
 fn find_question(writer: &Writer, question: &Ask) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
     let dag = tally.dag();
-    let is_own = |id: EntryId| {
-        let index = dag.find(id);
-        index.is_some_and(|index| dag.entry(index).member == *writer.member())
-    };
-    let mut known = tally.questions();
-    let same = known.find(|(id, asked)| *asked == question && is_own(*id));
-    same.map(|(id, _)| id)
+    for (id, asked) in tally.questions() {
+        if asked == question
+            && let Some(index) = dag.find(id)
+            && dag.entry(index).member == *writer.member()
+        {
+            return Some(id);
+        }
+    }
+    None
 }
 
 /// Withdraws a question of the member, and pushes. Nobody is asked to answer it any more, but others
@@ -202,8 +205,9 @@ fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, Answ
     check_title(&request.answer)?;
     let question = session.find_question(&request.question)?;
     let tally = &session.loaded.tally;
-    let chain = tally.chain(&Subject::Question(question));
-    let chain = chain.ok_or_else(|| Error::internal("The question has no chain of answers."))?;
+    let Some(chain) = tally.chain(&Subject::Question(question)) else {
+        return Err(Error::internal("The question has no chain of answers."));
+    };
     if !chain.rivals.is_empty() {
         let message = "The question has two decided answers, so nothing can follow.";
         return Err(Error::new(Code::AgreementBroken, message).next(NextStep::Verify));
@@ -225,12 +229,14 @@ fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, Answ
 /// The member's own open proposal of the same answer.
 fn find_answer(writer: &Writer, slot: &Slot, wanted: &AnswerProposal) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
-    let is_same = |id| {
-        let answer = tally.content_of(id).and_then(|content| content.as_answer());
-        let is_open = matches!(tally.state(id), Some(State::Open | State::Approved));
-        answer == Some(wanted) && is_open
-    };
-    let mut rivals = tally.rivals(slot);
-    let same = rivals.find(|rival| rival.proposer == *writer.member() && is_same(rival.id));
-    same.map(|rival| rival.id)
+    for rival in tally.rivals(slot) {
+        if rival.proposer == *writer.member()
+            && let Some(content) = tally.content_of(rival.id)
+            && content.as_answer() == Some(wanted)
+            && matches!(tally.state(rival.id), Some(State::Open | State::Approved))
+        {
+            return Some(rival.id);
+        }
+    }
+    None
 }

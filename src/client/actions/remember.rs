@@ -25,8 +25,8 @@ pub(super) fn remember(
     membership: Option<Membership<'_>>,
 ) -> Result<()> {
     // Checked before anything is written, so that an unusable path changes nothing.
-    let key = membership.as_ref().and_then(|m| m.key);
-    let key = key.map(path_setting).transpose()?;
+    let key_file = membership.as_ref().and_then(|membership| membership.key);
+    let key = key_file.map(path_setting).transpose()?;
     repo.set_config("quorum.ledger", &ledger.to_string())?;
     let Some(membership) = membership else {
         return Ok(());

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::making::{Wanted, append, bind, expected_value};
+use super::making::{Wanted, append_proposal, bind, expected_value};
 use crate::charter::RefName;
 use crate::client::error::Result;
 use crate::client::participant::Participant;
@@ -11,7 +11,7 @@ use crate::client::writer::Writer;
 use crate::consensus::Slot;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::store::{RenewalCommit, fitting_parts, make_train, meets_later_change};
+use crate::store::{RenewalCommit, fitting_parts, meets_later_change, merge_parts};
 
 /// Casts the votes that are due, carries over what waits, and pushes. Returns the batches that the
 /// member made, and the renewals of its own proposals.
@@ -93,22 +93,22 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
     }
     let session = writer.session();
     let known = (&session.loaded.tally, session.loaded.objects());
-    let Some(train) = make_train(known, from, &fitting)? else {
+    let Some(merged) = merge_parts(known, from, &fitting)? else {
         return Ok(Batch::Needless);
     };
     let wanted = Wanted {
         name,
         base: slot.base,
         from: Some(from),
-        to: Some(train.to),
-        title: RefProposal::batch_title(train.parts.len()),
+        to: Some(merged.to),
+        title: RefProposal::batch_title(merged.parts.len()),
         text: String::new(),
         because: Vec::new(),
         renews: None,
-        carries: train.parts,
+        carries: merged.parts,
     };
     let batch = bind(writer, wanted)?;
-    append(writer, batch, None).map(Batch::Made)
+    append_proposal(writer, batch, None).map(Batch::Made)
 }
 
 /// The ref of a slot, and the decided value that the next decision builds on. `None` if there is
@@ -121,7 +121,11 @@ fn value_to_build_on(writer: &Writer, slot: &Slot) -> Result<Option<(RefName, Oi
     };
     let is_as_decided = expected_value(writer, &name)? == (slot.base, Some(from));
     let is_here = session.loaded.objects().contains(from)?;
-    Ok((is_as_decided && is_here).then_some((name, from)))
+    if is_as_decided && is_here {
+        Ok(Some((name, from)))
+    } else {
+        Ok(None)
+    }
 }
 
 /// Renews a proposal, if it is its turn and nothing that changed since meets its change. `awaited`
@@ -132,15 +136,13 @@ fn value_to_build_on(writer: &Writer, slot: &Slot) -> Result<Option<(RefName, Oi
 fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<Option<EntryId>> {
     let session = writer.session();
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    // One that is only waiting for votes does not enter beside another one that is, because votes
-    // would split.
-    let must_wait = |slot: &Slot| {
-        tally.is_reviewed(id) && (awaited.contains(slot) || writer.is_under_vote(slot))
-    };
-    let slot = tally.slot_for_renewal(id);
-    let Some(slot) = slot.filter(|slot| !must_wait(slot)) else {
+    let Some(slot) = tally.slot_for_renewal(id) else {
         return Ok(None);
     };
+    // Two reviewed proposals in one slot would split the votes, so the second one waits.
+    if tally.is_reviewed(id) && (awaited.contains(&slot) || writer.is_under_vote(&slot)) {
+        return Ok(None);
+    }
     let Some(first) = tally.ref_change(id).cloned() else {
         return Ok(None);
     };
@@ -178,5 +180,5 @@ fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<O
     if renewal.change != first.change {
         return Ok(None);
     }
-    append(writer, renewal, None).map(Some)
+    append_proposal(writer, renewal, None).map(Some)
 }

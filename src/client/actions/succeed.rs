@@ -18,7 +18,7 @@ use crate::consensus::NotASuccessor;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Succession, parse};
 use crate::repo::{Expect, RefEdit, Repo};
-use crate::store::{RefUpdate, is_genesis_name, push};
+use crate::store::{RefUpdate, is_genesis_name, push_own};
 use crate::wording::charter_changes;
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
@@ -90,18 +90,18 @@ pub fn found_successor(
         ledger: session.ledger(),
         text: why.to_owned(),
     };
-    check(&session, &succession, &request.charter)?;
+    check_succession(&session, &succession, &request.charter)?;
     let founder = Founder::open(context, request)?;
-    let is_same = |genesis: &GenesisPayload| {
-        let same_start = genesis.succeeds.as_ref() == Some(&succession);
-        same_start && genesis.charter == request.charter && genesis.member == request.founder
-    };
-    // A run that was interrupted has founded it already.
+    // An interrupted run may have founded the successor already.
     let known = Geneses::find(repo, None)?;
-    let existing = known.0.iter().find(|(_, found)| is_same(&found.payload));
-    let existing = existing.map(|(id, found)| (*id, found.commit));
+    let existing = known.0.iter().find(|(_, found)| {
+        let genesis = &found.payload;
+        genesis.succeeds.as_ref() == Some(&succession)
+            && genesis.charter == request.charter
+            && genesis.member == request.founder
+    });
     let (ledger, commit) = match existing {
-        Some(found) => found,
+        Some((id, found)) => (*id, found.commit),
         None => founder.sign_genesis(repo, context, request, Some(succession.clone()))?,
     };
     let name = proposed_ref(ledger);
@@ -120,7 +120,7 @@ pub fn found_successor(
         };
         let mut shown = repo.ls_remote(remote, &["refs/*"])?;
         let loaded = &mut session.loaded;
-        let outcome = push(repo, loaded, remote, &mut shown, None, &[update])?;
+        let outcome = push_own(repo, loaded, remote, &mut shown, None, &[update])?;
         PushReply::require_done(outcome, remote)?;
     }
     let view = founded(request, &founder, ledger, existing.is_some(), remote);
@@ -156,7 +156,7 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
     } else {
         let succession =
             succession.ok_or_else(|| not_a_successor(ledger, "continues no ledger"))?;
-        check(&session, succession, &payload.charter)?;
+        check_succession(&session, succession, &payload.charter)?;
     }
     if request.accept {
         accept(repo, ledger, *commit)?;
@@ -223,7 +223,7 @@ fn open(repo: &Repo, context: &Context, remote: Option<&str>) -> Result<Session>
     Ok(session)
 }
 
-fn check(session: &Session, succession: &Succession, charter: &Charter) -> Result<()> {
+fn check_succession(session: &Session, succession: &Succession, charter: &Charter) -> Result<()> {
     let problem = match session.loaded.tally.check_successor(succession, charter) {
         Ok(()) => return Ok(()),
         Err(problem) => problem,
@@ -315,7 +315,6 @@ struct Geneses(BTreeMap<EntryId, Genesis>);
 
 impl Geneses {
     fn find(repo: &Repo, remote: Option<&str>) -> Result<Self> {
-        let leads_to_genesis = |name: &String| name.starts_with(PROPOSED) || is_genesis_name(name);
         let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
         if let Some(remote) = remote {
             let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
@@ -342,4 +341,8 @@ impl Geneses {
         }
         Ok(Self(found))
     }
+}
+
+fn leads_to_genesis(ref_name: &str) -> bool {
+    ref_name.starts_with(PROPOSED) || is_genesis_name(ref_name)
 }

@@ -5,8 +5,6 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::last_word::after_objection;
-use super::next_for;
 use super::renew::finish_and_renew;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -16,6 +14,7 @@ use crate::client::participant::Participant;
 use crate::client::session::Session;
 use crate::client::views::lost::LostProposal;
 use crate::client::views::proposal::{ProposalState, ProposalView};
+use crate::client::views::proposal_step::{after_objection, next_for};
 use crate::client::{Code, Context, NextStep, WriteOptions};
 use crate::consensus::{Subject, Waiting};
 use crate::id::EntryId;
@@ -109,13 +108,18 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
         tasks: agenda.len(),
     };
     let open = &view.proposals.shown;
-    let next_of = |proposal| next_for(proposal, participant.member());
     // A vote waits for others, but a proposal without enough reviews waits for those first.
-    let is_under_vote = |proposal: &ProposalView| proposal.state == ProposalState::Approved;
-    let next = match agenda.first() {
-        _ if !view.waiting.is_empty() && open.iter().any(is_under_vote) => Some(NextStep::Sync),
-        Some(task) => Some(task.step.clone()),
-        None => open.first().and_then(next_of),
+    let is_under_vote = open
+        .iter()
+        .any(|proposal| proposal.state == ProposalState::Approved);
+    let next = if is_under_vote && !view.waiting.is_empty() {
+        Some(NextStep::Sync)
+    } else if let Some(task) = agenda.first() {
+        Some(task.step.clone())
+    } else if let Some(proposal) = open.first() {
+        next_for(proposal, participant.member())
+    } else {
+        None
     };
     let answer = if session.is_exchange_incomplete() {
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
@@ -227,8 +231,8 @@ pub fn wait(
         progress(&view);
         let known = participant.session().loaded.tally.dag().entries().len();
         let usual = pace.after(known, POLL);
-        let due = view.waiting.iter().map(|w| w.left_ms).min();
-        let due = due.map_or(usual, Duration::from_millis);
+        let soonest_ms = view.waiting.iter().map(|wait| wait.left_ms).min();
+        let due = soonest_ms.map_or(usual, Duration::from_millis);
         let pause = due.clamp(SHORTEST, usual).min(left.unwrap_or(POLL));
         // The lock on the sign state must not be held while nothing is done.
         drop(participant);

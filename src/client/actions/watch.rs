@@ -174,9 +174,11 @@ impl Watcher<'_> {
                 let pause = pause_after(self.failures);
                 self.failures = self.failures.saturating_add(1);
                 let event = Event::of_remote(EventKind::Failed, error.to_string());
-                let is_first = self.failures == 1;
-                let news = is_first.then_some(News::Event(event));
-                Ok((news.into_iter().collect(), pause))
+                let mut news = Vec::new();
+                if self.failures == 1 {
+                    news.push(News::Event(event));
+                }
+                Ok((news, pause))
             }
         }
     }
@@ -187,15 +189,18 @@ impl Watcher<'_> {
         finish_and_renew(&mut participant)?;
         participant.fetch_landings()?;
         let mut now = Seen::of(participant.session())?;
-        let is_decided = |proposal: &ProposalView| proposal.state == ProposalState::Decided;
-        if self.request.land && now.open.values().any(is_decided) {
+        let can_land = now
+            .open
+            .values()
+            .any(|proposal| proposal.state == ProposalState::Decided);
+        if self.request.land && can_land {
             land(&mut participant, None)?;
             now = Seen::of(participant.session())?;
         }
         let session = participant.session();
         let events = events_between(session, &self.seen, &now, participant.member())?;
-        let is_new = |note: &&Note| !self.noted.contains(note);
-        let notes: Vec<_> = session.notes.iter().filter(is_new).cloned().collect();
+        let mut notes = session.notes.clone();
+        notes.retain(|note| !self.noted.contains(note));
         self.noted.extend(notes.iter().cloned());
         self.seen = now;
 
@@ -237,15 +242,12 @@ fn events_between(
     let ids: BTreeSet<_> = new.chain(before.open.keys()).copied().collect();
     let mut events = Vec::new();
     for id in ids {
-        let is_own = |proposal: &ProposalView| member == Some(&proposal.proposer);
-        let old = before.open.get(&id);
-        match now.open.get(&id) {
-            Some(proposal) => events.extend(events_of(old, proposal, is_own(proposal))),
-            None => {
-                let proposal = session.view(id)?;
-                events.extend(events_of(old, &proposal, is_own(&proposal)));
-            }
-        }
+        let proposal = match now.open.get(&id) {
+            Some(open) => open,
+            None => &session.view(id)?,
+        };
+        let is_own = member == Some(&proposal.proposer);
+        events.extend(events_of(before.open.get(&id), proposal, is_own));
     }
     Ok(events)
 }
@@ -280,11 +282,12 @@ fn events_of(old: Option<&ProposalView>, new: &ProposalView, is_own: bool) -> Ve
         ),
     ];
     for (kind, members, known) in judged {
-        let is_news = |member: &&MemberName| {
-            **member != new.proposer && !known.is_some_and(|known| known.contains(*member))
-        };
-        let members = members.iter().filter(is_news);
-        events.extend(members.map(|member| event(kind, Some(member), String::new())));
+        for member in members {
+            let is_known = known.is_some_and(|known| known.contains(member));
+            if *member != new.proposer && !is_known {
+                events.push(event(kind, Some(member), String::new()));
+            }
+        }
     }
     let was = old.map(|old| old.state);
     if new.state.is_decided() && !was.is_some_and(ProposalState::is_decided) {

@@ -11,10 +11,10 @@ use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::uri::{normal_uri, repository_uri};
 use crate::audit::{Place, Policy, RefAudit};
 use crate::charter::RefName;
-use crate::client::actions::propose::choose_ref;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
+use crate::client::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::time::rfc3339;
 use crate::client::{Code, Context, NextStep};
@@ -79,8 +79,7 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
         &backed_value(&session, &name)?,
     )?;
     let (statement, signed_data) = summary.to_statement();
-    let signature = key.sign_attestation(&signed_data)?;
-    let signature = EnvelopeSignature::new(&key.public(), &signature);
+    let signature = EnvelopeSignature::new(&key.public(), &key.sign_attestation(&signed_data)?);
     let keyid = signature.keyid.clone();
     let envelope = Envelope::new(PAYLOAD_TYPE, &statement, vec![signature]);
     write_new(&request.file, json_line(&envelope)?.as_bytes())?;
@@ -161,8 +160,8 @@ fn summary_of(
 ) -> Result<SourceSummary> {
     let missing = || Error::internal("The decision behind a backed value is not here.");
     let tally = &session.loaded.tally;
-    let chain = tally.chain(&Subject::Ref(audit.name.clone()));
-    let chain = chain.ok_or_else(missing)?.decided;
+    let subject = Subject::Ref(audit.name.clone());
+    let chain = tally.chain(&subject).ok_or_else(missing)?.decided;
     let landed = chain.get(..audit.landed).ok_or_else(missing)?;
     check_level(request.level, highest_level(tally, landed), &audit.name)?;
     let (value, id) = audit.value.zip(audit.decision).ok_or_else(missing)?;

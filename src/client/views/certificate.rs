@@ -132,24 +132,19 @@ fn pem(key: &[u8; 32]) -> String {
 
 /// Checks a certificate. Needs no repository. Answers no if the caller does not name the charter.
 pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCertificate>> {
-    let asked = request.charter.as_deref().map(str::parse::<Digest>);
-    let asked = asked.transpose().map_err(|error| {
-        let next = NextStep::Do("give the whole digest of the charter".to_owned());
-        Error::new(Code::BadId, error.to_string()).next(next)
-    })?;
-    let refused = |message: String| {
-        Error::new(Code::BadProof, format!("{message}.")).next(NextStep::DistrustFile)
-    };
+    let asked = request.charter.as_deref().map(parse_digest).transpose()?;
     let text = read_json(&request.file)?;
     let certificate: Certificate = serde_json::from_str(&text)
-        .map_err(|error| refused(format!("this is no certificate: {error}")))?;
-    let agreed = check(&certificate).map_err(|error| refused(error.to_string()))?;
-    if let Some(asked) = asked.filter(|asked| *asked != agreed.charter) {
+        .map_err(|error| bad_proof(format!("this is no certificate: {error}")))?;
+    let agreed = check(&certificate).map_err(|error| bad_proof(error.to_string()))?;
+    if let Some(asked) = asked
+        && asked != agreed.charter
+    {
         let message = format!(
             "It was signed under charter {}, not {asked}",
             agreed.charter
         );
-        return Err(refused(message));
+        return Err(bad_proof(message));
     }
     let view = CheckedCertificate {
         agreed,
@@ -162,4 +157,15 @@ pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCer
         file: request.file.clone(),
     };
     Ok(Answer::no(Code::Unpinned, view).next(next))
+}
+
+fn parse_digest(text: &str) -> Result<Digest> {
+    text.parse::<Digest>().map_err(|error| {
+        let next = NextStep::Do("give the whole digest of the charter".to_owned());
+        Error::new(Code::BadId, error.to_string()).next(next)
+    })
+}
+
+fn bad_proof(reason: String) -> Error {
+    Error::new(Code::BadProof, reason + ".").next(NextStep::DistrustFile)
 }

@@ -135,8 +135,9 @@ pub fn allowed_signers(session: &Session) -> Result<Answer<AllowedSigners>> {
         let members = node.charter.members().iter();
         keys.extend(members.map(|member| (member.name.clone(), member.key)));
     }
-    let line = |(name, key)| format!("{name}@git-quorum.invalid namespaces=\"git\" {key}");
-    Ok(Answer::yes(AllowedSigners {
-        allowed_signers: keys.iter().map(line).collect(),
-    }))
+    let allowed_signers = keys
+        .iter()
+        .map(|(name, key)| format!("{name}@git-quorum.invalid namespaces=\"git\" {key}"))
+        .collect();
+    Ok(Answer::yes(AllowedSigners { allowed_signers }))
 }

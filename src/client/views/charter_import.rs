@@ -7,16 +7,12 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{Charter, Member, RefPattern};
+use crate::charter::{Charter, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::charter_file::{CharterFile, condition_table, protect_line, to_toml_protecting};
 use crate::client::charter_warnings::spelling_warning;
 use crate::client::error::{Error, Result};
 use crate::client::file::write_new;
-use crate::client::owners::{
-    Draft, DraftCondition, Effect, ImportedRole, Ownership, Remark, SourceError, check_characters,
-    compile, count_patterns, github, gitlab, prow, ruleset,
-};
 use crate::client::session::{Session, pinned_ledger, usual_remote};
 use crate::client::{Bounded, Code, Context, NextStep, Note, SHOWN};
 use crate::id::EntryId;
@@ -24,6 +20,10 @@ use crate::quote::shell_path;
 use crate::reader::read_text;
 use crate::repo::{Repo, is_unprintable, valid_ref_name};
 use crate::store::find_ledgers;
+use git_quorum_owners::{
+    Draft, DraftCondition, Effect, ImportedRole, Ownership, Remark, SourceError, check_characters,
+    compile, count_patterns, github, gitlab, prow, ruleset,
+};
 
 /// The largest file that is read, in bytes.
 const FILE_BYTES: usize = 1 << 20;
@@ -160,8 +160,10 @@ fn check_lines(lines: usize, bytes: usize) -> Result<()> {
 
 /// Whether the draft is a charter that differs from the one in force.
 fn can_be_proposed(toml: &str, in_force: &Charter) -> bool {
-    let removed = |_: &[Member]| in_force.removed().to_vec();
-    let next = CharterFile::parse(toml).and_then(|file| file.charter(Path::new("."), removed));
+    let Ok(file) = CharterFile::parse(toml) else {
+        return false;
+    };
+    let next = file.charter(Path::new("."), |_| in_force.removed().to_vec());
     next.is_ok_and(|next| next != *in_force)
 }
 
@@ -298,10 +300,8 @@ fn check_top(folder: &Path, repo: Option<&Repo>) -> Result<()> {
     let Some(repo) = repo.filter(|repo| !repo.is_bare()) else {
         return Ok(());
     };
-    let found = folder.canonicalize();
-    let found = found.map_err(|error| Error::file(folder, error))?;
-    let top = repo.work_dir().canonicalize();
-    let top = top.map_err(|error| Error::file(repo.work_dir(), error))?;
+    let found = canonical(folder)?;
+    let top = canonical(repo.work_dir())?;
     if found == top || !found.starts_with(&top) {
         return Ok(());
     }
@@ -311,6 +311,11 @@ fn check_top(folder: &Path, repo: Option<&Repo>) -> Result<()> {
     );
     let remedy = format!("name the top folder: {}", top.display());
     Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)))
+}
+
+fn canonical(path: &Path) -> Result<PathBuf> {
+    path.canonicalize()
+        .map_err(|error| Error::file(path, error))
 }
 
 impl From<SourceError> for Error {
@@ -349,11 +354,11 @@ fn write(draft: &Draft, in_force: Option<(EntryId, &Charter)>) -> String {
         }
     }
     let roles = draft.roles.iter().map(|role| {
-        let members: Vec<_> = role.members.iter().map(ToString::to_string).collect();
-        let members = if members.is_empty() {
+        let names: Vec<_> = role.members.iter().map(ToString::to_string).collect();
+        let members = if names.is_empty() {
             "nobody yet".to_owned()
         } else {
-            members.join(", ")
+            names.join(", ")
         };
         format!("{}: {} ({members})", role.role, role.stands_for)
     });
@@ -376,8 +381,7 @@ fn list(title: &str, items: impl Iterator<Item = String>) -> String {
 
 /// Returns a text that others wrote as one line that is safe to print.
 fn line(text: &str) -> String {
-    let safe = |c| if is_unprintable(c) { ' ' } else { c };
-    text.chars().map(safe).collect()
+    text.replace(is_unprintable, " ")
 }
 
 fn comment(text: &str) -> String {
@@ -393,8 +397,11 @@ fn notes(draft: &Draft) -> Vec<Note> {
         .flat_map(|table| &table.condition.paths);
     let spellings = spelling_warning(patterns).map(Note::Charter);
     // What the draft does not ask for comes first, because nobody notices it later.
-    let is_laxer = |remark: &Remark| remark.effect == Effect::Laxer;
-    let (laxer, others): (Vec<_>, Vec<_>) = draft.remarks.iter().cloned().partition(is_laxer);
+    let (laxer, others): (Vec<_>, Vec<_>) = draft
+        .remarks
+        .iter()
+        .cloned()
+        .partition(|remark| remark.effect == Effect::Laxer);
     let remarks = laxer.into_iter().chain(others).map(Note::Import);
     let all = to_do.chain(spellings).chain(remarks).collect();
     let Bounded { mut shown, more } = Bounded::first(all, SHOWN);

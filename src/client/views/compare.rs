@@ -13,7 +13,7 @@ use crate::audit::checkpoint::{Checkpoint, CheckpointError, RefSetBack};
 use crate::audit::dsse::Envelope;
 use crate::audit::proof::PROOF_BYTES;
 use crate::audit::{LaneComparison, Place, Relation, audit_ref, compare_lanes};
-use crate::charter::{MemberName, RefName};
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
@@ -203,13 +203,13 @@ fn compare_checkpoint(
     let tally = &session.loaded.tally;
     let (checkpoint, signed_by) = Checkpoint::open(envelope, tally).map_err(checkpoint_error)?;
     let values = session.protected_values()?;
-    let last_decision = |name: &RefName| {
+    let lanes = checkpoint.compare_lanes(tally.dag());
+    let set_back = checkpoint.refs_set_back(tally, |name| {
         let value = values.get(name).copied();
         audit_ref(tally, name, Place::Here, value)?.decision
-    };
-    let lanes = checkpoint.compare_lanes(tally.dag());
+    });
     let view = Comparison {
-        set_back: checkpoint.refs_set_back(tally, last_decision),
+        set_back,
         checkpoint: Some(CheckpointView {
             signed_by,
             time: checkpoint.time,
@@ -249,9 +249,10 @@ fn find_other(repo: &Repo, request: &Compare) -> Result<Other> {
     if let Some(envelope) = read_envelope(&path)? {
         return Ok(Other::Checkpoint(envelope));
     }
-    let text = path.to_str().map(str::to_owned);
-    let text = text.ok_or_else(|| Error::new(Code::BadPath, format!("{path:?} is not UTF-8.")));
-    text.map(Other::Repository)
+    match path.to_str() {
+        Some(text) => Ok(Other::Repository(text.to_owned())),
+        None => Err(Error::new(Code::BadPath, format!("{path:?} is not UTF-8."))),
+    }
 }
 
 /// Reads an envelope. Returns `None` for what Git can read: a folder, a bundle, and the file that a

@@ -191,17 +191,17 @@ pub(super) fn dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
 /// them, even if its clock was set back.
 fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
     let dag = tally.dag();
-    let indices: BTreeSet<_> = tally.versions(id).flat_map(|v| tally.judging(v)).collect();
-    let mut indices: Vec<_> = indices.into_iter().collect();
+    let distinct: BTreeSet<_> = tally.versions(id).flat_map(|v| tally.judging(v)).collect();
+    let mut indices = Vec::from_iter(distinct);
     indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
     let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
-    let timed = indices.into_iter().map(|index| {
+    let mut timed = Vec::new();
+    for index in indices {
         let entry = dag.entry(index);
         let time = latest.entry(&entry.member).or_default();
         *time = entry.time.max(*time);
-        (*time, entry)
-    });
-    let mut timed: Vec<_> = timed.collect();
+        timed.push((*time, entry));
+    }
     timed.sort_by_key(|(time, _)| *time);
     timed.into_iter().map(|(_, entry)| entry).collect()
 }
@@ -253,11 +253,10 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
         .collect();
     times.sort_unstable();
     let quorum = charter.threshold().q;
-    let time = times.get(quorum.saturating_sub(1)).or(times.last());
-    let time = time.copied().unwrap_or_default();
-    let signer_then = |name: &MemberName| signer(tally, decision.charter, name);
+    let time_of_quorum = times.get(quorum.saturating_sub(1)).or(times.last());
+    let time = time_of_quorum.copied().unwrap_or_default();
     let votes = decision.precommits.iter().map(|(member, entry)| VoteFact {
-        member: signer_then(member),
+        member: signer(tally, decision.charter, member),
         time: rfc3339(time_of(*entry)),
         entry: *entry,
     });
@@ -267,7 +266,9 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
         charter: decision.charter,
         quorum,
         voters: charter.threshold().n,
-        approvals: approvals.map(signer_then).collect(),
+        approvals: approvals
+            .map(|name| signer(tally, decision.charter, name))
+            .collect(),
         round: decision.round,
         votes: votes.collect(),
         time: rfc3339(time),

@@ -66,12 +66,13 @@ pub(in crate::client) fn view_entries(tally: &Tally, indices: &[EntryIndex]) -> 
         of_entry.push(discount);
     }
     let dag = tally.dag();
-    let view = |index: &EntryIndex| {
+    let mut views = Vec::with_capacity(indices.len());
+    for index in indices {
         let entry = dag.entry(*index);
         let parents: Vec<_> = entry.parents.iter().map(|p| dag.entry(*p)).collect();
         let mut discounted = discounted.remove(index).unwrap_or_default();
         discounted.sort_by_key(|discount| discount.statement);
-        EntryView {
+        views.push(EntryView {
             id: entry.id,
             commit: entry.oid,
             member: entry.member.clone(),
@@ -82,9 +83,9 @@ pub(in crate::client) fn view_entries(tally: &Tally, indices: &[EntryIndex]) -> 
             own_parents: parents.iter().filter(|p| p.member == entry.member).count(),
             parents: parents.iter().map(|parent| parent.id).collect(),
             discounted,
-        }
-    };
-    indices.iter().map(view).collect()
+        });
+    }
+    views
 }
 
 impl Session {

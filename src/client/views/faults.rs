@@ -240,15 +240,17 @@ fn observe(refs: &LedgerRefs, remote: Option<&str>, event: LaneEvent) -> Observa
 fn forks(session: &Session) -> Vec<ForkEnds> {
     let tally = &session.loaded.tally;
     let dag = tally.dag();
-    let ends_of = |member: &MemberName| {
+    let mut forks = Vec::new();
+    for member in dag.authors() {
         let tips = own_tips(tally, member).into_iter();
         let mut ends: Vec<_> = tips.map(|tip| dag.entry(tip).id).collect();
-        ends.sort();
-        ForkEnds {
-            member: member.clone(),
-            ends,
+        if ends.len() > 1 {
+            ends.sort();
+            forks.push(ForkEnds {
+                member: member.clone(),
+                ends,
+            });
         }
-    };
-    let lanes = dag.authors().map(ends_of);
-    lanes.filter(|lane| lane.ends.len() > 1).collect()
+    }
+    forks
 }

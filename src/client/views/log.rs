@@ -82,13 +82,15 @@ fn was_decided(tally: &Tally, id: EntryId) -> bool {
 /// would look like a member without entries.
 pub(super) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
     let name = parse_name(typed)?;
-    let is_listed = |id| {
-        let node = dag.charter(id);
-        node.is_some_and(|node| node.charter.member(&name).is_some())
-    };
-    let mut entries = dag.entries();
-    if entries.any(|(_, entry)| entry.member == name || is_listed(entry.charter)) {
-        return Ok(name);
+    for (_, entry) in dag.entries() {
+        if entry.member == name {
+            return Ok(name);
+        }
+        if let Some(node) = dag.charter(entry.charter)
+            && node.charter.member(&name).is_some()
+        {
+            return Ok(name);
+        }
     }
     let message = format!("No member {name} is known here.");
     Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))

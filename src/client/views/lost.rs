@@ -11,7 +11,7 @@ use crate::charter::MemberName;
 use crate::client::error::Result;
 use crate::client::going_on::next_move;
 use crate::client::list::Bounded;
-use crate::client::next::{NextStep, Repeat, Replacement};
+use crate::client::next_step::{NextStep, Repeat, Replacement};
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Subject};
 use crate::id::EntryId;
@@ -81,20 +81,25 @@ impl Session {
         limit: usize,
     ) -> Result<Bounded<LostProposal>> {
         let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        // A question has an answer by then, whoever proposed it.
-        let is_answer = |p: &Proposal| matches!(p.slot.subject, Subject::Question(_));
-        let is_own = |p: &&Proposal| p.proposer == *author && !is_answer(p);
+        // An answer is never lost work: its question is answered, whoever proposed the winner.
+        let is_own = |p: &&Proposal| {
+            p.proposer == *author && !matches!(p.slot.subject, Subject::Question(_))
+        };
         let unsettled: Vec<_> = tally.unsettled().filter(is_own).collect();
         let standing = self.ref_standing(unsettled.iter().map(|p| p.id))?;
-        let loss = |proposal: &&Proposal| {
-            let state = tally.state(proposal.id)?;
-            let state = self.proposal_state(proposal.id, state, &standing);
+        let mut losses = BTreeMap::new();
+        for proposal in &unsettled {
+            let Some(in_ledger) = tally.state(proposal.id) else {
+                continue;
+            };
+            let state = self.proposal_state(proposal.id, in_ledger, &standing);
             let is_lost = state.is_lost()
                 && !tally.is_withdrawn(proposal.id)
                 && !self.will_be_renewed(proposal.id, standing.value(proposal));
-            is_lost.then_some((proposal.id, state))
-        };
-        let losses: BTreeMap<_, _> = unsettled.iter().filter_map(loss).collect();
+            if is_lost {
+                losses.insert(proposal.id, state);
+            }
+        }
         let of_losses = unsettled.iter().filter(|p| losses.contains_key(&p.id));
         // Older proposals than the first lost one cannot replace any of them.
         let Some(first) = of_losses.map(|p| dag.entry(p.place.entry).seq).min() else {
@@ -105,15 +110,14 @@ impl Session {
             let same = lost
                 .iter()
                 .position(|(old, _)| self.is_same_work(old, proposal));
-            let known = || {
-                let mut lost = lost.iter();
-                lost.position(|(old, state)| self.knew_of_loss(proposal, old, *state))
-            };
             // What a proposal replaces by name is withdrawn, and so it is not in the list.
             let stands_for = if self.replaced_by(proposal).is_some() {
                 None
+            } else if same.is_some() {
+                same
             } else {
-                same.or_else(known)
+                lost.iter()
+                    .position(|(old, state)| self.knew_of_loss(proposal, old, *state))
             };
             if let Some(replaced) = stands_for {
                 lost.remove(replaced);
@@ -172,8 +176,10 @@ impl Session {
     /// Whether a later proposal asks for the same as an earlier one.
     fn is_same_work(&self, old: &Proposal, new: &Proposal) -> bool {
         let tally = &self.loaded.tally;
-        let change = |p: &Proposal| tally.ref_change(p.id).map(|change| change.change);
-        let same_change = change(old).is_some() && change(old) == change(new);
+        let same_change = match (tally.ref_change(old.id), tally.ref_change(new.id)) {
+            (Some(before), Some(after)) => before.change == after.change,
+            _ => false,
+        };
         let same_title = tally.content(old).title() == tally.content(new).title();
         old.slot.subject == new.slot.subject && (same_change || same_title)
     }
@@ -198,8 +204,8 @@ impl Session {
 
     fn lost_proposal(&self, proposal: &Proposal, state: ProposalState) -> LostProposal {
         let tally = &self.loaded.tally;
-        let winner = tally.decided_in(&proposal.slot).into_iter().next();
-        let winner = winner.and_then(|id| tally.proposal(id)).map(|won| Winner {
+        let decided = tally.decided_in(&proposal.slot).into_iter().next();
+        let winner = decided.and_then(|id| tally.proposal(id)).map(|won| Winner {
             id: won.id,
             title: tally.content(won).title().to_owned(),
             proposer: won.proposer.clone(),

@@ -20,6 +20,7 @@ pub mod next;
 pub mod objection;
 pub mod proof;
 pub mod proposal;
+pub(super) mod proposal_step;
 pub mod question;
 pub mod queue;
 mod rivals;

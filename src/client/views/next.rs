@@ -10,8 +10,8 @@ pub use super::excerpt::start_of;
 use super::log::known_author;
 use super::lost::LostProposal;
 use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::next_for;
 use crate::charter::MemberName;
-use crate::client::actions::next_for;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
@@ -106,22 +106,23 @@ impl Session {
         lost: &[LostProposal],
         limit: usize,
     ) -> Agenda {
-        let has_step = |proposal: &&ProposalView, wanted: fn(&NextStep) -> bool| {
-            next_for(proposal, Some(member)).is_some_and(|step| wanted(&step))
-        };
-        let mut to_review: Vec<_> = open
-            .iter()
-            .filter(|proposal| has_step(proposal, |step| matches!(step, NextStep::Review(_))))
-            .filter(|proposal| !self.has_judged(proposal.id, member))
-            .collect();
+        let mut to_review = Vec::new();
+        let mut to_vote = Vec::new();
+        for proposal in open {
+            match next_for(proposal, Some(member)) {
+                Some(NextStep::Review(_)) if !self.has_judged(proposal.id, member) => {
+                    to_review.push(proposal);
+                }
+                Some(NextStep::Sync) => to_vote.push(proposal),
+                _ => {}
+            }
+        }
         // Whoever judges should see first what has passed its checks.
         to_review.sort_by_key(|proposal| !missing_checks(proposal).is_empty());
-        let to_vote: Vec<_> = open
+        let decided: Vec<_> = open
             .iter()
-            .filter(|proposal| has_step(proposal, |step| matches!(step, NextStep::Sync)))
+            .filter(|proposal| !proposal.state.is_open())
             .collect();
-        let decided = open.iter().filter(|proposal| !proposal.state.is_open());
-        let decided: Vec<_> = decided.collect();
 
         let reviews = to_review.iter().map(|proposal| self.review_task(proposal));
         let checks = open
@@ -138,10 +139,12 @@ impl Session {
                 .filter_map(|open| self.revise_task(open, member)),
         );
         own.sort_by_key(|task| task.kind != TaskKind::Revise);
-        let busy: BTreeSet<_> = tasks.iter().chain(&own).map(|task| task.proposal).collect();
-        let is_busy = |id| busy.contains(&id) || to_vote.iter().any(|voted| voted.id == id);
-        let undecided = open.iter().filter(|proposal| proposal.state.is_open());
-        let waiting = undecided.filter(|proposal| !is_busy(proposal.id)).count();
+        let mut busy: BTreeSet<_> = tasks.iter().chain(&own).map(|task| task.proposal).collect();
+        busy.extend(to_vote.iter().map(|proposal| proposal.id));
+        let waiting = open
+            .iter()
+            .filter(|proposal| proposal.state.is_open() && !busy.contains(&proposal.id))
+            .count();
 
         tasks.extend(own);
         tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
@@ -204,39 +207,41 @@ impl Session {
             return Vec::new();
         }
         let results = self.loaded.tally.check_results(proposal.id);
-        let has_failed = |name: &MemberName| {
-            let mut own = results.iter().filter(|result| result.member == *member);
-            own.any(|result| result.check == *name && !result.passed)
-        };
-        let due = missing_checks(proposal)
-            .into_iter()
-            .filter(|check| check.missing.contains(member))
-            .filter_map(|check| check.name.as_ref())
-            .filter(|name| !has_failed(name));
-        due.map(|name| {
+        let mut tasks = Vec::new();
+        for check in missing_checks(proposal) {
+            let Some(name) = &check.name else {
+                continue;
+            };
+            let has_failed = results
+                .iter()
+                .any(|result| result.member == *member && result.check == *name && !result.passed);
+            if has_failed || !check.missing.contains(member) {
+                continue;
+            }
             let step = NextStep::Check {
                 proposal: proposal.id,
                 name: name.clone(),
             };
-            Task::of(TaskKind::Check, proposal, String::new(), step)
-        })
-        .collect()
+            tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
+        }
+        tasks
     }
 
     fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let task = |id: EntryId| {
-            Some(Task {
-                kind: TaskKind::Answer,
-                proposal: id,
-                title: tally.question(id)?.title.clone(),
-                proposer: dag.entry(dag.find(id)?).member.clone(),
-                reason: String::new(),
-                step: NextStep::Answer(id),
-            })
-        };
         let due = self.questions_for(member).into_iter();
-        due.filter_map(task).collect()
+        due.filter_map(|id| self.answer_task(id)).collect()
+    }
+
+    fn answer_task(&self, id: EntryId) -> Option<Task> {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        Some(Task {
+            kind: TaskKind::Answer,
+            proposal: id,
+            title: tally.question(id)?.title.clone(),
+            proposer: dag.entry(dag.find(id)?).member.clone(),
+            reason: String::new(),
+            step: NextStep::Answer(id),
+        })
     }
 
     fn lost_task(&self, lost: &LostProposal, member: &MemberName) -> Task {

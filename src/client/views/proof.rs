@@ -83,8 +83,8 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
         .find(|fault| fault.id == id)
         .ok_or_else(|| Error::internal(format!("Fault {id} is not known.")))?;
     let file = &request.file;
-    let proof = prove(tally, session.loaded.objects(), fault);
-    let proof = proof.map_err(|error| proof_error(error, file))?;
+    let proof =
+        prove(tally, session.loaded.objects(), fault).map_err(|error| proof_error(error, file))?;
     write_new(file, &proof)?;
     let view = Proved {
         file: file.clone(),

@@ -160,8 +160,8 @@ impl ProposalView {
 impl Session {
     /// A proposal in a few fields.
     pub fn view(&self, id: EntryId) -> Result<ProposalView> {
-        let state = self.report(id)?.state;
-        let state = self.proposal_state(id, state, &self.ref_standing([id])?);
+        let in_ledger = self.report(id)?.state;
+        let state = self.proposal_state(id, in_ledger, &self.ref_standing([id])?);
         self.view_in_state(id, state, &mut KnownPaths::default())
     }
 
@@ -223,9 +223,10 @@ impl Session {
     /// The move that a proposal accepts: it starts at another value than the one decided last.
     fn accepted_move(&self, change: &RefProposal) -> Result<Option<ForcedMove>> {
         let found = change.from;
-        let decided = self.forced_move(&change.name, change.base, found)?;
-        let decided = decided.filter(|decided| *decided != change.to);
-        Ok(decided.map(|decided| ForcedMove { decided, found }))
+        match self.forced_move(&change.name, change.base, found)? {
+            Some(decided) if decided != change.to => Ok(Some(ForcedMove { decided, found })),
+            _ => Ok(None),
+        }
     }
 
     /// Looks up the refs of these proposals once for all, and how far each ref follows its
@@ -342,9 +343,13 @@ impl Session {
     /// the ref before the votes, and they tell what happens to the others.
     fn is_fetched_before_votes(&self, proposal: &Proposal, value: Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
-        let changes = |rival: &Proposal| tally.ref_change(rival.id).map(|change| change.to);
-        let mut rivals = tally.rivals(&proposal.slot);
-        !tally.has_decision(&proposal.slot) && rivals.any(|rival| changes(rival) == Some(value))
+        if tally.has_decision(&proposal.slot) {
+            return false;
+        }
+        tally
+            .rivals(&proposal.slot)
+            .filter_map(|rival| tally.ref_change(rival.id))
+            .any(|change| change.to == value)
     }
 
     /// Proposals that are not settled, or that have not landed.
@@ -367,25 +372,10 @@ impl Session {
                 matches!(state, Open | Approved | Decided | Queued)
             })
             .collect();
-        let moves_a_ref = |id| {
-            let change = tally.ref_change(id);
-            change.is_some_and(|change| change.to.is_some())
-        };
-        // Nobody has to approve that a question is withdrawn.
-        let needs_nobody = |id| {
-            let proposal = tally.proposal(id);
-            proposal.is_some_and(|proposal| self.withdraws_question(proposal))
-        };
-        let is_shown = |(id, state): &(EntryId, ProposalState)| {
-            if *state == ProposalState::Open && needs_nobody(*id) {
-                return false;
-            }
-            state.is_open() || (*state == ProposalState::Decided && moves_a_ref(*id))
-        };
         let open = unsettled
             .into_iter()
             .map(|(id, state)| (id, self.proposal_state(id, state, &standing)))
-            .filter(is_shown)
+            .filter(|(id, state)| self.needs_action(*id, *state))
             .collect();
         let Bounded { shown, more } = Bounded::first(open, limit);
         let mut paths = KnownPaths::default();
@@ -394,6 +384,21 @@ impl Session {
             .map(|(id, state)| self.view_in_state(id, state, &mut paths))
             .collect::<Result<_>>()?;
         Ok(Bounded { shown, more })
+    }
+
+    /// Whether somebody still has to review a proposal, vote on it or land it.
+    fn needs_action(&self, id: EntryId, state: ProposalState) -> bool {
+        let tally = &self.loaded.tally;
+        match state {
+            // Nobody has to approve that a question is withdrawn.
+            ProposalState::Open => tally
+                .proposal(id)
+                .is_none_or(|proposal| !self.withdraws_question(proposal)),
+            ProposalState::Decided => tally
+                .ref_change(id)
+                .is_some_and(|change| change.to.is_some()),
+            _ => state.is_open(),
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
@@ -125,10 +125,11 @@ impl Session {
     /// questions with one name count as one question, as long as it is clear which one is meant.
     pub fn find_question(&self, typed: &str) -> Result<EntryId> {
         let tally = &self.loaded.tally;
-        let named = tally
+        let named: Vec<_> = tally
             .questions()
-            .filter(|(_, asked)| asked.slug.as_str() == typed);
-        let named: Vec<_> = named.map(|(id, _)| id).collect();
+            .filter(|(_, asked)| asked.slug.as_str() == typed)
+            .map(|(id, _)| id)
+            .collect();
         match named.as_slice() {
             [one] => Ok(*one),
             [] => {
@@ -169,12 +170,14 @@ impl Session {
         let asked = tally.question(id).ok_or_else(missing)?;
         let entry = dag.entry(dag.find(id).ok_or_else(missing)?);
         let chain = tally.chain(&Subject::Question(id)).ok_or_else(missing)?;
-        let proposed = tally.rivals(&chain.next).map(|proposal| proposal.id);
         let withdrawal = self.question_withdrawal(id);
-        let is_open = |id: &EntryId| {
-            let state = tally.state(*id);
-            matches!(state, Some(State::Open | State::Approved)) && Some(*id) != withdrawal
-        };
+        let mut proposed = Vec::new();
+        for answer in tally.rivals(&chain.next) {
+            let is_open = matches!(tally.state(answer.id), Some(State::Open | State::Approved));
+            if is_open && Some(answer.id) != withdrawal {
+                proposed.push(answer.id);
+            }
+        }
         let answers = chain.decided.iter().filter_map(|id| self.answer_view(*id));
         Ok(QuestionView {
             id,
@@ -186,7 +189,7 @@ impl Session {
             member: entry.member.clone(),
             time: rfc3339(entry.time),
             answers: answers.collect(),
-            proposed: proposed.filter(is_open).collect(),
+            proposed,
             withdrawn: withdrawal.is_some(),
             settled_by: match self.settling_answer(id) {
                 Some(answer) if !self.has_answer(id) => self.answer_view(answer),
@@ -210,17 +213,22 @@ impl Session {
 
     /// The answers that a proposal rests on.
     pub(in crate::client) fn cited_answers(&self, change: &RefProposal) -> Vec<CitedAnswer> {
+        change
+            .because
+            .iter()
+            .filter_map(|id| self.cited_answer(*id))
+            .collect()
+    }
+
+    fn cited_answer(&self, id: EntryId) -> Option<CitedAnswer> {
         let tally = &self.loaded.tally;
-        let view = |id: &EntryId| {
-            let answer = tally.content_of(*id)?.as_answer()?;
-            Some(CitedAnswer {
-                slug: tally.question(answer.question)?.slug.clone(),
-                id: *id,
-                answer: answer.title.clone(),
-                superseded_by: tally.superseding_answer(*id),
-            })
-        };
-        change.because.iter().filter_map(view).collect()
+        let answer = tally.content_of(id)?.as_answer()?;
+        Some(CitedAnswer {
+            slug: tally.question(answer.question)?.slug.clone(),
+            id,
+            answer: answer.title.clone(),
+            superseded_by: tally.superseding_answer(id),
+        })
     }
 
     /// The questions that a member should help to answer: nobody has answered them or proposed an
@@ -232,29 +240,35 @@ impl Session {
         let Ok((_, charter)) = self.charter() else {
             return Vec::new();
         };
-        let raised_by_many = |slug: &MemberName| {
-            let same = tally.questions().filter(|(_, asked)| asked.slug == *slug);
-            let askers = same.filter_map(|(id, _)| self.asker(id));
-            let voters: BTreeSet<_> = askers.filter(|member| charter.votes(member)).collect();
-            voters.len() > charter.threshold().f
-        };
-        let is_due = |id: EntryId, slug: &MemberName| {
-            let next = tally.next_slot(&Subject::Question(id));
-            let is_untouched =
-                next.is_some_and(|slot| slot.base == id && tally.rival_count(&slot) == 0);
-            is_untouched
-                && self.is_open_question(id)
-                && (self.asker(id) == Some(member) || raised_by_many(slug))
-        };
         let mut due = Vec::new();
         for (id, asked) in tally.questions() {
             // One answer settles all questions with one name.
             let meant = self.find_question(asked.slug.as_str()).unwrap_or(id);
-            if is_due(id, &asked.slug) && !due.contains(&meant) {
+            let next = tally.next_slot(&Subject::Question(id));
+            let is_untouched =
+                next.is_some_and(|slot| slot.base == id && tally.rival_count(&slot) == 0);
+            let is_due = is_untouched
+                && self.is_open_question(id)
+                && (self.asker(id) == Some(member) || self.is_raised_by_many(&asked.slug, charter));
+            if is_due && !due.contains(&meant) {
                 due.push(meant);
             }
         }
         due
+    }
+
+    /// Whether more than `f` voting members have asked a question with this name.
+    fn is_raised_by_many(&self, slug: &MemberName, charter: &Charter) -> bool {
+        let mut voters = BTreeSet::new();
+        for (id, asked) in self.loaded.tally.questions() {
+            if asked.slug == *slug
+                && let Some(asker) = self.asker(id)
+                && charter.votes(asker)
+            {
+                voters.insert(asker);
+            }
+        }
+        voters.len() > charter.threshold().f
     }
 
     /// Who asked a question.

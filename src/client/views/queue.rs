@@ -70,14 +70,14 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
             by_ref.entry(name.clone()).or_default().push(proposal);
         }
     }
-    let refs = by_ref.into_iter().map(|(name, proposals)| {
-        Ok(RefQueue {
+    let mut refs = Vec::new();
+    for (name, proposals) in by_ref {
+        refs.push(RefQueue {
             changes: in_line(session, proposals)?,
             batch: next_batch(session, &name)?,
             name,
-        })
-    });
-    let refs = refs.collect::<Result<_>>()?;
+        });
+    }
     Ok(Answer::yes(Queue { refs, more }).notes(session.notes.clone()))
 }
 
@@ -142,12 +142,15 @@ fn turn(state: ProposalState) -> usize {
 }
 
 fn conflicts(paths: &ChangedPaths, before: &[(EntryId, ChangedPaths)]) -> Vec<Conflict> {
-    let conflict = |(with, others): &(EntryId, ChangedPaths)| {
+    let mut conflicts = Vec::new();
+    for (with, others) in before {
         let meeting = paths.meeting(others);
-        (!meeting.is_empty()).then(|| Conflict {
-            with: *with,
-            paths: Bounded::first(meeting, PATHS_SHOWN),
-        })
-    };
-    before.iter().filter_map(conflict).collect()
+        if !meeting.is_empty() {
+            conflicts.push(Conflict {
+                with: *with,
+                paths: Bounded::first(meeting, PATHS_SHOWN),
+            });
+        }
+    }
+    conflicts
 }

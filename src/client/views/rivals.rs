@@ -53,11 +53,11 @@ impl Session {
     fn conflict(&self, one: &Proposal, other: &Proposal, paths: &mut KnownPaths) -> bool {
         let tally = &self.loaded.tally;
         let is_same = tally.first_version(one.id) == tally.first_version(other.id);
-        let carries = |batch: &Proposal, part: &Proposal| {
-            let part = tally.first_version(part.id);
-            tally.parts(batch.id).contains(&part)
-        };
-        if is_same || tally.is_withdrawn(other.id) || carries(one, other) || carries(other, one) {
+        if is_same
+            || tally.is_withdrawn(other.id)
+            || self.carries(one, other)
+            || self.carries(other, one)
+        {
             return false;
         }
         let changes = (tally.ref_change(one.id), tally.ref_change(other.id));
@@ -71,6 +71,13 @@ impl Session {
         paths.read(self, one.id, ours);
         paths.read(self, other.id, theirs);
         paths.meet(one.id, other.id)
+    }
+
+    fn carries(&self, batch: &Proposal, part: &Proposal) -> bool {
+        let tally = &self.loaded.tally;
+        tally
+            .parts(batch.id)
+            .contains(&tally.first_version(part.id))
     }
 
     /// Whether a change can be carried to a later decision, if it touches other files.

@@ -7,17 +7,17 @@ use serde::Serialize;
 
 use super::entry::EntryView;
 use super::proposal::ProposalView;
+use super::proposal_step::next_for;
 use super::question::CitedAnswer;
 use super::said::said_about;
 use crate::charter::{MemberName, ProposedCharter};
-use crate::client::actions::next_for;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
 use crate::client::time::rfc3339;
 use crate::client::{NextStep, SHOWN};
-use crate::consensus::{Opinion, Proposal, RoundReport, Tally};
+use crate::consensus::{Opinion, RoundReport, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Round, Statement};
 use crate::wording::charter_changes;
@@ -107,13 +107,13 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
         None => None,
     };
     let member = session.member()?;
-    let next = match &about {
+    let usual_step = match &about {
         Some(about) => next_for(&about.proposal, member.as_ref()),
         None => None,
     };
-    let next = match next {
+    let next = match usual_step {
         Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
-        next => next,
+        other => other,
     };
     let view = Shown {
         entry: session.entry(id)?,
@@ -155,14 +155,16 @@ fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
 }
 
 fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
-    let parts = tally.parts(batch).iter();
-    let parts = parts.filter_map(|part| tally.proposal(*part));
-    let view = |part: &Proposal| PartView {
-        id: part.id,
-        title: tally.content(part).title().to_owned(),
-        proposer: part.proposer.clone(),
-    };
-    parts.map(view).collect()
+    tally
+        .parts(batch)
+        .iter()
+        .filter_map(|part| tally.proposal(*part))
+        .map(|part| PartView {
+            id: part.id,
+            title: tally.content(part).title().to_owned(),
+            proposer: part.proposer.clone(),
+        })
+        .collect()
 }
 
 /// The changed paths. Empty if the commits are not here: a proposal can be shown without them.
@@ -170,12 +172,11 @@ pub(in crate::client) fn files(session: &Session, id: EntryId) -> Vec<String> {
     let Some(change) = session.loaded.tally.ref_change(id) else {
         return Vec::new();
     };
-    let paths = session
-        .loaded
-        .objects()
-        .changed_paths(change.from, change.to);
-    let paths = paths.unwrap_or_default().into_iter();
-    paths
+    let objects = session.loaded.objects();
+    objects
+        .changed_paths(change.from, change.to)
+        .unwrap_or_default()
+        .into_iter()
         .map(|path| String::from_utf8_lossy(&path).into_owned())
         .collect()
 }

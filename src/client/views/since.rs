@@ -10,7 +10,7 @@ use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::repo::Printed;
 
@@ -106,10 +106,13 @@ fn changed_files(
     for change in [before, after] {
         proposed.extend(objects.changed_paths(change.from, change.to)?);
     }
-    let differing = objects.changed_paths(before.to, after.to)?.into_iter();
-    let differing = differing.filter(|path| proposed.contains(path));
-    let name = |path: Vec<u8>| String::from_utf8_lossy(&path).into_owned();
-    Ok(differing.map(name).collect())
+    let mut files = Vec::new();
+    for path in objects.changed_paths(before.to, after.to)? {
+        if proposed.contains(&path) {
+            files.push(String::from_utf8_lossy(&path).into_owned());
+        }
+    }
+    Ok(files)
 }
 
 fn compare(
@@ -118,17 +121,18 @@ fn compare(
     after: &RefProposal,
     files: &[String],
 ) -> Result<Difference> {
-    let range = |change: &RefProposal| Some(change.from?..change.to?);
-    if let (Some(old), Some(new)) = (range(before), range(after))
-        && let Some(printed) = session.repo.range_diff(old, new, DIFFERENCE)?
+    let (Some(old), Some(new)) = (before.to, after.to) else {
+        return Err(Error::internal(
+            "A proposal without a commit cannot be compared.",
+        ));
+    };
+    if let (Some(old_base), Some(new_base)) = (before.from, after.from)
+        && let Some(printed) = session
+            .repo
+            .range_diff(old_base..old, new_base..new, DIFFERENCE)?
     {
         return Ok(Difference::of(Comparison::RangeDiff, printed));
     }
-    let commit = |change: &RefProposal| {
-        let missing = || Error::internal("A proposal without a commit cannot be compared.");
-        change.to.ok_or_else(missing)
-    };
-    let (old, new): (Oid, Oid) = (commit(before)?, commit(after)?);
     let shown = files.get(..files.len().min(SHOWN)).unwrap_or_default();
     let printed = session.repo.diff_text(old, new, shown, DIFFERENCE)?;
     Ok(Difference::of(Comparison::Diff, printed))

@@ -9,8 +9,8 @@ use super::fault::{FaultView, evidence_of, first_faults};
 use super::lost::LostProposal;
 use super::next::own_name;
 use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::next_for;
 use crate::charter::{MemberName, RefName};
-use crate::client::actions::next_for;
 use crate::client::answer::Answer;
 use crate::client::charter_warnings::charter_warnings;
 use crate::client::error::Result;
@@ -149,17 +149,20 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     } else {
         session.open_proposals(limit)?
     };
-    let is_decided = |proposal: &ProposalView| proposal.state == ProposalState::Decided;
     let member = configured_member(&session.repo)?;
     let author = member.as_ref().and_then(|name| name.parse().ok());
     let lost = match &author {
         Some(author) => session.lost_proposals(author, limit)?,
         None => Bounded::default(),
     };
-    let next = match lost.shown.first() {
-        _ if proposals.shown.iter().any(is_decided) => Some(NextStep::Land(None)),
-        Some(lost) => Some(lost.next()),
-        None => None,
+    let can_land = proposals
+        .shown
+        .iter()
+        .any(|proposal| proposal.state == ProposalState::Decided);
+    let next = if can_land {
+        Some(NextStep::Land(None))
+    } else {
+        lost.shown.first().map(LostProposal::next)
     };
     let warnings = charter_warnings(electorate);
     let domains = electorate.domains().into_iter();
@@ -232,36 +235,33 @@ pub fn proposal_status(
 fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounded<DiscountView> {
     let tally = &session.loaded.tally;
     let dag = tally.dag();
-    let is_about = |found: &&crate::consensus::Discounted| {
-        let Some(id) = about else {
-            return true;
-        };
-        let entry = dag.entry(found.place.entry);
-        let statement = entry.statements.get(found.place.statement);
-        statement.is_some_and(|statement| statement.proposal_in(entry.id) == Some(id))
-    };
-    let mut all: Vec<_> = tally.discounted().iter().filter(is_about).collect();
+    let mut all: Vec<_> = tally.discounted().iter().collect();
+    if let Some(id) = about {
+        all.retain(|found| {
+            let entry = dag.entry(found.place.entry);
+            let statement = entry.statements.get(found.place.statement);
+            statement.is_some_and(|statement| statement.proposal_in(entry.id) == Some(id))
+        });
+    }
     // Entries arrive in any order, which must not show.
     all.sort_by_cached_key(|found| {
         let entry = dag.entry(found.place.entry);
         (entry.time, entry.id, found.place.statement)
     });
     let Bounded { shown, more } = Bounded::last(all, limit);
-    let view = |found: &crate::consensus::Discounted| {
+    let mut views = Vec::new();
+    for found in shown {
         let entry = dag.entry(found.place.entry);
-        DiscountView {
+        views.push(DiscountView {
             entry: entry.id,
             statement: found.place.statement,
             member: entry.member.clone(),
             code: found.discount.reason().code(),
             reason: discount_reason(found.discount.reason()),
             detail: discount_detail(&found.discount),
-        }
-    };
-    Bounded {
-        shown: shown.into_iter().map(view).collect(),
-        more,
+        });
     }
+    Bounded { shown: views, more }
 }
 
 fn forks(session: &Session) -> Vec<ForkView> {
@@ -281,25 +281,35 @@ fn subjects(session: &Session, limit: usize) -> Result<Bounded<SubjectView>> {
     let mut names: BTreeSet<_> = tally.proposed_refs().cloned().collect();
     names.extend(exact);
     let values = session.ref_values(names.iter().map(|name| name.as_str()))?;
-    let view = |name: &RefName| {
+    let mut views = Vec::new();
+    for name in &names {
         let value = values.get(name.as_str()).copied();
-        let progress = tally.ref_progress(name, value)?;
-        let subject = Subject::Ref(name.clone());
-        let latest = tally.decisions_back(&subject)?.take(limit.max(SHOWN));
-        let mut latest: Vec<_> = latest.map(|proposal| proposal.id).collect();
-        latest.reverse();
-        let decisions = progress.landed + progress.ahead.len();
-        Some(SubjectView {
-            name: name.clone(),
-            value,
-            decided: Bounded {
-                more: decisions.saturating_sub(latest.len()),
-                shown: latest,
-            },
-            landed: progress.landed,
-            rivals: progress.rivals,
-        })
-    };
-    let views = names.iter().filter_map(view).collect();
+        views.extend(subject_view(session, name, value, limit));
+    }
     Ok(Bounded::first(views, limit))
+}
+
+fn subject_view(
+    session: &Session,
+    name: &RefName,
+    value: Option<Oid>,
+    limit: usize,
+) -> Option<SubjectView> {
+    let tally = &session.loaded.tally;
+    let progress = tally.ref_progress(name, value)?;
+    let subject = Subject::Ref(name.clone());
+    let newest_first = tally.decisions_back(&subject)?.take(limit.max(SHOWN));
+    let mut latest: Vec<_> = newest_first.map(|proposal| proposal.id).collect();
+    latest.reverse();
+    let decisions = progress.landed + progress.ahead.len();
+    Some(SubjectView {
+        name: name.clone(),
+        value,
+        decided: Bounded {
+            more: decisions.saturating_sub(latest.len()),
+            shown: latest,
+        },
+        landed: progress.landed,
+        rivals: progress.rivals,
+    })
 }

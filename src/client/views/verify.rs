@@ -11,10 +11,10 @@ use crate::audit::{
     Verification, Violation, audit_ref, known_values, set_back_from, values_of,
 };
 use crate::charter::{MemberName, RefName};
-use crate::client::actions::propose::choose_ref;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
+use crate::client::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, find_id, pinned_ledger, usual_remote};
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::{Evidence, Subject, Tally};
@@ -221,9 +221,10 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         all_backed: request.all_backed,
     };
     let watcher = session.repo.watcher();
-    let progress = |done, of| watcher.at("Auditing decisions", done, Some(of));
     let loaded = &session.loaded;
-    let found = crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, progress);
+    let found = crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
+        watcher.at("Auditing decisions", done, Some(of));
+    });
     let next = match found.violations.as_slice() {
         [] => old_branch(&found, policy)
             .map(|(name, value)| follow(&session, &name, value))
@@ -353,11 +354,12 @@ fn ref_of_remote(session: &Session, asked: &str) -> Result<Option<(String, RefNa
     if choose_ref(session, Some(asked)).is_ok() {
         return Ok(None);
     }
-    let short = asked.strip_prefix("refs/").unwrap_or(asked);
-    let short = short.strip_prefix("remotes/").unwrap_or(short);
+    let below_refs = asked.strip_prefix("refs/").unwrap_or(asked);
+    let short = below_refs.strip_prefix("remotes/").unwrap_or(below_refs);
     for remote in session.repo.remotes()? {
-        let branch = short.strip_prefix(&remote);
-        if let Some(branch) = branch.and_then(|rest| rest.strip_prefix('/')) {
+        if let Some(rest) = short.strip_prefix(&remote)
+            && let Some(branch) = rest.strip_prefix('/')
+        {
             let name = choose_ref(session, Some(branch))?;
             return Ok(Some((remote, name)));
         }
@@ -416,8 +418,10 @@ fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> V
     let problems = session.loaded.problems.iter().map(LaneProblemView::from);
     let violations = found.violations.iter().map(view_violation);
     let last = Bounded::last(found.decisions, limit);
-    let decisions = last.shown.iter();
-    let decisions = decisions.filter_map(|audit| AuditedDecision::of(tally, audit));
+    let decisions = last
+        .shown
+        .iter()
+        .filter_map(|audit| AuditedDecision::of(tally, audit));
     Verified {
         ledger: session.ledger(),
         pinned,
@@ -436,14 +440,6 @@ fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> V
 }
 
 pub(super) fn view_violation(violation: &Violation) -> ViolationView {
-    let about = |kind, decisions, text| ViolationView {
-        kind,
-        name: None,
-        place: None,
-        value: None,
-        decisions,
-        text,
-    };
     match violation {
         Violation::NotBacked {
             name,
@@ -500,18 +496,30 @@ pub(super) fn view_violation(violation: &Violation) -> ViolationView {
         }
         Violation::DecisionDiffers { proposal, field } => {
             let text = format!("decision {}: {}", proposal.short(), differs(*field));
-            about(ViolationKind::DecisionDiffers, vec![*proposal], text)
+            about_decisions(ViolationKind::DecisionDiffers, vec![*proposal], text)
         }
         Violation::DecisionUnreadable { proposal, why } => {
             let id = proposal.short();
             let text = format!("decision {id}: its commits cannot be read: {why}");
-            about(ViolationKind::DecisionUnreadable, vec![*proposal], text)
+            about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
         }
-        Violation::AgreementBroken(slot) => about(
+        Violation::AgreementBroken(slot) => about_decisions(
             ViolationKind::AgreementBroken,
             slot.decisions.clone(),
             broken_slot(slot),
         ),
+    }
+}
+
+/// A violation that concerns decisions, and no value of a ref.
+fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -> ViolationView {
+    ViolationView {
+        kind,
+        name: None,
+        place: None,
+        value: None,
+        decisions,
+        text,
     }
 }
 
@@ -532,24 +540,22 @@ fn old_branch(found: &Verification, policy: Policy) -> Option<(RefName, Option<O
     if !policy.refs_named {
         return None;
     }
-    let is_old = |audit: &&RefAudit| {
+    let old = found.refs.iter().find(|audit| {
         audit.place == Place::Here
             && matches!(audit.backing, Backing::NothingLanded | Backing::Older)
-    };
-    let old = found.refs.iter().find(is_old)?;
-    let is_elsewhere = |audit: &&RefAudit| {
+    })?;
+    let later = found.refs.iter().find(|audit| {
         audit.name == old.name && audit.place != Place::Here && audit.backing == Backing::Backed
-    };
-    let later = found.refs.iter().find(is_elsewhere)?;
+    })?;
     Some((old.name.clone(), later.value))
 }
 
 /// What to do about the violations.
 fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
-    let may_be_old = |audit: &RefAudit| {
+    let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Place::Tracking(_)) && audit.backing == Backing::NotBacked
-    };
-    if found.refs.iter().any(may_be_old) {
+    });
+    if may_be_old {
         return Ok(NextStep::FetchAndVerify);
     }
     if found.refs.iter().any(|audit| audit.set_back_from.is_some()) {
@@ -568,8 +574,10 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
     else {
         return Ok(NextStep::FindWhoMovedIt);
     };
-    let is_elsewhere = |audit: &&RefAudit| audit.name == *name && audit.place != Place::Here;
-    let elsewhere = found.refs.iter().find(is_elsewhere);
+    let elsewhere = found
+        .refs
+        .iter()
+        .find(|audit| audit.name == *name && audit.place != Place::Here);
     let is_here = *place == Place::Here;
     Ok(match (backing, elsewhere) {
         (Backing::NothingDecided, _) => NextStep::Sync,

@@ -10,10 +10,10 @@ use serde::Serialize;
 use super::dossier::{Dossier, dossier};
 use crate::audit::{Arrival, History, arrivals, known_values};
 use crate::charter::{RefName, RefPattern};
-use crate::client::actions::propose::choose_ref;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
+use crate::client::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Code, NextStep, SHOWN};
 use crate::consensus::Tally;
@@ -183,8 +183,10 @@ fn explain(
         [_, second, ..] => Some(NextStep::Why(second.proposal)),
         _ => None,
     };
-    let is_older = |origin: &Origin| origin.state == OriginState::OlderThanDecisions;
-    let earlier = if origins.iter().any(is_older) {
+    let has_older = origins
+        .iter()
+        .any(|origin| origin.state == OriginState::OlderThanDecisions);
+    let earlier = if has_older {
         session.note_on_earlier_ledger()?
     } else {
         None
@@ -213,8 +215,8 @@ fn part_with(
     commit: Oid,
 ) -> Result<Option<EntryId>> {
     for part in tally.parts(decided) {
-        let to = tally.ref_change(*part).and_then(|change| change.to);
-        if let Some(to) = to
+        if let Some(change) = tally.ref_change(*part)
+            && let Some(to) = change.to
             && objects.is_ancestor(commit, to)?
         {
             return Ok(Some(*part));
@@ -225,8 +227,9 @@ fn part_with(
 
 /// Explains a proposal that was asked about by its id.
 fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<WhyView>> {
-    let found = dossier(&session.loaded.tally, id);
-    let found = found.ok_or_else(|| Error::internal(format!("Proposal {id} is not known.")))?;
+    let Some(found) = dossier(&session.loaded.tally, id) else {
+        return Err(Error::internal(format!("Proposal {id} is not known.")));
+    };
     let is_decided = found.decision.is_some();
     let view = WhyView {
         name: None,
@@ -271,8 +274,11 @@ fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
 fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
     let (_, charter) = session.charter()?;
     // Only a pattern needs a look at all refs.
-    let named = charter.protected().iter().map_while(RefPattern::exact);
-    let named: Vec<_> = named.collect();
+    let named: Vec<_> = charter
+        .protected()
+        .iter()
+        .map_while(RefPattern::exact)
+        .collect();
     let values = session.ref_values(named.iter().map(|name| name.as_str()))?;
     for name in &named {
         if let Some(value) = values.get(name.as_str()) {
@@ -287,16 +293,13 @@ fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
         .filter(|found| found.value.is_some())
         .map(|found| found.name)
         .collect();
-    let first = charter
-        .protected()
-        .iter()
-        .find_map(|pattern| names.iter().find(|name| pattern.matches(name.as_str())));
-    let first = first.cloned().ok_or_else(|| {
-        let message = "No protected ref exists here, so there are no lines and no commits.";
-        Error::new(Code::NotFound, message).next(NextStep::Sync)
-    })?;
-    let value = existing_value(session, &first)?;
-    Ok((first, value))
+    for pattern in charter.protected() {
+        if let Some(name) = names.iter().find(|name| pattern.matches(name.as_str())) {
+            return Ok((name.clone(), existing_value(session, name)?));
+        }
+    }
+    let message = "No protected ref exists here, so there are no lines and no commits.";
+    Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
 }
 
 /// Reads the words of the caller. Lines come first, then a file, then a commit.
@@ -321,9 +324,12 @@ fn understand(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
 
 /// Splits `PATH:LINE` or `PATH:LINE,LINE`. `None` if the text does not end so.
 fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
-    let Some((path, lines)) = text.rsplit_once(':').filter(|(path, _)| !path.is_empty()) else {
+    let Some((path, lines)) = text.rsplit_once(':') else {
         return Ok(None);
     };
+    if path.is_empty() {
+        return Ok(None);
+    }
     let (first, last) = lines.split_once(',').unwrap_or((lines, lines));
     let (Ok(first), Ok(last)) = (first.parse::<usize>(), last.parse::<usize>()) else {
         return Ok(None);
@@ -343,7 +349,9 @@ fn in_tree(folder: &str, path: &str) -> String {
     for name in folder.split('/').chain(path.split('/')) {
         match name {
             "" | "." => {}
-            ".." => drop(names.pop()),
+            ".." => {
+                names.pop();
+            }
             name => names.push(name),
         }
     }
@@ -374,24 +382,28 @@ fn origins_of_lines(
         }
         FileLines::Missing => 0,
     };
-    // The number in the commit, and the number that was asked about.
+    // Maps a line's number in the commit to the number that was asked about.
     let mut wanted = BTreeMap::new();
     let mut unknown = Vec::new();
     match lines {
         None => wanted.extend((1..=count).map(|line| (line, line))),
         Some(LineRange { first, last }) => {
-            let here = session.repo.lines_here(value, path)?;
-            if here.is_none() && last > count {
-                let name = quote::path(path);
-                let message = format!("{name} has {count} lines in the protected ref.");
-                return Err(Error::new(Code::NotFound, message));
-            }
-            let here = here.unwrap_or_default();
-            // Whoever names a million lines gets an answer about those that exist.
+            let here = match session.repo.lines_here(value, path)? {
+                None if last > count => {
+                    let name = quote::path(path);
+                    let message = format!("{name} has {count} lines in the protected ref.");
+                    return Err(Error::new(Code::NotFound, message));
+                }
+                found => found.unwrap_or_default(),
+            };
+            // The range can be huge, so the file's length limits the work.
             for line in (first..=last).take(count.saturating_add(SHOWN)) {
-                match here.in_commit(line).filter(|line| *line <= count) {
-                    Some(number) => drop(wanted.insert(number, line)),
-                    None => unknown.push(line),
+                if let Some(number) = here.in_commit(line)
+                    && number <= count
+                {
+                    wanted.insert(number, line);
+                } else {
+                    unknown.push(line);
                 }
             }
         }
@@ -399,18 +411,11 @@ fn origins_of_lines(
     let mut found: Vec<Origin> = Vec::new();
     if let (Some((first, _)), Some((last, _))) = (wanted.first_key_value(), wanted.last_key_value())
     {
-        // The further git has to go back for the lines, the older are the decisions about them. So the
-        // history is read meanwhile.
-        let are_found = AtomicBool::new(false);
-        let blamed = std::thread::scope(|scope| {
-            let reader = scope.spawn(|| history.read_ahead(|| are_found.load(Relaxed)));
-            let blamed = session.repo.blame(value, path, *first, *last);
-            are_found.store(true, Relaxed);
-            // A damaged snapshot unwinds the stack with a value that the caller has to see.
-            reader.join().unwrap_or_else(|cause| resume_unwind(cause));
-            blamed
-        });
-        for line in blamed? {
+        let range = LineRange {
+            first: *first,
+            last: *last,
+        };
+        for line in blame_and_read_ahead(session, value, path, range, history)? {
             if let Some(asked) = wanted.get(&line.number) {
                 add_line(&mut found, path, *asked, line);
             }
@@ -418,10 +423,32 @@ fn origins_of_lines(
     }
     if !unknown.is_empty() {
         let mut origin = Origin::of(None);
-        unknown.into_iter().for_each(|line| origin.add(line));
+        for line in unknown {
+            origin.add(line);
+        }
         found.push(origin);
     }
     Ok(found)
+}
+
+/// Runs `git blame`, and reads the history of decisions meanwhile. A slow blame means old lines,
+/// and old lines need more of the history.
+fn blame_and_read_ahead(
+    session: &Session,
+    value: Oid,
+    path: &str,
+    lines: LineRange,
+    history: &mut History<'_>,
+) -> Result<Vec<BlamedLine>> {
+    let is_done = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        let reader = scope.spawn(|| history.read_ahead(|| is_done.load(Relaxed)));
+        let blamed = session.repo.blame(value, path, lines.first, lines.last);
+        is_done.store(true, Relaxed);
+        // A damaged snapshot unwinds the stack with a value that the caller has to see.
+        reader.join().unwrap_or_else(|cause| resume_unwind(cause));
+        Ok(blamed?)
+    })
 }
 
 /// Adds a line to the origin with its commit.
@@ -433,7 +460,9 @@ fn add_line(origins: &mut Vec<Origin>, path: &str, asked: usize, line: BlamedLin
     }
     let mut origin = Origin::of(Some(line.commit));
     origin.add(asked);
-    origin.moved_from = (line.path != path).then_some(line.path);
+    if line.path != path {
+        origin.moved_from = Some(line.path);
+    }
     origin.text = Some(line.text);
     origins.push(origin);
 }

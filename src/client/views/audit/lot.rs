@@ -8,13 +8,21 @@ use crate::id::{Digest, EntryId};
 /// a line. The decisions with the lowest numbers are drawn. So a decision's number does not depend
 /// on the others.
 pub(super) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryId> {
-    let number =
-        |id: &EntryId| Digest::of(format!("git-quorum sample v1\n{seed}\n{id}\n").as_bytes());
-    let mut numbers: Vec<_> = decisions.iter().map(|id| (number(id), *id)).collect();
+    let mut numbers: Vec<_> = decisions
+        .iter()
+        .map(|id| (lot_number(seed, *id), *id))
+        .collect();
     numbers.sort_unstable();
     numbers.truncate(size);
-    let is_drawn = |id: &&EntryId| numbers.iter().any(|(_, drawn)| drawn == *id);
-    decisions.iter().filter(is_drawn).copied().collect()
+    decisions
+        .iter()
+        .copied()
+        .filter(|id| numbers.iter().any(|(_, drawn)| drawn == id))
+        .collect()
+}
+
+fn lot_number(seed: &str, id: EntryId) -> Digest {
+    Digest::of(format!("git-quorum sample v1\n{seed}\n{id}\n").as_bytes())
 }
 
 #[cfg(test)]

@@ -14,9 +14,9 @@ use super::proposal::ProposalState;
 use super::verify::{Verify, audited_values, view_violation};
 use crate::audit::{Policy, Verification, decisions_about};
 use crate::charter::{Charter, Member, MemberKind, RefName};
-use crate::client::actions::propose::choose_ref;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
+use crate::client::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole};
 use crate::client::time::rfc3339;
 use crate::client::{Context, NextStep};
@@ -75,7 +75,11 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Re
     check_whole(&repo)?;
     let session = Session::open_afresh(repo, context, None)?;
     let report = report_of(&session, request)?;
-    let next = (!report.violations.is_empty()).then_some(NextStep::Verify);
+    let next = if report.violations.is_empty() {
+        None
+    } else {
+        Some(NextStep::Verify)
+    };
     let earlier = session.note_on_earlier_ledger()?;
     let notes = session.notes.into_iter().chain(earlier);
     Ok(Answer::yes(report).next(next).notes(notes))
@@ -84,9 +88,10 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Re
 /// Makes the report of a ledger that was read afresh.
 pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     session.check_complete()?;
-    let name = request.name.as_deref();
-    let name = name.map(|name| choose_ref(session, Some(name)));
-    let name = name.transpose()?;
+    let name = match &request.name {
+        Some(asked) => Some(choose_ref(session, Some(asked))?),
+        None => None,
+    };
     let tally = &session.loaded.tally;
     let history = History::new(tally);
     let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
@@ -96,15 +101,13 @@ pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     let unexplained = unexplained_moves(tally);
     let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
-    let subject_of = |id| tally.proposal(id).map(|proposal| &proposal.slot.subject);
-    // A decision without a moment cannot be placed, so it belongs to every period.
-    let is_in = |moment: Option<Moment>| moment.is_none_or(|moment| period.contains(moment));
     let mut rows = Vec::new();
     let (mut other_refs, mut outside_period) = (0, 0);
     for (place, found) in all.iter().enumerate() {
-        if !subject_of(found.proposal).is_some_and(is_asked) {
+        let proposal = tally.proposal(found.proposal);
+        if !proposal.is_some_and(|proposal| is_asked(&proposal.slot.subject)) {
             other_refs += 1;
-        } else if !is_in(found.moment) {
+        } else if !belongs_to(&period, found.moment) {
             outside_period += 1;
         } else {
             rows.extend(maker.row(place.saturating_add(1), found));
@@ -112,7 +115,7 @@ pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     }
 
     let undecided = undecided(session, |id, subject| {
-        is_asked(subject) && is_in(history.of_entry(id))
+        is_asked(subject) && belongs_to(&period, history.of_entry(id))
     })?;
     let changes: Vec<_> = changes(&rows).map(|row| row.dossier.proposal).collect();
     let sample = request.sample.as_ref().map(|(size, seed)| Sample {
@@ -172,6 +175,11 @@ pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     })
 }
 
+/// A decision without a moment cannot be placed, so it belongs to every period.
+fn belongs_to(period: &Period, moment: Option<Moment>) -> bool {
+    moment.is_none_or(|moment| period.contains(moment))
+}
+
 /// Whether the charter in force calls none of its members a person.
 fn has_no_person(tally: &Tally) -> bool {
     let charter = tally.dag().charter(tally.charter_in_force());
@@ -193,14 +201,13 @@ fn verified(session: &Session) -> Result<Verification> {
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let refs = audited_values(session, &request, &kept)?;
     let watcher = session.repo.watcher();
-    let progress = |done, of| watcher.at("Auditing decisions", done, Some(of));
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
     Ok(crate::audit::verify(
         tally,
         objects,
         refs,
         Policy::default(),
-        progress,
+        |done, of| watcher.at("Auditing decisions", done, Some(of)),
     ))
 }
 
@@ -271,7 +278,9 @@ fn unexplained_moves(tally: &Tally) -> Vec<UnexplainedMove> {
             };
             let before = values.get(&proposal.slot.base).copied();
             values.insert(id, change.to);
-            if let Some(decided) = before.filter(|decided| *decided != change.from) {
+            if let Some(decided) = before
+                && decided != change.from
+            {
                 found.push(UnexplainedMove {
                     name: name.clone(),
                     decided,
@@ -291,20 +300,23 @@ fn undecided(
     is_wanted: impl Fn(EntryId, &Subject) -> bool,
 ) -> Result<Vec<Undecided>> {
     let tally = &session.loaded.tally;
-    let all = tally.proposals().filter_map(|proposal| {
-        let state = tally.state(proposal.id)?;
-        let is_listed =
-            !was_brought(tally, proposal.id) && is_wanted(proposal.id, &proposal.slot.subject);
-        is_listed.then_some((proposal, state))
-    });
-    let all: Vec<_> = all.collect();
+    let mut all = Vec::new();
+    for proposal in tally.proposals() {
+        if let Some(state) = tally.state(proposal.id)
+            && !was_brought(tally, proposal.id)
+            && is_wanted(proposal.id, &proposal.slot.subject)
+        {
+            all.push((proposal, state));
+        }
+    }
     let standing = session.ref_standing(all.iter().map(|(proposal, _)| proposal.id))?;
     let mut found: Vec<_> = all
         .into_iter()
         .map(|(proposal, state)| {
-            let state = match tally.is_withdrawn(proposal.id) {
-                true => ProposalState::Withdrawn,
-                false => session.proposal_state(proposal.id, state, &standing),
+            let state = if tally.is_withdrawn(proposal.id) {
+                ProposalState::Withdrawn
+            } else {
+                session.proposal_state(proposal.id, state, &standing)
             };
             Undecided {
                 proposal: proposal.id,

@@ -72,13 +72,11 @@ pub(super) struct Period {
 impl Period {
     /// Reads both ends as the caller names them.
     pub fn read(history: &History<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self> {
-        let read = |text: Option<&str>, is_end| {
-            let bound = text.map(|text| read_bound(history, text, is_end));
-            bound.transpose()
-        };
         Ok(Self {
-            from: read(from, false)?,
-            to: read(to, true)?,
+            from: from
+                .map(|text| read_bound(history, text, false))
+                .transpose()?,
+            to: to.map(|text| read_bound(history, text, true)).transpose()?,
         })
     }
 
@@ -116,8 +114,10 @@ fn read_bound(history: &History<'_>, text: &str, is_end: bool) -> Result<Bound> 
         Some(decision) => history.of_decision(decision),
         None => history.of_entry(id),
     };
-    let moment = moment.ok_or_else(|| Error::internal(format!("Entry {id} has no place.")))?;
-    Ok(Bound::Place(moment.place))
+    match moment {
+        Some(moment) => Ok(Bound::Place(moment.place)),
+        None => Err(Error::internal(format!("Entry {id} has no place."))),
+    }
 }
 
 #[cfg(test)]

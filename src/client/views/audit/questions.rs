@@ -25,28 +25,27 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
     let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
     let votes = decision.votes.iter().map(|vote| &vote.member.name);
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
-    let is_among = |group: &BTreeSet<MemberName>| names.iter().any(|name| group.contains(*name));
     let mut approving = dossier.reviews.iter().filter(|r| is_approval(r));
     let has_no_text = approving.all(ReviewFact::is_silent);
-    let holds = |question: &Question| match question {
+    let mut questions = Question::ALL.to_vec();
+    questions.retain(|question| match question {
         Question::OwnDomainOnly => {
             !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
         }
         Question::AgentsOnly => {
-            let is_agent = |kind| kind == Some(MemberKind::Agent);
-            !approvals.is_empty() && approvals.iter().all(|s| is_agent(s.kind))
+            !approvals.is_empty() && approvals.iter().all(|s| s.kind == Some(MemberKind::Agent))
         }
         Question::OneDomainOnly => domains.len() == 1,
         Question::NoReviewText => has_no_text,
         Question::Objection => last_reviews(dossier).any(|r| r.verdict == Verdict::Reject),
         Question::TakenBack => !dossier.taken_back_by().is_empty(),
-        Question::RemovedLater => is_among(&suspects.removed),
-        Question::Convicted => is_among(&suspects.convicted),
+        Question::RemovedLater => names.iter().any(|name| suspects.removed.contains(*name)),
+        Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
         Question::Rewrite => dossier.rewrite,
         // These need more than the dossier.
         Question::NotCompared | Question::UnexplainedStart => false,
-    };
-    Question::ALL.into_iter().filter(holds).collect()
+    });
+    questions
 }
 
 fn is_approval(review: &ReviewFact) -> bool {
@@ -65,16 +64,16 @@ fn last_reviews(dossier: &Dossier) -> impl Iterator<Item = &ReviewFact> {
 
 /// Lists the decisions that each question finds.
 pub(super) fn exceptions(rows: &[DecisionRow]) -> Vec<Exception> {
-    let about = |question: Question| Exception {
-        question,
-        text: question.meaning(),
-        decisions: rows
-            .iter()
-            .filter(|row| row.exceptions.contains(&question))
-            .map(|row| row.dossier.proposal)
-            .collect(),
-    };
-    Question::ALL.into_iter().map(about).collect()
+    let mut exceptions = Vec::new();
+    for question in Question::ALL {
+        let affected = rows.iter().filter(|row| row.exceptions.contains(&question));
+        exceptions.push(Exception {
+            question,
+            text: question.meaning(),
+            decisions: affected.map(|row| row.dossier.proposal).collect(),
+        });
+    }
+    exceptions
 }
 
 /// Counts who approved whose proposals. Several approvals of one proposal count once.
@@ -93,13 +92,15 @@ pub(super) fn approval_matrix(rows: &[DecisionRow]) -> Vec<ApprovalPair> {
             *silent += usize::from(is_silent);
         }
     }
-    let pair = |((approver, author), (approved, silent))| ApprovalPair {
-        approver,
-        author,
-        approved,
-        silent,
-    };
-    pairs.into_iter().map(pair).collect()
+    pairs
+        .into_iter()
+        .map(|((approver, author), (approved, silent))| ApprovalPair {
+            approver,
+            author,
+            approved,
+            silent,
+        })
+        .collect()
 }
 
 /// Sums up the time from proposals to decisions. `None` without decisions.

@@ -137,16 +137,18 @@ impl<'a> RowMaker<'a> {
             exceptions.push(Question::UnexplainedStart);
         }
         exceptions.sort_unstable();
-        let certificate = self
-            .with_certificates
-            .then(|| certificate_text(self.tally, id));
+        let certificate = if self.with_certificates {
+            certificate_text(self.tally, id)
+        } else {
+            None
+        };
         Some(DecisionRow {
             number,
             landed: self.has_landed(found.decision.proposal),
             commits: self.commits.get(&id).copied().unwrap_or_default(),
             problem,
             exceptions,
-            certificate: certificate.flatten(),
+            certificate,
             dossier,
         })
     }

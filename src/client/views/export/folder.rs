@@ -10,6 +10,7 @@ use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
 use crate::client::error::{Error, Result};
+use crate::client::file::folder_of;
 use crate::client::{Code, NextStep};
 use crate::id::Digest;
 
@@ -44,9 +45,7 @@ impl NewFolder {
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(Error::file(path, error)),
         }
-        let parent = target.parent();
-        let parent = parent.filter(|folder| !folder.as_os_str().is_empty());
-        let parent = parent.unwrap_or(Path::new("."));
+        let parent = folder_of(&target);
         // Only within one file system can a folder be moved as a whole.
         let staging = tempfile::tempdir_in(parent).map_err(|error| Error::file(parent, error))?;
         Ok(Self {
@@ -59,13 +58,7 @@ impl NewFolder {
     /// Writes a file. The parts of its name are separated by slashes.
     pub fn write(&mut self, name: &str, content: &[u8]) -> Result<()> {
         let path = self.staging.path().join(name);
-        let written = || {
-            std::fs::create_dir_all(path.parent().unwrap_or(&path))?;
-            let mut file = File::create_new(&path)?;
-            file.write_all(content)?;
-            file.sync_all()
-        };
-        written().map_err(|error| Error::file(&path, error))?;
+        write_durably(&path, content).map_err(|error| Error::file(&path, error))?;
         let file = FileDigest {
             bytes: content.len() as u64,
             sha256: Digest::of(content),
@@ -105,4 +98,11 @@ impl NewFolder {
         let _ = self.staging.keep();
         Ok(())
     }
+}
+
+fn write_durably(path: &Path, content: &[u8]) -> std::io::Result<()> {
+    std::fs::create_dir_all(path.parent().unwrap_or(path))?;
+    let mut file = File::create_new(path)?;
+    file.write_all(content)?;
+    file.sync_all()
 }

@@ -117,14 +117,15 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
     })?;
     folder.write("README.txt", README.as_bytes())?;
     folder.write("verify.sh", VERIFY.as_bytes())?;
-    let manifest = Manifest {
+    let contents = Manifest {
         about: "git-quorum evidence v1",
         ledger: session.ledger(),
         refs: &refs,
         files: folder.files(),
     };
-    let manifest = serde_json::to_string_pretty(&manifest);
-    let manifest = manifest.map_err(|error| Error::internal(error.to_string()))? + "\n";
+    let mut manifest = serde_json::to_string_pretty(&contents)
+        .map_err(|error| Error::internal(error.to_string()))?;
+    manifest.push('\n');
     folder.write("manifest.json", manifest.as_bytes())?;
     let view = Exported {
         folder: request.folder.clone(),
@@ -153,15 +154,16 @@ fn refs_of(session: &Session) -> Result<BTreeMap<String, Oid>> {
 
 fn charters_of(session: &Session, report: &Report) -> Result<Vec<CharterRecord>> {
     let dag = session.loaded.tally.dag();
-    let record = |period: &CharterPeriod| {
+    let mut records = Vec::new();
+    for period in &report.charters {
         let node = dag.charter(period.charter).ok_or_else(missing)?;
-        Ok(CharterRecord {
+        records.push(CharterRecord {
             period: period.clone(),
             digest: node.digest,
             text: node.charter.clone(),
-        })
-    };
-    report.charters.iter().map(record).collect()
+        });
+    }
+    Ok(records)
 }
 
 fn missing() -> Error {

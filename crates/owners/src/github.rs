@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use super::ownership::{
+use crate::ownership::{
     Effect, Owner, OwnerLine, Ownership, Place, Remark, Section, lines, split_pattern,
 };
-use super::paths::{Paths, Reach};
-use crate::charter::PathPatternError;
+use crate::paths::{Paths, Reach};
+use git_quorum_core::charter::PathPatternError;
 
 /// Reads the text of a file. Lines that GitHub skips are skipped, with a remark.
 pub fn parse(file: &str, text: &str) -> Ownership {

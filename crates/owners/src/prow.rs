@@ -3,11 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::ownership::{
+use crate::ownership::{
     Effect, Owner, OwnerLine, Ownership, Place, Remark, Section, SourceError, listed,
 };
-use super::paths::{Paths, Reach};
-use super::yaml::{self, Field, Value};
+use crate::paths::{Paths, Reach};
+use crate::yaml::{self, Field, Value};
 
 /// The name of the files.
 pub const OWNERS: &str = "OWNERS";
@@ -117,7 +117,13 @@ pub fn file_in(folder: &str) -> String {
 fn folders_above(folder: &str) -> impl Iterator<Item = &str> {
     let folders = std::iter::successors(Some(folder), |folder| match folder.rsplit_once('/') {
         Some((above, _)) => Some(above),
-        None => (!folder.is_empty()).then_some(""),
+        None => {
+            if folder.is_empty() {
+                None
+            } else {
+                Some("")
+            }
+        }
     });
     folders.skip(1)
 }
@@ -135,9 +141,11 @@ fn paths(folder: &str, ending: &str, is_flat: bool) -> Result<Paths, String> {
 
 /// Returns who may approve changes of files with this ending.
 fn owners_of(approvers: &[Approver], ending: &str) -> BTreeSet<Owner> {
-    let is_meant = |approver: &&Approver| ending.ends_with(&approver.ending);
-    let meant = approvers.iter().filter(is_meant);
-    meant.map(|approver| approver.owner.clone()).collect()
+    approvers
+        .iter()
+        .filter(|approver| ending.ends_with(&approver.ending))
+        .map(|approver| approver.owner.clone())
+        .collect()
 }
 
 fn refused(place: &Place, what: &str) -> SourceError {
@@ -163,17 +171,24 @@ fn named<'a>(fields: &'a [Field], name: &str) -> Option<&'a Field> {
 
 /// Returns the names in a field. Prow ignores upper and lower case, and an `@` before a name.
 fn names(file: &str, field: &Field) -> Result<Vec<String>, SourceError> {
-    let refused = |what| Err(refused(&Place::line(file, field.line), what));
+    let place = Place::line(file, field.line);
     let names = match &field.value {
         Value::Nothing => return Ok(Vec::new()),
         Value::List(names) => names,
-        Value::Text(_) | Value::Map(_) => return refused("this must be a list of names"),
+        Value::Text(_) | Value::Map(_) => {
+            return Err(refused(&place, "this must be a list of names"));
+        }
     };
     if names.iter().any(|name| name.len() > NAME_BYTES) {
-        return refused("this list has a name of more than 100 bytes");
+        return Err(refused(
+            &place,
+            "this list has a name of more than 100 bytes",
+        ));
     }
-    let plain = |name: &String| name.trim_start_matches('@').to_lowercase();
-    Ok(names.iter().map(plain).collect())
+    Ok(names
+        .iter()
+        .map(|name| name.trim_start_matches('@').to_lowercase())
+        .collect())
 }
 
 fn read_aliases(text: &str) -> Result<Aliases, SourceError> {
@@ -189,15 +204,21 @@ fn read_aliases(text: &str) -> Result<Aliases, SourceError> {
             return Err(refused(&place, "this must be a map of aliases"));
         }
     };
-    let alias = |field: &Field| -> Result<(String, Option<Owner>), SourceError> {
-        let (name, people) = (field.name.to_lowercase(), names(ALIASES, field)?);
-        let owner = (!people.is_empty()).then(|| Owner {
-            name: name.clone(),
-            people: listed(&people),
-        });
-        Ok((name, owner))
+    aliases.iter().map(read_alias).collect()
+}
+
+/// Returns the name of an alias and its owner. An alias without people has no owner.
+fn read_alias(field: &Field) -> Result<(String, Option<Owner>), SourceError> {
+    let name = field.name.to_lowercase();
+    let people = names(ALIASES, field)?;
+    if people.is_empty() {
+        return Ok((name, None));
+    }
+    let owner = Owner {
+        name: name.clone(),
+        people: listed(&people),
     };
-    aliases.iter().map(alias).collect()
+    Ok((name, Some(owner)))
 }
 
 impl Folder {
@@ -212,14 +233,10 @@ impl Folder {
             Some(Value::Map(options)) => options.as_slice(),
             _ => &[],
         };
-        let is_on = |name: &str| match named(options, name).map(|field| &field.value) {
-            Some(Value::Text(text)) => TRUE.contains(&text.as_str()),
-            _ => false,
-        };
         let mut folder = Self {
             approvers: Vec::new(),
-            is_alone: is_on("no_parent_owners"),
-            is_flat: is_on("auto_approve_unowned_subfolders"),
+            is_alone: is_on(options, "no_parent_owners"),
+            is_flat: is_on(options, "auto_approve_unowned_subfolders"),
         };
         if let Some(field) = named(&fields, "approvers") {
             folder.add(file, field, "", aliases)?;
@@ -228,9 +245,8 @@ impl Folder {
             return Ok(folder);
         };
         let place = Place::line(file, field.line);
-        let is_list = |field: &Field| matches!(&field.value, Value::List(list) if !list.is_empty());
         let mut plain = PLAIN.iter().filter_map(|name| named(&fields, name));
-        if plain.any(is_list) {
+        if plain.any(|field| matches!(&field.value, Value::List(list) if !list.is_empty())) {
             let text =
                 "Prow ignores filters in a file that has approvers, reviewers or labels too.";
             remarks.push(Remark::new(&place, Effect::LeftOut, text));
@@ -265,16 +281,19 @@ impl Folder {
         ending: &str,
         aliases: &Aliases,
     ) -> Result<(), SourceError> {
-        let owner = |name: String| match aliases.get(&name) {
-            Some(alias) => alias.clone(),
-            None => Some(Owner::named(&name)),
-        };
-        let owners = names(file, field)?.into_iter().filter_map(owner);
-        self.approvers.extend(owners.map(|owner| Approver {
-            ending: ending.to_owned(),
-            line: field.line,
-            owner,
-        }));
+        for name in names(file, field)? {
+            let owner = match aliases.get(&name) {
+                Some(Some(alias)) => alias.clone(),
+                // The alias lists nobody.
+                Some(None) => continue,
+                None => Owner::named(&name),
+            };
+            self.approvers.push(Approver {
+                ending: ending.to_owned(),
+                line: field.line,
+                owner,
+            });
+        }
         Ok(())
     }
 
@@ -290,14 +309,22 @@ impl Folder {
     /// Returns the endings for which this folder has approvers. Longer ones come later. `all` are
     /// its approvers with those of the folders above.
     fn endings<'a>(&self, all: &'a [Approver]) -> Vec<&'a str> {
-        let endings: BTreeSet<_> = all.iter().map(|one| one.ending.as_str()).collect();
-        let has_own = |ending: &&str| {
-            let mut own = self.approvers.iter();
-            own.any(|approver| ending.ends_with(&approver.ending))
-        };
-        let mut endings: Vec<_> = endings.into_iter().filter(has_own).collect();
+        let distinct: BTreeSet<_> = all.iter().map(|one| one.ending.as_str()).collect();
+        let mut endings = Vec::from_iter(distinct);
+        endings.retain(|ending| {
+            self.approvers
+                .iter()
+                .any(|own| ending.ends_with(&own.ending))
+        });
         endings.sort_by_key(|ending| ending.len());
         endings
+    }
+}
+
+fn is_on(options: &[Field], name: &str) -> bool {
+    match named(options, name).map(|field| &field.value) {
+        Some(Value::Text(text)) => TRUE.contains(&text.as_str()),
+        _ => false,
     }
 }
 

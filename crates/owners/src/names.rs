@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-use crate::charter::{MemberName, limits::NAME_BYTES};
+use git_quorum_core::charter::{MemberName, limits::NAME_BYTES};
 
 /// Names that are in use.
 #[derive(Debug, Default)]

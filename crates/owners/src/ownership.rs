@@ -7,8 +7,8 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::paths::Paths;
-use crate::charter::{RefPattern, limits};
+use crate::paths::Paths;
+use git_quorum_core::charter::{RefPattern, limits};
 
 /// How many names or places a sentence lists. The rest is counted.
 const LISTED: usize = 5;
@@ -17,16 +17,16 @@ const LISTED: usize = 5;
 #[derive(Debug, Default)]
 pub struct Ownership {
     /// Lists of lines. Each list asks for approvals by itself.
-    pub(super) sections: Vec<Section>,
+    pub(crate) sections: Vec<Section>,
     /// Rules for whole refs.
-    pub(super) refs: Vec<RefRules>,
+    pub(crate) refs: Vec<RefRules>,
     /// What is not read as its source means it.
-    pub(super) remarks: Vec<Remark>,
+    pub(crate) remarks: Vec<Remark>,
 }
 
 /// A list of lines, of which the last one that means a path decides about it.
 #[derive(Debug)]
-pub(super) struct Section {
+pub(crate) struct Section {
     /// The name. `None` if the file gives none.
     pub name: Option<String>,
     /// Whether the author of a change cannot approve it as an owner.
@@ -37,7 +37,7 @@ pub(super) struct Section {
 
 /// A line with a pattern and owners.
 #[derive(Debug)]
-pub(super) struct OwnerLine {
+pub(crate) struct OwnerLine {
     /// Where the line is.
     pub place: Place,
     /// The paths that the line means.
@@ -50,7 +50,7 @@ pub(super) struct OwnerLine {
 
 /// A user, a team, or an alias for several users.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Owner {
+pub(crate) struct Owner {
     /// The name, as the file has it.
     pub name: String,
     /// Whom an alias stands for. Empty for users and teams.
@@ -59,7 +59,7 @@ pub(super) struct Owner {
 
 /// What a ruleset asks for on some refs.
 #[derive(Debug)]
-pub(super) struct RefRules {
+pub(crate) struct RefRules {
     /// The ruleset.
     pub place: Place,
     /// The refs that a charter can name.
@@ -156,7 +156,11 @@ impl Owner {
         let rest = word.strip_prefix('@').unwrap_or(word);
         let is_email = rest.len() == word.len() && word.contains('@');
         let is_name = rest.len() < word.len() && !rest.is_empty();
-        (is_email || is_name).then(|| Self::named(word))
+        if is_email || is_name {
+            Some(Self::named(word))
+        } else {
+            None
+        }
     }
 
     /// A user or a team of this name.
@@ -196,7 +200,7 @@ impl Place {
     }
 
     /// Returns the place in words for a sentence about another place.
-    pub(super) fn seen_from(&self, other: &Self) -> String {
+    pub(crate) fn seen_from(&self, other: &Self) -> String {
         match self.line {
             Some(line) if self.file == other.file => format!("line {line}"),
             _ => self.to_string(),
@@ -215,7 +219,7 @@ impl fmt::Display for Place {
 
 impl Remark {
     /// A remark about a place.
-    pub(super) fn new(place: &Place, effect: Effect, text: impl Into<String>) -> Self {
+    pub(crate) fn new(place: &Place, effect: Effect, text: impl Into<String>) -> Self {
         Self {
             place: place.clone(),
             effect,
@@ -238,8 +242,7 @@ impl fmt::Display for Remark {
 
 /// Refuses text with control characters, which no pattern and no owner has. Names their line.
 pub fn check_characters(file: &str, text: &str) -> Result<(), SourceError> {
-    let is_bad = |c: char| c.is_control() && !"\n\t".contains(c);
-    let Some(at) = text.find(is_bad) else {
+    let Some(at) = text.find(|c: char| c.is_control() && !"\n\t".contains(c)) else {
         return Ok(());
     };
     let before = text.get(..at).unwrap_or_default();
@@ -250,7 +253,7 @@ pub fn check_characters(file: &str, text: &str) -> Result<(), SourceError> {
 }
 
 /// Returns the lines that are neither empty nor comments, without blanks around them.
-pub(super) fn lines<'a>(file: &str, text: &'a str) -> impl Iterator<Item = (Place, &'a str)> {
+pub(crate) fn lines<'a>(file: &str, text: &'a str) -> impl Iterator<Item = (Place, &'a str)> {
     let numbered = (1..).zip(text.lines().map(str::trim));
     let kept = numbered.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     kept.map(move |(number, line)| (Place::line(file, number), line))
@@ -265,7 +268,7 @@ pub fn count_patterns(text: &str) -> (usize, usize) {
 
 /// Splits a line into its pattern and the rest. A backslash keeps the blank behind it in the
 /// pattern.
-pub(super) fn split_pattern(line: &str) -> (String, &str) {
+pub(crate) fn split_pattern(line: &str) -> (String, &str) {
     let mut pattern = String::new();
     let mut chars = line.char_indices();
     while let Some((at, c)) = chars.next() {
@@ -285,9 +288,9 @@ pub(super) fn split_pattern(line: &str) -> (String, &str) {
 }
 
 /// Joins the first few texts, and counts the rest.
-pub(super) fn listed<T: fmt::Display>(items: &[T]) -> String {
-    let shown = items.iter().take(LISTED).map(ToString::to_string);
-    let shown = shown.collect::<Vec<_>>().join(", ");
+pub(crate) fn listed<T: fmt::Display>(items: &[T]) -> String {
+    let first: Vec<_> = items.iter().take(LISTED).map(ToString::to_string).collect();
+    let shown = first.join(", ");
     match items.len().saturating_sub(LISTED) {
         0 => shown,
         more => format!("{shown} and {more} more"),

@@ -3,7 +3,7 @@
 //! Knows no dialect. Compares sets of paths, because a later line can take paths away from an
 //! earlier one.
 
-use crate::charter::{PathPattern, PathPatternError, wildcard};
+use git_quorum_core::charter::{PathPattern, PathPatternError, wildcard};
 
 /// The most `**` of a set that can be found to lie in another one. Each doubles the work.
 const OPEN_PARTS: usize = 4;
@@ -50,7 +50,7 @@ impl Paths {
     pub fn new(path: &str, is_anchored: bool, reach: Reach) -> Result<Self, PathPatternError> {
         let mut meant = Vec::new();
         if !is_anchored {
-            push(&mut meant, Part::AnyDepth);
+            add_part(&mut meant, Part::AnyDepth);
         }
         // At its end `**` means everything in the folder before it.
         let (names, reach) = match path.strip_suffix("**") {
@@ -59,13 +59,13 @@ impl Paths {
             _ => (Some(path), reach),
         };
         for name in names.into_iter().flat_map(|names| names.split('/')) {
-            push(&mut meant, Part::parse(name));
+            add_part(&mut meant, Part::parse(name));
         }
         if reach == Reach::Folder {
-            push(&mut meant, Part::Name("*".to_owned()));
+            add_part(&mut meant, Part::Name("*".to_owned()));
         }
         if reach != Reach::File {
-            push(&mut meant, Part::AnyDepth);
+            add_part(&mut meant, Part::AnyDepth);
         }
         let likely = match meant.as_slice() {
             [file @ .., Part::AnyDepth] if file.last().is_some_and(Part::looks_like_a_file) => {
@@ -93,9 +93,13 @@ impl Paths {
 
     /// Whether this line means everything that the other one means. `false` if that is not certain.
     pub fn cover(&self, other: &Self) -> bool {
-        let covers =
-            |reading: &Vec<Part>| wildcard(&self.meant, reading, Part::is_any, Part::covers);
-        !other.readings.is_empty() && other.readings.iter().all(covers)
+        if other.readings.is_empty() {
+            return false;
+        }
+        other
+            .readings
+            .iter()
+            .all(|reading| wildcard(&self.meant, reading, Part::is_any, Part::covers))
     }
 
     /// Whether both lines mean some path. `*.js` and `*.md` share none, because nobody calls a
@@ -134,20 +138,22 @@ impl Part {
 
     /// Whether this name matches everything that the other one matches.
     fn covers(&self, other: &Self) -> bool {
-        let fits = |a: &u8, b: &u8| *b != b'*' && (*a == b'?' || a == b);
-        match (self, other) {
-            (Self::Name(a), Self::Name(b)) => wildcard(a.as_bytes(), b.as_bytes(), is_star, fits),
-            _ => false,
-        }
+        let (Self::Name(ours), Self::Name(theirs)) = (self, other) else {
+            return false;
+        };
+        wildcard(ours.as_bytes(), theirs.as_bytes(), is_star, |a, b| {
+            *b != b'*' && (*a == b'?' || a == b)
+        })
     }
 
     /// Whether something matches both names. Upper and lower case are the same, as in a charter.
     fn meets(&self, other: &Self) -> bool {
-        let fits = |a: &u8, b: &u8| *a == b'?' || *b == b'?' || a.eq_ignore_ascii_case(b);
-        match (self, other) {
-            (Self::Name(a), Self::Name(b)) => meet(a.as_bytes(), b.as_bytes(), is_star, fits),
-            _ => false,
-        }
+        let (Self::Name(ours), Self::Name(theirs)) = (self, other) else {
+            return false;
+        };
+        meet(ours.as_bytes(), theirs.as_bytes(), is_star, |a, b| {
+            *a == b'?' || *b == b'?' || a.eq_ignore_ascii_case(b)
+        })
     }
 
     fn as_str(&self) -> &str {
@@ -163,7 +169,7 @@ fn is_star(byte: &u8) -> bool {
 }
 
 /// Adds a part. `**` moves behind each `*`, so that equal sets have equal parts.
-fn push(parts: &mut Vec<Part>, part: Part) {
+fn add_part(parts: &mut Vec<Part>, part: Part) {
     let is_open = parts.last() == Some(&Part::AnyDepth);
     let is_star = part.as_str() == "*";
     if is_open && is_star {
@@ -187,8 +193,7 @@ fn pattern_text(parts: &[Part]) -> String {
     if names.is_empty() {
         return "**".to_owned();
     }
-    let body: Vec<_> = names.iter().map(Part::as_str).collect();
-    let body = body.join("/");
+    let body = names.iter().map(Part::as_str).collect::<Vec<_>>().join("/");
     let start = if is_anchored {
         "/"
     } else if names.len() > 1 || body.starts_with(['!', '#']) {
@@ -210,13 +215,14 @@ fn readings(parts: &[Part]) -> Vec<Vec<Part>> {
     for part in parts {
         if *part == Part::AnyDepth {
             let one_or_more = [Part::Name("*".to_owned()), Part::AnyDepth];
-            let longer = |reading: &Vec<Part>| [reading.as_slice(), &one_or_more].concat();
-            let longer: Vec<_> = readings.iter().map(longer).collect();
-            readings.extend(longer);
+            for mut longer in readings.clone() {
+                longer.extend_from_slice(&one_or_more);
+                readings.push(longer);
+            }
         } else {
-            readings
-                .iter_mut()
-                .for_each(|reading| reading.push(part.clone()));
+            for reading in &mut readings {
+                reading.push(part.clone());
+            }
         }
     }
     readings
@@ -233,11 +239,10 @@ fn meet<T>(a: &[T], b: &[T], is_any: impl Fn(&T) -> bool, fits: impl Fn(&T, &T) 
     }
     // Each list has an item that can stand for the middle of the other one. So only the items
     // before the first and behind the last of these must fit.
-    let is_open = |(a, b): &(&T, &T)| is_any(a) || is_any(b);
-    let is_last = |pair: &(&T, &T)| is_open(pair) || !fits(pair.0, pair.1);
-    let start = a.iter().zip(b).find(is_last);
-    let end = a.iter().rev().zip(b.iter().rev()).find(is_last);
-    [start, end].iter().flatten().all(is_open)
+    let is_fixed = |(a, b): &(&T, &T)| !is_any(a) && !is_any(b);
+    let start = a.iter().zip(b).take_while(is_fixed);
+    let end = a.iter().rev().zip(b.iter().rev()).take_while(is_fixed);
+    start.chain(end).all(|(a, b)| fits(a, b))
 }
 
 #[cfg(test)]

@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::ownership::{
+use crate::ownership::{
     Effect, Owner, OwnerLine, Ownership, Place, Remark, Section, lines, split_pattern,
 };
-use super::paths::{Paths, Reach};
-use crate::charter::PathPatternError;
+use crate::paths::{Paths, Reach};
+use git_quorum_core::charter::PathPatternError;
 
 /// The first line of a section, such as `^[Docs][2] @writers`.
 #[derive(Debug)]
@@ -112,10 +112,7 @@ impl Heading {
         let text = optional.unwrap_or(line).strip_prefix('[')?;
         let (name, rest) = text.split_once(']')?;
         let (count, rest) = split_count(rest);
-        // GitLab reads owners up to the first character that no name has, such as `#`.
-        let is_end =
-            |c: char| !(c.is_ascii_alphanumeric() || "@_.-/".contains(c) || c.is_whitespace());
-        let owners = rest.split(is_end).next().unwrap_or_default();
+        let owners = rest.split(ends_owners).next().unwrap_or_default();
         Some(Self {
             place: None,
             name: Some(name.to_owned()),
@@ -124,6 +121,11 @@ impl Heading {
             owners: owners.split_whitespace().filter_map(Owner::parse).collect(),
         })
     }
+}
+
+/// GitLab reads owners up to the first character that no name has, such as `#`.
+fn ends_owners(c: char) -> bool {
+    !(c.is_ascii_alphanumeric() || "@_.-/".contains(c) || c.is_whitespace())
 }
 
 /// Reads the number of approvals behind a name, such as `[2]`, and returns what follows it.

@@ -15,11 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::names::{Names, plain};
-use super::ownership::{
+use crate::names::{Names, plain};
+use crate::ownership::{
     Effect, Owner, OwnerLine, Ownership, Place, RefRules, Remark, Section, listed,
 };
-use crate::charter::{
+use git_quorum_core::charter::{
     Charter, Condition, Holders, MemberKind, MemberName, PathPattern, RefPattern, limits,
 };
 
@@ -84,8 +84,9 @@ struct Compiler<'a> {
 
 /// Compiles what files of owners say. `in_force` is the charter that the draft starts from.
 pub fn compile(ownership: Ownership, in_force: Option<&Charter>, exact: bool) -> Draft {
-    let known = in_force.map(|charter| charter.rules().conditions());
-    let known = known.into_iter().flatten();
+    let known = in_force
+        .into_iter()
+        .flat_map(|charter| charter.rules().conditions());
     let mut compiler = Compiler {
         in_force,
         exact,
@@ -125,12 +126,14 @@ impl Section {
     /// Returns the lines that decide about some path: no single later line means all of their
     /// paths.
     fn live_lines(&self) -> Vec<&OwnerLine> {
-        let is_live = |(at, line): &(usize, &OwnerLine)| {
-            let mut later = self.lines.iter().skip(at + 1);
-            !later.any(|later| later.paths.cover(&line.paths))
-        };
-        let live = self.lines.iter().enumerate().filter(is_live);
-        live.map(|(_, line)| line).collect()
+        let mut live = Vec::new();
+        for (at, line) in self.lines.iter().enumerate() {
+            let mut later_lines = self.lines.iter().skip(at + 1);
+            if !later_lines.any(|later| later.paths.cover(&line.paths)) {
+                live.push(line);
+            }
+        }
+        live
     }
 }
 
@@ -181,8 +184,10 @@ impl Compiler<'_> {
                     continue;
                 }
             }
-            let same = |group: &&mut Group<'_>| group.first.asks_for_the_same_as(line);
-            match groups.iter_mut().find(same) {
+            let same = groups
+                .iter_mut()
+                .find(|group| group.first.asks_for_the_same_as(line));
+            match same {
                 Some(group) => group.lines.push(line),
                 None => groups.push(Group::of(line)),
             }
@@ -211,8 +216,8 @@ impl Compiler<'_> {
     }
 
     fn add_refs(&mut self, rules: &RefRules) {
-        let refs: BTreeSet<_> = rules.refs.iter().cloned().collect();
-        let refs: Vec<_> = refs.into_iter().collect();
+        let distinct: BTreeSet<_> = rules.refs.iter().cloned().collect();
+        let refs = Vec::from_iter(distinct);
         self.draft.protect.extend(refs.iter().cloned());
         // An empty list means all protected refs. So no ref of the source loses its rules.
         let scope = if rules.is_partial { Vec::new() } else { refs };
@@ -282,18 +287,13 @@ impl Compiler<'_> {
             Holders::Kind(_) => &rules.checks,
             Holders::Member(_) | Holders::Role(_) => &rules.requirements,
         };
-        let is_same = |known: &&Condition| {
-            let name = known.name.clone();
-            **known
-                == Condition {
-                    name,
-                    ..condition.clone()
-                }
-        };
-        let Some(known) = known.iter().find(is_same) else {
+        let Some(same) = known
+            .iter()
+            .find(|old| is_same_but_for_name(old, condition))
+        else {
             return false;
         };
-        let text = format!("The charter in force has this already, as {}.", known.name);
+        let text = format!("The charter in force has this already, as {}.", same.name);
         self.remark(place, Effect::Covered, text);
         true
     }
@@ -355,8 +355,9 @@ impl Compiler<'_> {
             self.draft.to_do.push(text.to_owned());
         }
         self.check_limits();
-        let place = |remark: &Remark| (remark.place.file.clone(), remark.place.line);
-        self.draft.remarks.sort_by_cached_key(place);
+        self.draft
+            .remarks
+            .sort_by_cached_key(|remark| (remark.place.file.clone(), remark.place.line));
         self.draft
     }
 
@@ -364,9 +365,9 @@ impl Compiler<'_> {
         let draft = &self.draft;
         let known = self.in_force.map_or(0, |c| c.rules().conditions().count());
         let conditions = known + draft.requirements.len() + draft.checks.len();
-        let known = self.in_force.map_or(&[][..], Charter::protected);
-        let protected = draft.protect.iter().chain(known);
-        let protected = protected.collect::<BTreeSet<_>>().len();
+        let old_patterns = self.in_force.map_or(&[][..], Charter::protected);
+        let patterns: BTreeSet<_> = draft.protect.iter().chain(old_patterns).collect();
+        let protected = patterns.len();
         for (what, count, limit) in [
             ("requirements and checks", conditions, limits::CONDITIONS),
             ("patterns of protected refs", protected, limits::PROTECT),
@@ -378,6 +379,14 @@ impl Compiler<'_> {
             }
         }
     }
+}
+
+fn is_same_but_for_name(one: &Condition, other: &Condition) -> bool {
+    let renamed = Condition {
+        name: one.name.clone(),
+        ..other.clone()
+    };
+    *one == renamed
 }
 
 /// Joins the first texts of a list, and counts the others.
@@ -392,9 +401,8 @@ fn first(texts: &[String]) -> String {
 /// Says why a requirement for this line would ask for more than the line does. `None` if it would
 /// not.
 fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) -> Option<String> {
-    let takes_paths = |later: &&OwnerLine| !later.implies(line) && line.paths.meet(&later.paths);
     let takers: Vec<_> = later
-        .filter(takes_paths)
+        .filter(|later| !later.implies(line) && line.paths.meet(&later.paths))
         .map(|later| later.place.seen_from(&line.place))
         .collect();
     if !takers.is_empty() {
@@ -403,10 +411,13 @@ fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) 
             listed(&takers)
         ));
     }
-    line.paths.is_wider_in_a_charter().then(|| {
-        let pattern = line.paths.pattern();
-        format!("In a charter {pattern} also covers files in deeper folders")
-    })
+    if !line.paths.is_wider_in_a_charter() {
+        return None;
+    }
+    let pattern = line.paths.pattern();
+    Some(format!(
+        "In a charter {pattern} also covers files in deeper folders"
+    ))
 }
 
 /// Returns the part of an owner's name that is short and still tells who it is.
@@ -419,8 +430,8 @@ fn last_name(owner: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{github, ruleset};
     use super::*;
+    use crate::{github, ruleset};
 
     /// The requirements, each with its role and patterns, and the remarks.
     fn compiled(text: &str, exact: bool) -> (Vec<String>, Vec<String>) {

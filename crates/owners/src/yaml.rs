@@ -111,10 +111,11 @@ impl<'a> Reader<'a> {
     /// Takes the next line if it has this indentation.
     fn next_at(&mut self, indent: usize) -> Option<Line<'a>> {
         let (first, rest) = self.0.split_first()?;
-        (first.indent == indent).then(|| {
-            self.0 = rest;
-            *first
-        })
+        if first.indent != indent {
+            return None;
+        }
+        self.0 = rest;
+        Some(*first)
     }
 
     /// Refuses a next line that is indented more than the lines before it.

@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use super::ownership::{Effect, Ownership, Place, RefRules, Remark, SourceError};
-use crate::charter::RefPattern;
+use crate::ownership::{Effect, Ownership, Place, RefRules, Remark, SourceError};
+use git_quorum_core::charter::RefPattern;
 
 /// Rules, and parameters of rules, that every charter has without saying so.
 const COVERED: [(&str, &str); 8] = [
@@ -97,7 +97,9 @@ pub fn parse(
         },
     };
     reader.read_refs(&ruleset.conditions.ref_name, folder, default_branch);
-    if let Some(state) = ruleset.enforcement.filter(|state| state != "active") {
+    if let Some(state) = ruleset.enforcement
+        && state != "active"
+    {
         let text = format!("GitHub does not enforce this ruleset. Its state is {state:?}.");
         reader.remark(Effect::Stricter, text);
     }
@@ -138,12 +140,13 @@ impl Reader {
                 name => protected(name),
             };
             let Some((pattern, is_wider)) = found else {
-                let text = match name.as_str() {
+                let problem = match name.as_str() {
                     "~DEFAULT_BRANCH" => "The default branch is not known here.".to_owned(),
                     name => format!("No pattern of a charter covers the refs {name:?}."),
                 };
                 let text = format!(
-                    "{text} Protect these refs by hand. Until then the rules are for all protected refs."
+                    "{problem} Protect these refs by hand. Until then the rules are for all \
+                     protected refs."
                 );
                 self.remark(Effect::Laxer, text);
                 self.rules.is_partial = true;
@@ -177,12 +180,10 @@ impl Reader {
                     self.rules.wants_owners |= wanted;
                 }
                 ("required_status_checks", Value::Array(checks)) => {
-                    let name = |check: &Value| Some(check.get("context")?.as_str()?.to_owned());
-                    self.rules.checks.extend(checks.iter().filter_map(name));
-                    let has_app = |check: &Value| {
-                        !matches!(check.get("integration_id"), None | Some(Value::Null))
-                    };
-                    if checks.iter().any(has_app) {
+                    self.rules
+                        .checks
+                        .extend(checks.iter().filter_map(name_of_check));
+                    if checks.iter().any(is_bound_to_app) {
                         let text =
                             "integration_id: Every member of the kind ci may report a check.";
                         self.remark(Effect::Laxer, text);
@@ -206,6 +207,14 @@ impl Reader {
             ),
         }
     }
+}
+
+fn name_of_check(check: &Value) -> Option<String> {
+    Some(check.get("context")?.as_str()?.to_owned())
+}
+
+fn is_bound_to_app(check: &Value) -> bool {
+    !matches!(check.get("integration_id"), None | Some(Value::Null))
 }
 
 /// Returns a whole number, which some tools write as `2.0` or `"2"`.
