@@ -4,14 +4,14 @@
 //! Commands heed it, or refuse it in words. Hooks must never do that, because their variables can
 //! come from whoever pushes. They open the repository that git names ([`Repo::open`]).
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use super::discover;
-use super::environment::Environment;
-use super::git::{self, GitCommand};
-use super::settings::all_settings;
-use super::settings_cache::SettingsCache;
+use super::process::environment::Environment;
+use super::process::git::{self, GitCommand};
+use super::settings::cache::SettingsCache;
+use super::settings::config::all_settings;
 use super::text::clean_text;
 use super::{Repo, RepoError};
 
@@ -100,10 +100,11 @@ impl Repo {
         env.set_aside(set_aside.iter().map(|(_, setting)| setting.name()));
 
         // Nearly every command needs the settings too. So git lists them at the same time.
-        let git = |name| with(GitCommand::new(&env, start, name), &said);
+        let config = with_variables(GitCommand::new(&env, start, "config"), &said);
+        let rev_parse = with_variables(GitCommand::new(&env, start, "rev-parse"), &said);
         let (found, settings) = std::thread::scope(|scope| {
-            let settings = scope.spawn(|| all_settings(git("config")));
-            (discover::find(git("rev-parse"), start), settings.join())
+            let settings = scope.spawn(|| all_settings(config));
+            (discover::find(rev_parse, start), settings.join())
         });
         let mut found = found?;
         if env.dropped(WORK_TREE).is_some()
@@ -130,23 +131,13 @@ impl Repo {
     }
 
     /// Refuses variables that lead git to objects or refs outside the repository. Ignoring them
-    /// would answer for something else than the user means.
+    /// would give an answer about another repository than the user means.
     fn check_variables(&self, start: &Path) -> Result<(), RepoError> {
-        let is_one_of = |value: &OsStr, own: &[PathBuf]| {
-            let named = start.join(value).canonicalize().ok();
-            named.is_some() && own.iter().any(|path| path.canonicalize().ok() == named)
-        };
         // Git sets these variables itself for the hooks of a push.
         let quarantine = self.quarantine();
         let common = [self.git_dir().to_owned()];
         let mut objects = vec![self.git_dir().join("objects")];
         objects.extend(quarantine.clone());
-        let is_own = |name: &str, value: &OsStr| match name {
-            "GIT_COMMON_DIR" => is_one_of(value, &common),
-            "GIT_OBJECT_DIRECTORY" => is_one_of(value, &objects),
-            "GIT_ALTERNATE_OBJECT_DIRECTORIES" => value.is_empty() || quarantine.is_some(),
-            _ => value.is_empty(),
-        };
         let names = [
             "GIT_COMMON_DIR",
             "GIT_OBJECT_DIRECTORY",
@@ -155,7 +146,16 @@ impl Repo {
             "GIT_REFERENCE_BACKEND",
         ];
         for name in names {
-            if let Some(value) = self.env.dropped(name).filter(|value| !is_own(name, value)) {
+            let Some(value) = self.env.dropped(name) else {
+                continue;
+            };
+            let is_own = match name {
+                "GIT_COMMON_DIR" => is_one_of(&start.join(value), &common),
+                "GIT_OBJECT_DIRECTORY" => is_one_of(&start.join(value), &objects),
+                "GIT_ALTERNATE_OBJECT_DIRECTORIES" => value.is_empty() || quarantine.is_some(),
+                _ => value.is_empty(),
+            };
+            if !is_own {
                 return Err(RepoError::Variable {
                     name,
                     value: clean_text(&value.to_string_lossy()),
@@ -164,6 +164,16 @@ impl Repo {
         }
         Ok(())
     }
+}
+
+/// Returns whether a path exists and leads to the same place as one of `places`.
+fn is_one_of(path: &Path, places: &[PathBuf]) -> bool {
+    let Ok(named) = path.canonicalize() else {
+        return false;
+    };
+    places
+        .iter()
+        .any(|place| place.canonicalize().is_ok_and(|real| real == named))
 }
 
 /// Returns the settings that the user made for this command, in the order in which git heeds them.
@@ -181,25 +191,29 @@ fn settings_of_user(
     if variables.is_empty() {
         return Ok(Vec::new());
     }
-    let command = with(
-        with(GitCommand::new(env, start, "config"), said),
-        &variables,
-    );
-    let output = command.args(["--null", "--show-scope", "--list"]).run()?;
+    let config = with_variables(GitCommand::new(env, start, "config"), said);
+    let output = with_variables(config, &variables)
+        .args(["--null", "--show-scope", "--list"])
+        .run()?;
     let listed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
     let words: Vec<_> = listed.split(|b| *b == 0).collect();
-    let pairs = words.chunks(2).map(|pair| match pair {
-        [scope, setting] => Ok((*scope, *setting)),
-        _ => Err(git::unreadable("config", listed)),
-    });
-    let pairs: Vec<_> = pairs.collect::<Result<_, _>>()?;
-    let of_command = pairs.into_iter().filter(|(scope, _)| *scope == b"command");
-    Ok(of_command.map(|(_, text)| Setting::parse(text)).collect())
+    let mut settings = Vec::new();
+    for pair in words.chunks(2) {
+        let [scope, text] = pair else {
+            return Err(git::unreadable("config", listed).into());
+        };
+        if *scope == b"command" {
+            settings.push(Setting::parse(text));
+        }
+    }
+    Ok(settings)
 }
 
-fn with(command: GitCommand, variables: &[(&str, OsString)]) -> GitCommand {
-    let set = |command: GitCommand, (name, value): &(&str, OsString)| command.env(name, value);
-    variables.iter().fold(command, set)
+fn with_variables(mut command: GitCommand, variables: &[(&str, OsString)]) -> GitCommand {
+    for (name, value) in variables {
+        command = command.env(name, value);
+    }
+    command
 }
 
 /// Returns what becomes of a setting. Returns `None` if it means nothing to commands of this

@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use super::cause::Cause;
 use super::error::RepoError;
-use super::git::{self, GitCommand, Output};
+use super::process::cause::Cause;
+use super::process::git::{self, GitCommand, Output};
 use super::text::clean_text;
 use crate::id::ObjectFormat;
 
@@ -39,25 +39,25 @@ pub(super) fn find(rev_parse: GitCommand, start: &Path) -> Result<Found, RepoErr
     if !output.status.success() {
         return Err(not_found(&output, start));
     }
-    let answer = || git::unreadable("rev-parse", &output.stdout);
-    let text = output.stdout.strip_suffix(b"\n").ok_or_else(answer)?;
+    let Some(text) = output.stdout.strip_suffix(b"\n") else {
+        return Err(git::unreadable("rev-parse", &output.stdout).into());
+    };
     let lines: Vec<&[u8]> = text.split(|b| *b == b'\n').collect();
-    let (format, bare, common_dir, own_dir, top) = match lines.as_slice() {
+    let (format, bare, common_dir, own_dir, way_up) = match lines.as_slice() {
         [format, bare, common, own] => (format, bare, common, own, None),
-        [format, bare, common, own, top] => (format, bare, common, own, Some(top)),
-        lines => {
-            let is_format =
-                |line: &&[u8]| ObjectFormat::named(&String::from_utf8_lossy(line)).is_some();
-            // An older git repeats the options that it does not know.
-            return Err(match lines {
-                [format, _, _, _, ..] if is_format(format) => RepoError::LineFeed(start.to_owned()),
-                _ => answer().into(),
-            });
+        [format, bare, common, own, way_up] => (format, bare, common, own, Some(way_up)),
+        // The output begins as expected and has too many lines, so a path has a line feed.
+        [format, _, _, _, ..] if is_object_format(format) => {
+            return Err(RepoError::LineFeed(start.to_owned()));
         }
+        // An older git repeats the options that it does not know.
+        _ => return Err(git::unreadable("rev-parse", &output.stdout).into()),
     };
     let (common_dir, own_dir) = (path(common_dir)?, path(own_dir)?);
-    let top = top.map(|top| path(top)).transpose()?;
-    let top = top.and_then(|top| start.join(top).canonicalize().ok());
+    let top = match way_up {
+        Some(way_up) => start.join(path(way_up)?).canonicalize().ok(),
+        None => None,
+    };
     let format_name = String::from_utf8_lossy(format);
     let Some(format) = ObjectFormat::named(&format_name) else {
         return Err(RepoError::ObjectFormat {
@@ -81,6 +81,10 @@ pub(super) fn find(rev_parse: GitCommand, start: &Path) -> Result<Found, RepoErr
         bare,
         format,
     })
+}
+
+fn is_object_format(line: &[u8]) -> bool {
+    ObjectFormat::named(&String::from_utf8_lossy(line)).is_some()
 }
 
 /// Returns why git found no repository that it can use.
@@ -138,5 +142,9 @@ fn beside_git_dir(own_dir: &Path) -> Option<PathBuf> {
         None => own_dir.to_owned(),
     };
     let top = dot_git.parent()?;
-    (dot_git.ends_with(".git") && top.is_dir()).then(|| top.to_owned())
+    if dot_git.ends_with(".git") && top.is_dir() {
+        Some(top.to_owned())
+    } else {
+        None
+    }
 }

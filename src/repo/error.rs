@@ -1,10 +1,10 @@
 //! Why a repository could not be opened, read or written.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
-use super::cause::reports_failed_write;
-use super::git::{self, GitError};
+use super::process::cause::reports_failed_write;
+use super::process::git::{self, GitError};
 use crate::id::Oid;
 use crate::quote::shell_path;
 
@@ -179,6 +179,14 @@ impl RepoError {
             Self::Database { message, .. } => reports_failed_write(message),
             Self::Io { source, .. } | Self::Settings { source, .. } => git::is_failed_write(source),
             _ => false,
+        }
+    }
+
+    /// Returns a function for `map_err` that adds the path to an error of the system.
+    pub(super) fn io(path: &Path) -> impl Fn(io::Error) -> Self + Copy {
+        move |source| Self::Io {
+            path: path.to_owned(),
+            source,
         }
     }
 }

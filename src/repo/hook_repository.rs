@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::discover::Found;
-use super::environment::Environment;
-use super::settings_cache::{Listing, SettingsCache};
+use super::process::environment::Environment;
+use super::settings::cache::{Listing, SettingsCache};
 use super::{Repo, RepoError};
 use crate::id::ObjectFormat;
 
@@ -56,25 +56,22 @@ impl Repo {
     /// The settings are those that the earlier hook read. Returns `None` if `git_dir` is another
     /// repository, or if git must be asked about it.
     pub fn reopen(opened: OpenedRepo, git_dir: &Path) -> Option<Repo> {
-        let is_same = ordinary_place(git_dir)? == opened.git_dir;
-        is_same.then(|| Self::reopen_with(opened, Environment::of_process()))?
+        if ordinary_place(git_dir)? != opened.git_dir {
+            return None;
+        }
+        Self::reopen_with(opened, Environment::of_process())
     }
 
     /// Returns `None` if the settings say something that only git can interpret.
     fn reopen_with(opened: OpenedRepo, env: Environment) -> Option<Repo> {
-        let value = |key: &str| {
-            let mut settings = opened.settings.iter().rev();
-            let found = settings.find(|(name, _)| name == key);
-            found.map(|(_, value)| String::from_utf8_lossy(value).to_lowercase())
-        };
-        if value("core.worktree").is_some() {
+        if last_value(&opened.settings, "core.worktree").is_some() {
             return None;
         }
-        let format = match value("extensions.objectformat") {
+        let format = match last_value(&opened.settings, "extensions.objectformat") {
             Some(name) => ObjectFormat::named(&name)?,
             None => ObjectFormat::Sha1,
         };
-        let bare = match value("core.bare").as_deref() {
+        let bare = match last_value(&opened.settings, "core.bare").as_deref() {
             // Without the setting, receive-pack takes the repository for bare. `git rev-parse` would
             // not: in a hook, `GIT_DIR` is set, and the current folder counts as a working tree.
             None | Some("true") => true,
@@ -86,6 +83,12 @@ impl Repo {
             ..Self::of(found(opened.git_dir, format, bare), env)
         })
     }
+}
+
+/// Returns the last value of a setting, in lower case.
+fn last_value(settings: &Listing, key: &str) -> Option<String> {
+    let (_, value) = settings.iter().rfind(|(name, _)| name == key)?;
+    Some(String::from_utf8_lossy(value).to_lowercase())
 }
 
 /// Returns the absolute path of a git directory that no other directory shares its refs with.

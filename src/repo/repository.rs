@@ -7,13 +7,13 @@ use std::sync::Arc;
 use tempfile::TempDir;
 
 use super::discover::{self, Found};
-use super::environment::Environment;
 use super::error::RepoError;
-use super::git::{self, GitCommand, parse_oid};
-use super::lookup::{name_of_revision, refs_meant_by};
-use super::settings_cache::SettingsCache;
+use super::process::environment::Environment;
+use super::process::git::{self, GitCommand, parse_oid};
+use super::process::watch::Watcher;
+use super::refs::lookup::{name_of_revision, refs_meant_by};
+use super::settings::cache::SettingsCache;
 use super::text::clean_text;
-use super::watch::Watcher;
 use crate::id::{ObjectFormat, Oid};
 
 /// The fewest digits of an id that git shows by default.
@@ -142,7 +142,8 @@ impl Repo {
     pub fn quarantine(&self) -> Option<PathBuf> {
         let path = PathBuf::from(self.env.get("GIT_QUARANTINE_PATH")?);
         let parent = path.parent()?.canonicalize().ok()?;
-        (parent == self.common_dir.join("objects").canonicalize().ok()?).then_some(path)
+        let objects = self.common_dir.join("objects").canonicalize().ok()?;
+        if parent == objects { Some(path) } else { None }
     }
 
     /// Returns the commit that a revision names: a branch, a tag, an id, `HEAD~2`.
@@ -169,7 +170,7 @@ impl Repo {
         found.retain(|name, _| meant.contains(name));
         if name.starts_with("refs/") {
             // Git takes another ref for a full name that no ref has.
-            return Ok((!found.is_empty()).then_some(commit));
+            return Ok(if found.is_empty() { None } else { Some(commit) });
         }
         let values: BTreeSet<_> = found.values().collect();
         // People could take the name of the ref for the short id of an object that is here.
@@ -211,11 +212,13 @@ impl Repo {
         }
         let option = format!("--disambiguate={text}");
         let output = self.git("rev-parse").arg(option).output()?;
-        let ids = output.stdout.split(|b| b.is_ascii_whitespace());
-        let ids = ids.filter(|id| !id.is_empty());
-        Ok(ids
-            .map(|id| parse_oid("rev-parse", id))
-            .collect::<Result<_, _>>()?)
+        let mut ids = Vec::new();
+        for word in output.stdout.split(u8::is_ascii_whitespace) {
+            if !word.is_empty() {
+                ids.push(parse_oid("rev-parse", word)?);
+            }
+        }
+        Ok(ids)
     }
 
     /// Returns the commit or the annotated tag that a revision names. The tag is not peeled.
@@ -265,10 +268,7 @@ impl Repo {
         }
         // A git directory like that of a linked worktree, which nobody else sees.
         let parent = self.env.temp_dir();
-        let failed = |source| RepoError::Io {
-            path: parent.clone(),
-            source,
-        };
+        let failed = RepoError::io(&parent);
         let folder = tempfile::tempdir_in(&parent).map_err(failed)?;
         let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes);
         let common = self.common_dir.as_os_str().as_encoded_bytes();

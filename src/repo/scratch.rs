@@ -17,10 +17,7 @@ impl Repo {
     /// To fetch refspecs without a destination then changes nothing in the repository.
     pub fn with_scratch_objects(&self) -> Result<Repo, RepoError> {
         let parent = self.env.temp_dir();
-        let failed = |source| RepoError::Io {
-            path: parent.clone(),
-            source,
-        };
+        let failed = RepoError::io(&parent);
         let folder = tempfile::tempdir_in(&parent).map_err(failed)?;
         // libgit2 finds later packs only in a folder that exists when it opens the database.
         std::fs::create_dir(folder.path().join("pack")).map_err(failed)?;

@@ -95,12 +95,6 @@ impl Sharing {
     /// Returns how a shell script changes its umask, so that the files that it makes get these
     /// permissions. Empty if the umask is right already.
     pub fn umask_change(self) -> String {
-        let letters = |mode: u32| {
-            let given = [(4, 'r'), (2, 'w')]
-                .into_iter()
-                .filter(|(bit, _)| mode & bit != 0);
-            given.map(|(_, letter)| letter).collect::<String>()
-        };
         match self {
             Sharing::Umask => String::new(),
             Sharing::AtLeast(mode) if mode & 0o007 == 0 => format!("g+{}", letters(mode >> 3)),
@@ -193,6 +187,16 @@ impl Sharing {
         file.write_all(bytes)?;
         file.persist(path)?;
         Ok(())
+    }
+}
+
+/// Returns the letters for the read and write permissions in the last octal digit of a mode.
+fn letters(mode: u32) -> &'static str {
+    match mode & 0o6 {
+        0o6 => "rw",
+        0o4 => "r",
+        0o2 => "w",
+        _ => "",
     }
 }
 

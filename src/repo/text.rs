@@ -27,10 +27,6 @@ pub(super) fn quoted_lines(text: &str) -> String {
 /// Returns the lines that are not empty, each of bounded length. Keeps the first and the last of
 /// many lines: either can hold the reason.
 pub(super) fn bounded_lines(lines: impl Iterator<Item = String>) -> Vec<String> {
-    let cut = |line: String| match line.char_indices().nth(LINE_CHARACTERS) {
-        Some((end, _)) => format!("{} …", line.get(..end).unwrap_or_default()),
-        None => line,
-    };
     let all: Vec<_> = lines.filter(|line| !line.trim().is_empty()).collect();
     let more = all.len().saturating_sub(2 * LINES);
     let mut kept = Vec::new();
@@ -39,10 +35,17 @@ pub(super) fn bounded_lines(lines: impl Iterator<Item = String>) -> Vec<String> 
             kept.push(format!("… {more} more lines …"));
         }
         if more == 0 || number < LINES || number >= LINES + more {
-            kept.push(cut(line));
+            kept.push(shortened(line));
         }
     }
     kept
+}
+
+fn shortened(line: String) -> String {
+    match line.char_indices().nth(LINE_CHARACTERS) {
+        Some((end, _)) => format!("{} …", line.get(..end).unwrap_or_default()),
+        None => line,
+    }
 }
 
 #[cfg(test)]

@@ -1,0 +1,261 @@
+//! Answers which commits contain which other ones.
+//!
+//! Reads raw objects only. Ignores replace refs, grafts, commit graphs and shallow boundaries.
+
+use std::collections::{BTreeSet, BinaryHeap, HashMap, HashSet};
+use std::ops::ControlFlow;
+
+use super::database::Objects;
+use super::tree::Links;
+use crate::id::Oid;
+use crate::repo::RepoError;
+
+/// The part of a history that was read so far. Several questions read each commit once.
+pub struct Ancestry<'a> {
+    objects: &'a Objects,
+    links: HashMap<Oid, Links>,
+}
+
+/// Which ends of a walk lead to a commit.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+struct LedTo {
+    by_start: bool,
+    by_base: bool,
+}
+
+impl LedTo {
+    const BY_START: Self = Self {
+        by_start: true,
+        by_base: false,
+    };
+    const BY_BASE: Self = Self {
+        by_start: false,
+        by_base: true,
+    };
+
+    fn or(self, other: Self) -> Self {
+        Self {
+            by_start: self.by_start || other.by_start,
+            by_base: self.by_base || other.by_base,
+        }
+    }
+}
+
+/// The commits that a walk still has to follow, the latest first.
+///
+/// The times are claims, so they only make a walk short: it ends when everything that only the
+/// start leads to has been followed.
+#[derive(Default)]
+struct Ahead {
+    led_to: HashMap<Oid, LedTo>,
+    by_time: BinaryHeap<(u64, Oid)>,
+    /// The commits ahead that only the start leads to.
+    new: HashSet<Oid>,
+}
+
+impl Ahead {
+    fn add(&mut self, commit: Oid, by: LedTo, time: u64) {
+        let known = self.led_to.entry(commit).or_default();
+        let now = known.or(by);
+        if *known == now {
+            return;
+        }
+        *known = now;
+        if now == LedTo::BY_START {
+            self.new.insert(commit);
+        } else {
+            self.new.remove(&commit);
+        }
+        self.by_time.push((time, commit));
+    }
+
+    fn next(&mut self) -> Option<(Oid, LedTo)> {
+        if self.new.is_empty() {
+            return None;
+        }
+        let (_, commit) = self.by_time.pop()?;
+        self.new.remove(&commit);
+        Some((commit, self.led_to.get(&commit).copied()?))
+    }
+
+    fn start_leads_to(&self, commit: Oid) -> bool {
+        self.led_to.get(&commit).is_some_and(|led| led.by_start)
+    }
+}
+
+impl<'a> Ancestry<'a> {
+    /// Begins with nothing read.
+    pub fn new(objects: &'a Objects) -> Self {
+        Self {
+            objects,
+            links: HashMap::new(),
+        }
+    }
+
+    /// Returns whether `ancestor` is `commit` itself or one of its ancestors. Tags are peeled.
+    ///
+    /// # Errors
+    /// If a part of the history is missing that could contain `ancestor`.
+    pub fn contains(&mut self, commit: Oid, ancestor: Oid) -> Result<bool, RepoError> {
+        let (ancestor, commit) = (self.peel(ancestor)?, self.peel(commit)?);
+        // An ancestor that cannot be read is an error, even if no commit leads to it.
+        self.links(ancestor)?;
+        self.walk(commit, Some(ancestor), |_| ControlFlow::Continue(()))
+    }
+
+    /// Returns the commits of `wanted` that `commit` contains and `base` does not. Tags are peeled.
+    ///
+    /// # Errors
+    /// If a part of the history is missing that could contain one of them.
+    pub fn new_among(
+        &mut self,
+        wanted: &BTreeSet<Oid>,
+        commit: Oid,
+        base: Option<Oid>,
+    ) -> Result<BTreeSet<Oid>, RepoError> {
+        let commit = self.peel(commit)?;
+        let base = base.map(|base| self.peel(base)).transpose()?;
+        let mut found = BTreeSet::new();
+        self.walk(commit, base, |passed| {
+            if wanted.contains(&passed) {
+                found.insert(passed);
+            }
+            if found.len() == wanted.len() {
+                ControlFlow::Break(())
+            } else {
+                ControlFlow::Continue(())
+            }
+        })?;
+        // A commit that claims a wrong time can be passed before the base leads to it.
+        let mut new = BTreeSet::new();
+        for commit in found {
+            let is_old = base.map(|base| self.contains(base, commit)).transpose()?;
+            if is_old != Some(true) {
+                new.insert(commit);
+            }
+        }
+        Ok(new)
+    }
+
+    /// Passes all commits that `start` leads to and `base` does not, and perhaps some more. Returns
+    /// whether `start` leads to `base`.
+    fn walk(
+        &mut self,
+        start: Oid,
+        base: Option<Oid>,
+        mut pass: impl FnMut(Oid) -> ControlFlow<()>,
+    ) -> Result<bool, RepoError> {
+        let mut ahead = Ahead::default();
+        let mut first_error = None;
+        if let Some(base) = base {
+            ahead.add(base, LedTo::BY_BASE, self.time(base));
+        }
+        ahead.add(start, LedTo::BY_START, self.time(start));
+        while let Some((commit, by)) = ahead.next() {
+            let is_new = by == LedTo::BY_START;
+            if is_new && pass(commit).is_break() {
+                return Ok(false);
+            }
+            match self.links(commit) {
+                Ok(links) => {
+                    for parent in links.parents.clone() {
+                        ahead.add(parent, by, self.time(parent));
+                    }
+                }
+                // The rest of the history may still lead to the base.
+                Err(error) if is_new => first_error = first_error.or(Some(error)),
+                Err(_) => {}
+            }
+        }
+        match first_error {
+            _ if base.is_some_and(|base| ahead.start_leads_to(base)) => Ok(true),
+            Some(error) => Err(error),
+            None => Ok(false),
+        }
+    }
+
+    /// The time that a commit claims. A commit that cannot be read comes last in a walk: perhaps
+    /// the base leads to it too, and then it does not matter.
+    fn time(&mut self, commit: Oid) -> u64 {
+        self.links(commit)
+            .map_or(0, |links| links.time.unwrap_or_default())
+    }
+
+    /// Returns the commit that a value is or that a tag names.
+    fn peel(&mut self, value: Oid) -> Result<Oid, RepoError> {
+        match self.links(value) {
+            Ok(_) => Ok(value),
+            Err(_) => self.objects.peel(value),
+        }
+    }
+
+    fn links(&mut self, commit: Oid) -> Result<&Links, RepoError> {
+        use std::collections::hash_map::Entry;
+        match self.links.entry(commit) {
+            Entry::Occupied(known) => Ok(known.into_mut()),
+            Entry::Vacant(free) => Ok(free.insert(self.objects.links(commit)?)),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::{Dice, Sandbox};
+
+    /// Stores a commit that claims this time.
+    fn commit(objects: &Objects, parents: &[Oid], number: usize, time: usize) -> Oid {
+        let parents: String = parents.iter().map(|p| format!("parent {p}\n")).collect();
+        let raw = format!(
+            "tree 4b825dc642cb6eb9a060e54bf8d69288fbee4904\n{parents}\
+             author a <a> {number} +0000\ncommitter a <a> {time} +0000\n\nx\n"
+        );
+        objects.write_commit(raw.as_bytes()).unwrap()
+    }
+
+    #[test]
+    fn what_a_commit_contains_does_not_depend_on_the_times_that_commits_claim() {
+        let sandbox = Sandbox::new();
+        let objects = sandbox.bare("r").objects().unwrap();
+        for seed in 0..60 {
+            let mut dice = Dice(seed);
+            let mut commits: Vec<Oid> = Vec::new();
+            let mut contained: Vec<BTreeSet<Oid>> = Vec::new();
+            for number in 0..8 {
+                let count = dice.roll(3).min(number);
+                let parents: BTreeSet<_> = (0..count).map(|_| dice.roll(number)).collect();
+                let ids: Vec<_> = parents.iter().map(|parent| commits[*parent]).collect();
+                let new = commit(&objects, &ids, number, dice.roll(9));
+                let old = parents.iter().flat_map(|parent| contained[*parent].clone());
+                contained.push(old.chain([new]).collect());
+                commits.push(new);
+            }
+            let mut ancestry = Ancestry::new(&objects);
+            let all = commits.iter().copied().collect();
+            for (one, in_one) in commits.iter().zip(&contained) {
+                assert_eq!(ancestry.new_among(&all, *one, None).unwrap(), *in_one);
+                for (other, in_other) in commits.iter().zip(&contained) {
+                    let found = ancestry.new_among(&all, *one, Some(*other)).unwrap();
+                    assert_eq!(found, in_one - in_other, "seed {seed}");
+                    let is_contained = ancestry.contains(*one, *other).unwrap();
+                    assert_eq!(is_contained, in_one.contains(other), "seed {seed}");
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_missing_commit_matters_only_if_it_could_change_the_answer() {
+        let sandbox = Sandbox::new();
+        let objects = sandbox.bare("r").objects().unwrap();
+        let missing = Oid::new([7; 20]);
+        let base = commit(&objects, &[missing], 0, 5);
+        let [one, two] = [1, 2].map(|number| commit(&objects, &[base], number, 6));
+        let stranger = commit(&objects, &[], 3, 1);
+        let contains = |commit, ancestor| Ancestry::new(&objects).contains(commit, ancestor);
+        assert!(contains(one, base).unwrap());
+        assert!(!contains(one, two).unwrap(), "both lead to the missing one");
+        assert!(contains(one, stranger).is_err());
+        assert!(contains(one, missing).is_err());
+    }
+}

@@ -1,0 +1,329 @@
+//! Finds the commit that each line of a file comes from, and compares a checked-out file with a
+//! commit.
+//!
+//! Knows nothing of why somebody asks.
+
+use std::collections::HashMap;
+
+use super::database::{ObjectKind, Objects};
+use super::tree::{self, GITLINK};
+use crate::id::Oid;
+use crate::quote::unquoted_path;
+use crate::repo::process::git::{GitCommand, parse_oid, unreadable};
+use crate::repo::{Repo, RepoError};
+
+/// The number of bytes in which Git looks for a zero byte, to recognise a binary file.
+const LOOKED_AT: usize = 8000;
+
+/// A file of a commit, as far as it has lines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FileLines {
+    /// The commit has no file of this path.
+    Missing,
+    /// The file is binary, or too large to count lines.
+    NotText,
+    /// The file is text. Holds the number of its lines.
+    Lines(usize),
+}
+
+/// A line of a file, and where it comes from.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct BlamedLine {
+    /// The number of the line, from 1.
+    pub number: usize,
+    /// The commit that wrote the line.
+    pub commit: Oid,
+    /// The path of the file that had the line in this commit.
+    pub path: String,
+    /// The text of the line.
+    pub text: String,
+}
+
+/// A run of lines that differ between two versions of a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Hunk {
+    old_count: usize,
+    /// The first new line. If there is no new line, the line after which old ones are gone.
+    new_start: usize,
+    new_count: usize,
+}
+
+/// The lines of a checked-out file, compared with the same file of a commit.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct LineMap(Vec<Hunk>);
+
+impl LineMap {
+    /// Returns the number that a line of the checked-out file has in the commit. Returns `None` if
+    /// the commit does not have the line.
+    pub fn in_commit(&self, line: usize) -> Option<usize> {
+        let (mut added, mut removed) = (0, 0);
+        for hunk in &self.0 {
+            let is_behind = match hunk.new_count {
+                0 => hunk.new_start < line,
+                count => hunk.new_start.saturating_add(count) <= line,
+            };
+            if !is_behind {
+                let is_new = hunk.new_count > 0 && hunk.new_start <= line;
+                if is_new {
+                    return None;
+                }
+                break;
+            }
+            added += hunk.new_count;
+            removed += hunk.old_count;
+        }
+        line.checked_add(removed)?.checked_sub(added)
+    }
+}
+
+impl Objects {
+    /// Looks at the file with this path in a commit.
+    pub fn file_lines(&self, commit: Oid, path: &str) -> Result<FileLines, RepoError> {
+        let Some(oid) = self.find_file(commit, path)? else {
+            return Ok(FileLines::Missing);
+        };
+        let data = match self.read_whole(oid) {
+            Ok(object) => object.data,
+            Err(RepoError::TooLarge { .. }) => return Ok(FileLines::NotText),
+            Err(error) => return Err(error),
+        };
+        if data.iter().take(LOOKED_AT).any(|byte| *byte == 0) {
+            return Ok(FileLines::NotText);
+        }
+        let ends = data.iter().filter(|byte| **byte == b'\n').count();
+        let has_open_end = data.last().is_some_and(|byte| *byte != b'\n');
+        Ok(FileLines::Lines(ends + usize::from(has_open_end)))
+    }
+
+    /// Returns the blob of a file or symbolic link. Returns `None` if the commit has none with this
+    /// path.
+    fn find_file(&self, commit: Oid, path: &str) -> Result<Option<Oid>, RepoError> {
+        let mut folder = self.tree_of(self.peel(commit)?)?;
+        let mut names = path.split('/').peekable();
+        while let Some(name) = names.next() {
+            let raw = self.expect(folder, ObjectKind::Tree)?;
+            let entries = tree::parse_tree(&raw, folder.format())
+                .map_err(|why| RepoError::Malformed { oid: folder, why })?;
+            let found = entries.iter().find(|entry| entry.name == name.as_bytes());
+            match (found, names.peek()) {
+                (Some(entry), Some(_)) if entry.is_tree() => folder = entry.oid,
+                (Some(entry), None) if !entry.is_tree() && entry.mode != GITLINK => {
+                    return Ok(Some(entry.oid));
+                }
+                _ => return Ok(None),
+            }
+        }
+        Ok(None)
+    }
+}
+
+impl Repo {
+    /// Returns the origin of lines of a file, as the commit has it. Lines that moved or were copied
+    /// within one commit keep their origin.
+    ///
+    /// `first` and `last` count from 1, and the file must have them.
+    ///
+    /// # Errors
+    /// If git fails, such as in a shallow clone.
+    pub fn blame(
+        &self,
+        commit: Oid,
+        path: &str,
+        first: usize,
+        last: usize,
+    ) -> Result<Vec<BlamedLine>, RepoError> {
+        // Neither a list of commits to ignore nor a converter for people may change the answer.
+        let options = [
+            "-M",
+            "-C",
+            "--porcelain",
+            "--no-textconv",
+            "--ignore-revs-file=",
+        ];
+        let command = plain(self.git("blame")).without_work_tree().args(options);
+        let output = command
+            .arg(format!("-L{first},{last}"))
+            .args([commit.to_string(), "--".to_owned(), path.to_owned()])
+            .run()?;
+        parse_blame(&output.stdout)
+    }
+
+    /// Compares the lines of a checked-out file with those of a commit. Returns `None` if the file
+    /// is not checked out here.
+    pub fn lines_here(&self, commit: Oid, path: &str) -> Result<Option<LineMap>, RepoError> {
+        if self.is_bare() || !self.work_dir().join(path).is_file() {
+            return Ok(None);
+        }
+        let options = [
+            "--unified=0",
+            "--inter-hunk-context=0",
+            "--no-ext-diff",
+            "--no-textconv",
+            "--no-color",
+            "--no-renames",
+            "--text",
+        ];
+        let command = plain(self.git("diff"))
+            .config("diff.autoRefreshIndex", "false")
+            .args(options);
+        let output = command
+            .args([commit.to_string(), "--".to_owned(), path.to_owned()])
+            .run()?;
+        let lines = output.stdout.split(|byte| *byte == b'\n');
+        Ok(Some(LineMap(lines.filter_map(parse_hunk).collect())))
+    }
+}
+
+/// Makes a command take paths as they are, and write nothing.
+fn plain(command: GitCommand) -> GitCommand {
+    command
+        .env("GIT_LITERAL_PATHSPECS", "1")
+        .env("GIT_OPTIONAL_LOCKS", "0")
+}
+
+/// Parses a line such as `@@ -3,2 +4 @@`. Returns `None` for every other line.
+fn parse_hunk(line: &[u8]) -> Option<Hunk> {
+    let start = line.get(..line.len().min(80))?;
+    let text = match std::str::from_utf8(start) {
+        Ok(text) => text,
+        // What follows the numbers is a line of the file, which may be cut within a character.
+        Err(error) => std::str::from_utf8(line.get(..error.valid_up_to())?).ok()?,
+    };
+    let (old, rest) = text.strip_prefix("@@ -")?.split_once(" +")?;
+    let (new, _) = rest.split_once(" @@")?;
+    let (_, old_count) = parse_range(old)?;
+    let (new_start, new_count) = parse_range(new)?;
+    Some(Hunk {
+        old_count,
+        new_start,
+        new_count,
+    })
+}
+
+/// Parses `START,COUNT`, or `START` for a single line.
+fn parse_range(text: &str) -> Option<(usize, usize)> {
+    let (start, count) = text.split_once(',').unwrap_or((text, "1"));
+    Some((start.parse().ok()?, count.parse().ok()?))
+}
+
+/// Parses the output of `git blame --porcelain`.
+///
+/// Each line of the file has a head with the commit and two numbers. Facts about a commit follow
+/// its first head only. The text comes last, after a tab.
+fn parse_blame(raw: &[u8]) -> Result<Vec<BlamedLine>, RepoError> {
+    let mut paths: HashMap<Oid, String> = HashMap::new();
+    let mut found = Vec::new();
+    let mut head: Option<(Oid, usize)> = None;
+    for line in raw.split(|byte| *byte == b'\n') {
+        let text = String::from_utf8_lossy(line);
+        let Some((commit, number)) = head else {
+            if !line.is_empty() {
+                head = Some(parse_head(&text)?);
+            }
+            continue;
+        };
+        if let Some(path) = text.strip_prefix("filename ") {
+            paths.insert(commit, unquoted_path(path));
+        } else if let Some(text) = text.strip_prefix('\t') {
+            found.push(BlamedLine {
+                number,
+                commit,
+                path: paths.get(&commit).cloned().unwrap_or_default(),
+                text: text.to_owned(),
+            });
+            head = None;
+        }
+    }
+    Ok(found)
+}
+
+/// Parses a head: the commit, the number of the line there, and its number here.
+fn parse_head(text: &str) -> Result<(Oid, usize), RepoError> {
+    let mut words = text.split(' ');
+    let commit = parse_oid("blame", words.next().unwrap_or_default().as_bytes())?;
+    let Some(Ok(number)) = words.nth(1).map(str::parse) else {
+        return Err(unreadable("blame", text.as_bytes()).into());
+    };
+    Ok((commit, number))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_line_is_found_in_the_earlier_version_unless_it_is_new() {
+        let diff = b"@@ -2,2 +1,0 @@ a\n@@ -5,0 +4,2 @@\n@@ -9 +9 @@ \xff\n+@@ -1 +1 @@\n";
+        let hunks: Vec<_> = diff
+            .split(|byte| *byte == b'\n')
+            .filter_map(parse_hunk)
+            .collect();
+        assert_eq!(hunks.len(), 3);
+        let map = LineMap(hunks);
+        let found: Vec<_> = (1..=10).map(|line| map.in_commit(line)).collect();
+        let expected = [
+            Some(1),
+            Some(4),
+            Some(5),
+            None,
+            None,
+            Some(6),
+            Some(7),
+            Some(8),
+            None,
+            Some(10),
+        ];
+        assert_eq!(found, expected);
+        assert_eq!(LineMap::default().in_commit(7), Some(7));
+    }
+
+    #[test]
+    fn lines_have_origins_also_in_files_with_odd_names() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("r");
+        let odd = ":(top) é";
+        let one = sandbox.commit_text(&repo, &[], &[("d/a", "first line of it\n"), (odd, "x\n")]);
+        let two = sandbox.commit_text(
+            &repo,
+            &[one],
+            &[("d/a", "first line of it\nsecond"), (odd, "x\n")],
+        );
+        let objects = repo.objects().unwrap();
+        let look = |path| objects.file_lines(two, path).unwrap();
+        assert_eq!(look("d/a"), FileLines::Lines(2));
+        for missing in ["d", "a", "d/a/b", "", "d/"] {
+            assert_eq!(look(missing), FileLines::Missing, "{missing:?}");
+        }
+        let lines = repo.blame(two, "d/a", 1, 2).unwrap();
+        let commits: Vec<_> = lines.iter().map(|line| line.commit).collect();
+        assert_eq!(commits, [one, two]);
+        assert_eq!((lines[1].number, lines[1].text.as_str()), (2, "second"));
+        assert_eq!(repo.blame(two, odd, 1, 1).unwrap()[0].commit, one);
+
+        assert_eq!(
+            repo.lines_here(two, "d/a").unwrap(),
+            None,
+            "not checked out"
+        );
+        sandbox.git(
+            repo.work_dir(),
+            &["reset", "--quiet", "--hard", &two.to_string()],
+        );
+        std::fs::write(repo.work_dir().join("d/a"), "new\nfirst line of it\nsecond").unwrap();
+        let map = repo.lines_here(two, "d/a").unwrap().unwrap();
+        assert_eq!(
+            [1, 2, 3].map(|line| map.in_commit(line)),
+            [None, Some(1), Some(2)]
+        );
+    }
+
+    #[test]
+    fn a_binary_file_has_no_lines() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let commit = sandbox.commit_text(&repo, &[], &[("b", "a\0b\n")]);
+        let found = repo.objects().unwrap().file_lines(commit, "b").unwrap();
+        assert_eq!(found, FileLines::NotText);
+    }
+}

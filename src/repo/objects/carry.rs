@@ -1,0 +1,196 @@
+//! Applies the change between two commits to the files of a third one, path by path.
+//!
+//! Never looks into a file, and takes no file for a renamed one. So the result has the whole change
+//! and nothing else, in every clone.
+
+use std::collections::BTreeMap;
+
+use super::database::{ObjectKind, Objects};
+use super::tree::{self, Entry};
+use crate::id::Oid;
+use crate::repo::RepoError;
+
+/// A change of the files of a repository: from one commit to another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Carried {
+    /// The commit before.
+    pub from: Oid,
+    /// The commit after.
+    pub to: Oid,
+}
+
+/// One name in a folder, in three trees. `None` means that the tree lacks the name.
+#[derive(Default, Clone, Copy)]
+struct Sides<'a> {
+    before: Option<Entry<'a>>,
+    after: Option<Entry<'a>>,
+    onto: Option<Entry<'a>>,
+}
+
+/// A folder or file in the new tree, without its name. `None` means that there is none.
+type Item = Option<(u32, Oid)>;
+
+impl Objects {
+    /// Stores the tree of `onto` with a change, and returns its id. Returns `None` if `onto` also
+    /// changed one of the paths, as compared with the commit before the change.
+    pub fn carry(&self, change: Carried, onto: Oid) -> Result<Option<Oid>, RepoError> {
+        let trees = [change.from, change.to, onto].map(|commit| self.tree_of(self.peel(commit)?));
+        let [before, after, onto] = trees;
+        let (before, after, onto) = (Some(before?), Some(after?), Some(onto?));
+        let Some(tree) = self.carry_folder(before, after, onto)? else {
+            return Ok(None);
+        };
+        match tree {
+            Some(tree) => Ok(Some(tree)),
+            None => self.write(ObjectKind::Tree, b"").map(Some),
+        }
+    }
+
+    /// Merges one folder. The outer `None` means that both sides changed a path, and the inner one
+    /// that the folder is empty.
+    ///
+    /// Goes only into folders that both sides changed. So the limits on the size of a change also
+    /// limit this work.
+    fn carry_folder(
+        &self,
+        before: Option<Oid>,
+        after: Option<Oid>,
+        onto: Option<Oid>,
+    ) -> Result<Option<Option<Oid>>, RepoError> {
+        if before == after || after == onto {
+            return Ok(Some(onto));
+        }
+        if before == onto {
+            return Ok(Some(after));
+        }
+        let raw = [before, after, onto].map(|tree| match tree {
+            Some(tree) => self.expect(tree, ObjectKind::Tree),
+            None => Ok(Vec::new()),
+        });
+        let [raw_before, raw_after, raw_onto] = raw;
+        let (raw_before, raw_after, raw_onto) = (raw_before?, raw_after?, raw_onto?);
+        let mut names: BTreeMap<&[u8], Sides<'_>> = BTreeMap::new();
+        for entry in parse(before, &raw_before)? {
+            names.entry(entry.name).or_default().before = Some(entry);
+        }
+        for entry in parse(after, &raw_after)? {
+            names.entry(entry.name).or_default().after = Some(entry);
+        }
+        for entry in parse(onto, &raw_onto)? {
+            names.entry(entry.name).or_default().onto = Some(entry);
+        }
+        let mut merged = Vec::new();
+        for (name, sides) in names {
+            match self.carry_item(sides)? {
+                Some(Some((mode, oid))) => merged.push(Entry { name, mode, oid }),
+                Some(None) => {}
+                None => return Ok(None),
+            }
+        }
+        if merged.is_empty() {
+            return Ok(Some(None));
+        }
+        let written = self.write(ObjectKind::Tree, &tree::encode_tree(merged))?;
+        Ok(Some(Some(written)))
+    }
+
+    /// Merges the entries of one name. Returns `None` if the changes of the two sides conflict.
+    fn carry_item(&self, sides: Sides<'_>) -> Result<Option<Item>, RepoError> {
+        let (before, after, onto) = (item(sides.before), item(sides.after), item(sides.onto));
+        if before == after || after == onto {
+            return Ok(Some(onto));
+        }
+        if before == onto {
+            return Ok(Some(after));
+        }
+        let here = [sides.before, sides.after, sides.onto];
+        if !here.iter().flatten().all(Entry::is_tree) {
+            return Ok(None);
+        }
+        let [before, after, onto] = here.map(|entry| entry.map(|entry| entry.oid));
+        let folder = self.carry_folder(before, after, onto)?;
+        Ok(folder.map(|tree| tree.map(|oid| (tree::TREE, oid))))
+    }
+}
+
+fn item(entry: Option<Entry<'_>>) -> Item {
+    entry.map(|entry| (entry.mode, entry.oid))
+}
+
+fn parse(tree: Option<Oid>, raw: &[u8]) -> Result<Vec<Entry<'_>>, RepoError> {
+    let Some(oid) = tree else {
+        return Ok(Vec::new());
+    };
+    tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    type Files<'a> = &'a [(&'a str, &'a str)];
+
+    /// Carries a change, and returns the files of the result, each with its text.
+    fn carried(before: Files<'_>, after: Files<'_>, onto: Files<'_>) -> Option<Vec<String>> {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let [from, to, onto] =
+            [before, after, onto].map(|files| sandbox.commit_text(&repo, &[], files));
+        let objects = repo.objects().unwrap();
+        let tree = objects.carry(Carried { from, to }, onto).unwrap()?;
+        sandbox.git(repo.git_dir(), &["fsck", "--strict", "--no-dangling"]);
+        let format = "--format=%(path) %(objectname)";
+        let listed = sandbox.git(
+            repo.git_dir(),
+            &["ls-tree", "-r", format, &tree.to_string()],
+        );
+        let text = |line: &str| {
+            let (path, blob) = line.split_once(' ').unwrap();
+            format!(
+                "{path}={}",
+                sandbox.git(repo.git_dir(), &["cat-file", "blob", blob])
+            )
+        };
+        Some(listed.lines().map(text).collect())
+    }
+
+    #[test]
+    fn a_change_is_carried_past_changes_of_other_paths() {
+        let base = [("a", "1"), ("d/x", "1"), ("d/y", "1")];
+        let edit = [("a", "1"), ("d/x", "2"), ("d/y", "1"), ("e/f/g", "1")];
+        let other = [("a", "2"), ("d/x", "1"), ("d.txt", "1")];
+        let both = ["a=2", "d.txt=1", "d/x=2", "e/f/g=1"];
+        assert_eq!(carried(&base, &edit, &other).unwrap(), both);
+        assert_eq!(carried(&base, &other, &edit).unwrap(), both);
+    }
+
+    #[test]
+    fn a_new_file_stays_where_its_author_put_it_when_others_rename_the_folder() {
+        let base = [("old/1", "one\ntwo\n"), ("old/2", "three\n")];
+        let renamed = [("new/1", "one\ntwo\n"), ("new/2", "three\n")];
+        let added = [base[0], base[1], ("old/3", "four\n")];
+        let both = ["new/1=one\ntwo", "new/2=three", "old/3=four"];
+        assert_eq!(carried(&base, &added, &renamed).unwrap(), both);
+        assert_eq!(carried(&base, &renamed, &added).unwrap(), both);
+    }
+
+    #[test]
+    fn two_changes_of_one_path_are_never_merged() {
+        let base = [("a", "1"), ("d/x", "1")];
+        for (ours, theirs) in [
+            ([("a", "2"), ("d/x", "1")], [("a", "3"), ("d/x", "1")]),
+            ([("a", "1"), ("d", "1")], [("a", "1"), ("d/x", "2")]),
+        ] {
+            assert_eq!(carried(&base, &ours, &theirs), None);
+            assert_eq!(carried(&base, &theirs, &ours), None);
+        }
+    }
+
+    #[test]
+    fn a_folder_disappears_with_its_last_file() {
+        let base = [("d/x", "1"), ("d/y", "1")];
+        let (one, two) = ([("d/x", "1")], [("d/y", "1")]);
+        assert_eq!(carried(&base, &one, &two).unwrap(), [""; 0]);
+    }
+}

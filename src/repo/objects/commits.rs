@@ -1,0 +1,103 @@
+//! Follows tags to their commits, and commits to their ancestors.
+//!
+//! Reads raw objects only. Ignores replace refs, grafts, commit graphs and shallow boundaries.
+
+use super::ancestry::Ancestry;
+use super::database::{ObjectKind, Objects};
+use super::tree::{self, Links};
+use crate::id::Oid;
+use crate::repo::RepoError;
+
+/// The largest number of annotated tags between a ref and its commit.
+const MAX_TAGS: usize = 8;
+
+impl Objects {
+    /// Returns the commit that `value` is, or that the annotated tag `value` names.
+    pub fn peel(&self, value: Oid) -> Result<Oid, RepoError> {
+        let mut oid = value;
+        for _ in 0..MAX_TAGS {
+            let object = self.read_whole(oid)?;
+            match object.kind {
+                ObjectKind::Commit => return Ok(oid),
+                ObjectKind::Tag => {
+                    let target = tree::parse_tag(&object.data, oid.format());
+                    oid = target.map_err(|why| RepoError::Malformed { oid, why })?;
+                }
+                _ => {
+                    return Err(RepoError::Malformed {
+                        oid,
+                        why: "it is neither a commit nor a tag of a commit",
+                    });
+                }
+            }
+        }
+        Err(RepoError::Malformed {
+            oid: value,
+            why: "its chain of annotated tags is too long",
+        })
+    }
+
+    /// Returns whether `ancestor` is `commit` itself or one of its ancestors. Tags are peeled.
+    ///
+    /// # Errors
+    /// If a part of the history is missing that could contain `ancestor`.
+    pub fn is_ancestor(&self, ancestor: Oid, commit: Oid) -> Result<bool, RepoError> {
+        Ancestry::new(self).contains(commit, ancestor)
+    }
+
+    /// Returns the parents of a commit, from its raw bytes.
+    pub fn parents(&self, commit: Oid) -> Result<Vec<Oid>, RepoError> {
+        Ok(self.links(commit)?.parents)
+    }
+
+    /// Returns the tree of a commit, from its raw bytes.
+    pub fn tree_of(&self, commit: Oid) -> Result<Oid, RepoError> {
+        Ok(self.links(commit)?.tree)
+    }
+
+    /// Returns what the headers of a commit name.
+    pub(super) fn links(&self, commit: Oid) -> Result<Links, RepoError> {
+        let read = self.expect(commit, ObjectKind::Commit);
+        let raw = read.map_err(|error| match error {
+            RepoError::Missing(oid) if self.repo().is_shallow() => RepoError::Shallow(oid),
+            error => error,
+        })?;
+        tree::parse_commit(&raw, commit.format())
+            .map_err(|why| RepoError::Malformed { oid: commit, why })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+    use crate::repo::testing::{Dice, Sandbox};
+
+    #[test]
+    fn ancestry_agrees_with_git_on_a_history_with_merges() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let objects = repo.objects().unwrap();
+        let mut dice = Dice(2);
+        let mut commits: Vec<Oid> = Vec::new();
+        for index in 0..9_usize {
+            let count = dice.roll(3).min(index);
+            let parents: BTreeSet<usize> = (0..count).map(|_| dice.roll(index)).collect();
+            let parents: Vec<Oid> = parents.into_iter().map(|p| commits[p]).collect();
+            commits.push(sandbox.commit_text(&repo, &parents, &[("f", &index.to_string())]));
+        }
+        for commit in &commits {
+            let printed = sandbox.git(repo.git_dir(), &["rev-list", &commit.to_string()]);
+            let history: BTreeSet<Oid> =
+                printed.lines().map(|line| line.parse().unwrap()).collect();
+            for other in &commits {
+                assert_eq!(
+                    objects.is_ancestor(*other, *commit).unwrap(),
+                    history.contains(other)
+                );
+            }
+        }
+        assert!(objects.is_ancestor(Oid::new([9; 20]), commits[0]).is_err());
+    }
+}

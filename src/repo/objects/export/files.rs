@@ -1,0 +1,163 @@
+//! Writes the files of a commit into an empty folder that is in no repository.
+//!
+//! Writes the bytes as the commit holds them: no filter, line ending or attribute of a clone has an
+//! effect. Submodules become empty folders; `whole.rs` fills them.
+
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write as _};
+use std::path::{Path, PathBuf};
+
+use super::budget::Budget;
+use super::lfs::{POINTER_BYTES, Pointer};
+use crate::id::Oid;
+use crate::repo::objects::tree::{self, Entry, GITLINK};
+use crate::repo::objects::{ObjectKind, Objects};
+use crate::repo::{RepoError, change};
+
+/// The mode of a symbolic link.
+const LINK: u32 = 0o120_000;
+/// The mode of an executable file.
+const EXECUTABLE: u32 = 0o100_755;
+
+/// What an export has found that the commits only name, and how much it may still write.
+#[derive(Debug)]
+pub(super) struct Special {
+    /// The folders of submodules, and their commits.
+    pub submodules: Vec<(PathBuf, Oid)>,
+    /// Files that look like pointers of Git LFS.
+    pub pointers: Vec<Pointer>,
+    /// The limits of the whole export.
+    pub budget: Budget,
+}
+
+impl Special {
+    /// Creates the state of an export that has written nothing.
+    pub fn new(budget: Budget) -> Self {
+        Self {
+            submodules: Vec::new(),
+            pointers: Vec::new(),
+            budget,
+        }
+    }
+}
+
+impl Objects {
+    /// Writes the files of a commit, or of the commit that a tag names, into `folder`. The folder
+    /// must exist and be empty.
+    ///
+    /// # Errors
+    /// If an object is missing, or a file cannot be written. Two names that are the same file on
+    /// this file system, such as `a` and `A` on macOS, are an error too. So no file is ever written
+    /// through a link. A commit with more files or bytes than the limits is an error
+    /// ([`RepoError::TooLarge`]).
+    pub fn export(&self, commit: Oid, folder: &Path) -> Result<(), RepoError> {
+        self.export_with(commit, folder, &mut Special::new(Budget::new(commit)))
+    }
+
+    /// Does the same, and adds what the commit only names to `special`.
+    pub(super) fn export_with(
+        &self,
+        commit: Oid,
+        folder: &Path,
+        special: &mut Special,
+    ) -> Result<(), RepoError> {
+        let tree = self.tree_of(self.peel(commit)?)?;
+        self.export_tree(tree, folder, 1, special)
+    }
+
+    fn export_tree(
+        &self,
+        oid: Oid,
+        folder: &Path,
+        depth: usize,
+        special: &mut Special,
+    ) -> Result<(), RepoError> {
+        if depth > change::MAX_DEPTH {
+            let what = format!("at most {} components in a path", change::MAX_DEPTH);
+            return Err(RepoError::TooLarge { oid, what });
+        }
+        if oid == oid.format().empty_tree() {
+            return Ok(());
+        }
+        let raw = self.expect(oid, ObjectKind::Tree)?;
+        let entries = tree::parse_tree(&raw, oid.format());
+        for entry in entries.map_err(|why| RepoError::Malformed { oid, why })? {
+            let path = path_below(folder, entry.name);
+            special.budget.take_path()?;
+            if entry.is_tree() || entry.mode == GITLINK {
+                fs::create_dir(&path).map_err(|source| cannot_write(&path, source))?;
+            }
+            if entry.is_tree() {
+                self.export_tree(entry.oid, &path, depth + 1, special)?;
+            } else if entry.mode == GITLINK {
+                special.budget.take_submodule()?;
+                special.submodules.push((path, entry.oid));
+            } else {
+                let header = self.read_header(entry.oid)?;
+                let (_, size) = header.ok_or(RepoError::Missing(entry.oid))?;
+                special.budget.take_bytes(size)?;
+                special.pointers.extend(self.export_file(&entry, &path)?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes a file. Returns the pointer of Git LFS that it looks like.
+    fn export_file(&self, entry: &Entry<'_>, path: &Path) -> Result<Option<Pointer>, RepoError> {
+        if entry.mode == LINK {
+            let target = self.expect(entry.oid, ObjectKind::Blob)?;
+            link(&target, path).map_err(|source| cannot_write(path, source))?;
+            return Ok(None);
+        }
+        let mut options = OpenOptions::new();
+        options.write(true).create_new(true);
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::OpenOptionsExt as _;
+            options.mode(if entry.mode == EXECUTABLE {
+                0o755
+            } else {
+                0o644
+            });
+        }
+        let mut file = options
+            .open(path)
+            .map_err(|source| cannot_write(path, source))?;
+        let mut start = Vec::new();
+        self.copy_blob(entry.oid, &mut |piece| {
+            start.extend(piece.iter().take(POINTER_BYTES.saturating_sub(start.len())));
+            file.write_all(piece)
+        })?;
+        Ok(Pointer::parse(path, &start))
+    }
+}
+
+fn cannot_write(path: &Path, source: io::Error) -> RepoError {
+    RepoError::Io {
+        path: path.to_owned(),
+        source,
+    }
+}
+
+#[cfg(unix)]
+fn path_below(folder: &Path, name: &[u8]) -> PathBuf {
+    use std::os::unix::ffi::OsStrExt as _;
+    folder.join(std::ffi::OsStr::from_bytes(name))
+}
+
+#[cfg(not(unix))]
+fn path_below(folder: &Path, name: &[u8]) -> PathBuf {
+    folder.join(String::from_utf8_lossy(name).as_ref())
+}
+
+#[cfg(unix)]
+fn link(target: &[u8], path: &Path) -> io::Result<()> {
+    use std::os::unix::ffi::OsStrExt as _;
+    std::os::unix::fs::symlink(std::ffi::OsStr::from_bytes(target), path)
+}
+
+/// Git does the same where there are no symbolic links: the file holds the target.
+#[cfg(not(unix))]
+fn link(target: &[u8], path: &Path) -> io::Result<()> {
+    fs::write(path, target)
+}

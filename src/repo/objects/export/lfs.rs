@@ -1,0 +1,165 @@
+//! Puts files of Git LFS in place of their pointers.
+//!
+//! With Git LFS, a commit holds a small pointer, and the file itself is in a store of the clone.
+//! Downloads nothing.
+
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use sha2::{Digest as _, Sha256};
+
+use super::budget::Budget;
+use crate::id::Digest;
+use crate::repo::process::git::{self, GitCommand};
+use crate::repo::{Repo, RepoError};
+
+/// Git LFS takes only shorter files for pointers.
+pub(super) const POINTER_BYTES: usize = 1024;
+
+/// How many bytes are copied at once.
+const PIECE_BYTES: usize = 1 << 16;
+
+/// The first lines of a pointer. Git LFS wrote the older ones before its release.
+const VERSIONS: [&str; 3] = [
+    "version https://git-lfs.github.com/spec/v1",
+    "version https://hawser.github.com/spec/v1",
+    "version http://git-media.io/v/2",
+];
+
+/// A file of a commit that looks like a pointer of Git LFS.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Pointer {
+    /// Where the pointer was written.
+    pub path: PathBuf,
+    /// The SHA-256 of the file itself.
+    content: Digest,
+}
+
+impl Pointer {
+    /// Parses the whole content of the file at `path`. Returns `None` if it is no pointer.
+    pub fn parse(path: &Path, bytes: &[u8]) -> Option<Self> {
+        if bytes.len() >= POINTER_BYTES {
+            return None;
+        }
+        let mut lines = std::str::from_utf8(bytes).ok()?.lines();
+        if !VERSIONS.contains(&lines.next()?) {
+            return None;
+        }
+        let content = lines.find_map(|line| line.strip_prefix("oid sha256:"))?;
+        Some(Self {
+            path: path.to_owned(),
+            content: content.trim_end().parse().ok()?,
+        })
+    }
+
+    /// Replaces the pointer by its file. Returns `false` if the store lacks the file, or has other
+    /// bytes in its place.
+    pub fn fill(&self, store: &Path, budget: &mut Budget) -> Result<bool, RepoError> {
+        let name = self.content.to_string();
+        let (first, rest) = name.split_at(2);
+        let (second, _) = rest.split_at(2);
+        let source = store.join("objects").join(first).join(second).join(&name);
+        let Ok(mut stored) = File::open(&source) else {
+            return Ok(false);
+        };
+        let failed = RepoError::io(&self.path);
+        budget.take_bytes(stored.metadata().map_err(failed)?.len())?;
+        let pointer = fs::read(&self.path).map_err(failed)?;
+        let mut file = OpenOptions::new()
+            .write(true)
+            .truncate(true)
+            .open(&self.path)
+            .map_err(failed)?;
+        if copy(&mut stored, &mut file).map_err(failed)? == self.content {
+            return Ok(true);
+        }
+        fs::write(&self.path, pointer).map_err(failed)?;
+        Ok(false)
+    }
+}
+
+/// Copies a file. Returns the SHA-256 of its bytes.
+fn copy(from: &mut File, to: &mut File) -> io::Result<Digest> {
+    let mut hash = Sha256::new();
+    let mut buffer = vec![0; PIECE_BYTES];
+    loop {
+        let count = from.read(&mut buffer)?;
+        let piece = buffer.get(..count).unwrap_or_default();
+        if piece.is_empty() {
+            return Ok(Digest::new(hash.finalize().into()));
+        }
+        hash.update(piece);
+        to.write_all(piece)?;
+    }
+}
+
+impl Repo {
+    /// Returns the folder in which Git LFS keeps its files for this clone.
+    pub(super) fn lfs_store(&self) -> Result<PathBuf, RepoError> {
+        // Git LFS starts a relative path in the git directory, and expands no `~`.
+        let setting = self.config("lfs.storage")?.unwrap_or_default();
+        let store = if setting.is_empty() { "lfs" } else { &setting };
+        Ok(self.git_dir().join(store))
+    }
+
+    /// Returns those pointers that belong to Git LFS according to the `.gitattributes` files in
+    /// `folder`. The others are ordinary files, for example the test data of a tool.
+    pub(super) fn tracked_by_lfs(
+        &self,
+        folder: &Path,
+        pointers: Vec<Pointer>,
+    ) -> Result<Vec<Pointer>, RepoError> {
+        if pointers.is_empty() {
+            return Ok(pointers);
+        }
+        // An empty repository, so that no attribute of this clone has an effect.
+        let empty = self.empty_repository()?;
+        let mut input = Vec::new();
+        for pointer in &pointers {
+            let path = pointer.path.strip_prefix(folder).unwrap_or(&pointer.path);
+            input.extend_from_slice(path.as_os_str().as_encoded_bytes());
+            input.push(0);
+        }
+        let output = GitCommand::new(self.environment(), folder, "check-attr")
+            .git_dir(empty.path())
+            .env("GIT_WORK_TREE", folder)
+            .env("GIT_ATTR_NOSYSTEM", "1")
+            .config("core.attributesFile", "")
+            .args(["-z", "--stdin", "filter"])
+            .input(input)
+            .run()?;
+        // Git prints three fields for each path, in the order of the paths.
+        let fields: Vec<_> = output.stdout.split(|byte| *byte == 0).collect();
+        let (rows, _) = fields.as_chunks::<3>();
+        if rows.len() != pointers.len() {
+            return Err(git::unreadable("check-attr", &output.stdout).into());
+        }
+        let mut tracked = Vec::new();
+        for (pointer, [_path, _attribute, value]) in pointers.into_iter().zip(rows) {
+            if *value == b"lfs" {
+                tracked.push(pointer);
+            }
+        }
+        Ok(tracked)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_form_of_git_lfs_is_a_pointer() {
+        let digest = "ab".repeat(32);
+        let parse = |text: &str| Pointer::parse(Path::new("f"), text.as_bytes()).is_some();
+        let usual = format!("{}\noid sha256:{digest}\nsize 9\n", VERSIONS[0]);
+        assert!(parse(&usual));
+        assert!(parse(&usual.replace("git-lfs", "hawser")));
+        assert!(!parse(&usual.replace("/v1", "/v7")));
+        assert!(!parse(&usual.replace("ab", "x")));
+        assert!(!parse(&format!("# a comment\n{usual}")));
+        assert!(!parse(&format!("{usual}{}", "x".repeat(POINTER_BYTES))));
+        assert!(!parse(""));
+    }
+}

@@ -1,0 +1,7 @@
+//! Writes the files of a commit into a folder, with those of submodules and of Git LFS.
+
+mod budget;
+mod files;
+mod lfs;
+mod submodules;
+pub(in crate::repo) mod whole;

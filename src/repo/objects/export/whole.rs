@@ -1,0 +1,230 @@
+//! Writes the files of a commit as a working tree would have them: with the files of submodules and
+//! of Git LFS, as far as this clone has them.
+//!
+//! Uses no network. What is not here is reported, because a test that finds no input passes.
+
+use std::cell::LazyCell;
+use std::path::Path;
+
+use super::budget::Budget;
+use super::files::Special;
+use crate::id::Oid;
+use crate::repo::text::clean_text;
+use crate::repo::{Objects, RepoError};
+
+/// How many paths a text names.
+const NAMED: usize = 5;
+
+/// What a commit needs and this clone lacks. Paths begin in the top folder of the commit. They
+/// contain no unprintable characters.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Lacking {
+    /// Submodules whose commit is in no repository of this clone. Their folders are empty.
+    pub submodules: Vec<String>,
+    /// Files of Git LFS that are not in its store. Their pointers are in their place.
+    pub large_files: Vec<String>,
+}
+
+impl Lacking {
+    /// Whether everything is there.
+    pub fn is_empty(&self) -> bool {
+        self.submodules.is_empty() && self.large_files.is_empty()
+    }
+}
+
+/// Names what is lacking in one line of bounded length, as in "the submodule lib and 2 files of Git
+/// LFS (a.bin, b.bin)".
+impl std::fmt::Display for Lacking {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let submodules = named(&self.submodules, "submodule", "submodules");
+        let large_files = named(&self.large_files, "file of Git LFS", "files of Git LFS");
+        let parts: Vec<_> = submodules.into_iter().chain(large_files).collect();
+        f.write_str(&parts.join(" and "))
+    }
+}
+
+/// A count and the first paths. Returns `None` if there are none.
+fn named(paths: &[String], one: &str, several: &str) -> Option<String> {
+    let first = paths.iter().take(NAMED).map(|path| {
+        let short: String = path.chars().take(100).collect();
+        format!("{short:?}")
+    });
+    let names: Vec<_> = first.collect();
+    let more = if paths.len() > NAMED { ", …" } else { "" };
+    match paths.len() {
+        0 => None,
+        1 => Some(format!("1 {one} ({})", names.join(", "))),
+        count => Some(format!("{count} {several} ({}{more})", names.join(", "))),
+    }
+}
+
+impl Objects {
+    /// Writes the files of a commit into `folder`, which must exist and be empty, with those of its
+    /// submodules and of Git LFS. Returns what is not in this clone.
+    ///
+    /// # Errors
+    /// As [`Objects::export`]. The limits are for all files together.
+    pub fn export_whole(&self, commit: Oid, folder: &Path) -> Result<Lacking, RepoError> {
+        self.export_within(Budget::new(commit), commit, folder)
+    }
+
+    fn export_within(
+        &self,
+        budget: Budget,
+        commit: Oid,
+        folder: &Path,
+    ) -> Result<Lacking, RepoError> {
+        let submodules = LazyCell::new(|| self.repo().submodules());
+        let mut lacking = Lacking::default();
+        let mut special = Special::new(budget);
+        self.export_with(commit, folder, &mut special)?;
+        lacking.large_files = self.fill_pointers(folder, folder, &mut special)?;
+        while let Some((path, commit)) = special.submodules.pop() {
+            // This repository's own objects are no source. Its clone can hold commits that the
+            // member never showed to anybody, and the proposal could name one.
+            let mut holders = submodules.iter();
+            let holder = holders.find(|objects| matches!(objects.contains(commit), Ok(true)));
+            let Some(holder) = holder else {
+                lacking.submodules.push(shown(folder, &path));
+                continue;
+            };
+            match holder.export_with(commit, &path, &mut special) {
+                Ok(()) => {
+                    let pointers = holder.fill_pointers(folder, &path, &mut special)?;
+                    lacking.large_files.extend(pointers);
+                }
+                // A partial clone of the submodule has the commit, but not all files.
+                Err(RepoError::Missing(_)) => {
+                    special.pointers.clear();
+                    lacking.submodules.push(shown(folder, &path));
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        lacking.submodules.sort();
+        lacking.large_files.sort();
+        Ok(lacking)
+    }
+
+    /// Puts the files of Git LFS into `part`, which has the files of one repository. Returns the
+    /// paths of those that are not here, from `top` on.
+    fn fill_pointers(
+        &self,
+        top: &Path,
+        part: &Path,
+        special: &mut Special,
+    ) -> Result<Vec<String>, RepoError> {
+        let pointers = std::mem::take(&mut special.pointers);
+        let tracked = self.repo().tracked_by_lfs(part, pointers)?;
+        let mut lacking = Vec::new();
+        if tracked.is_empty() {
+            return Ok(lacking);
+        }
+        let store = self.repo().lfs_store()?;
+        for pointer in &tracked {
+            if !pointer.fill(&store, &mut special.budget)? {
+                lacking.push(shown(top, &pointer.path));
+            }
+        }
+        Ok(lacking)
+    }
+}
+
+/// A path below `top`, for people.
+fn shown(top: &Path, path: &Path) -> String {
+    let below = path.strip_prefix(top).unwrap_or(path);
+    clean_text(&below.to_string_lossy())
+}
+
+#[cfg(test)]
+mod tests {
+    use sha2::{Digest as _, Sha256};
+
+    use super::*;
+    use crate::repo::Repo;
+    use crate::repo::testing::Sandbox;
+
+    /// Makes a commit that has another commit as a submodule, in this many folders.
+    fn linking(sandbox: &Sandbox, repo: &Repo, to: Oid, count: usize) -> Oid {
+        let to = to.to_string();
+        let names: Vec<_> = (0..count).map(|number| format!("s{number}")).collect();
+        let links = names
+            .iter()
+            .map(|n| (n.as_bytes(), "160000", to.as_bytes()));
+        sandbox.commit(repo, &[], &links.collect::<Vec<_>>())
+    }
+
+    fn export(repo: &Repo, commit: Oid, budget: Budget) -> Result<Lacking, RepoError> {
+        let folder = tempfile::tempdir().unwrap();
+        repo.objects()
+            .unwrap()
+            .export_within(budget, commit, folder.path())
+    }
+
+    fn limit_of(result: Result<Lacking, RepoError>) -> String {
+        match result {
+            Err(RepoError::TooLarge { what, .. }) => what,
+            other => panic!("no limit: {other:?}"),
+        }
+    }
+
+    #[test]
+    fn submodules_in_submodules_share_one_budget() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("main");
+        let sub = sandbox.bare("main/.git/modules/sub");
+        let mut commit = sandbox.commit_text(&sub, &[], &[("f", "x")]);
+        for _ in 0..3 {
+            commit = linking(&sandbox, &sub, commit, 3);
+        }
+        let top = linking(&sandbox, &repo, commit, 1);
+        assert!(export(&repo, top, Budget::new(top)).unwrap().is_empty());
+        // There are 1 + 3 + 9 + 27 submodules, and 27 files.
+        let mut few = Budget::new(top);
+        few.submodules.most = 39;
+        assert!(limit_of(export(&repo, top, few)).starts_with("at most 39 submodules"));
+        let mut few = Budget::new(top);
+        few.paths.most = 66;
+        assert!(limit_of(export(&repo, top, few)).starts_with("at most 66 files"));
+        let mut few = Budget::new(top);
+        few.bytes.most = 26;
+        assert!(limit_of(export(&repo, top, few)).starts_with("at most 26 bytes"));
+    }
+
+    #[test]
+    fn a_large_file_counts_each_time_that_a_pointer_names_it() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("main");
+        // As Git LFS does, a relative path begins in the git directory.
+        repo.set_config("lfs.storage", "large").unwrap();
+        let content = "x".repeat(5000);
+        let digest = format!("{:x}", Sha256::digest(&content));
+        let store = repo.git_dir().join("large/objects");
+        let store = store.join(&digest[..2]).join(&digest[2..4]);
+        std::fs::create_dir_all(&store).unwrap();
+        std::fs::write(store.join(&digest), content).unwrap();
+        let pointer =
+            format!("version https://git-lfs.github.com/spec/v1\noid sha256:{digest}\nsize 5000\n");
+        let files = [
+            (".gitattributes", "*.bin filter=lfs\n"),
+            ("a.bin", &pointer),
+            ("b.bin", &pointer),
+        ];
+        let commit = sandbox.commit_text(&repo, &[], &files);
+        let lacking = export(&repo, commit, Budget::new(commit)).unwrap();
+        assert_eq!(lacking, Lacking::default());
+        let mut few = Budget::new(commit);
+        few.bytes.most = 10_000;
+        assert!(limit_of(export(&repo, commit, few)).contains("10000 bytes"));
+    }
+
+    #[test]
+    fn a_submodule_is_not_filled_from_the_repository_itself() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("main");
+        let secret = sandbox.commit_text(&repo, &[], &[("key", "secret")]);
+        let top = linking(&sandbox, &repo, secret, 1);
+        let lacking = export(&repo, top, Budget::new(top)).unwrap();
+        assert_eq!(lacking.submodules, ["s0"]);
+    }
+}

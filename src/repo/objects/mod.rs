@@ -1,0 +1,22 @@
+//! Reads and writes objects, and computes with them: ancestry, changes, merges, bundles.
+//!
+//! [`Objects`] is the object database of a repository. Nothing here moves a ref.
+
+pub(super) mod ancestry;
+pub(super) mod blame;
+pub(super) mod blobs;
+pub(super) mod bundle;
+pub(super) mod carry;
+pub mod change;
+mod commits;
+pub(super) mod compare;
+mod database;
+pub(super) mod export;
+pub(super) mod history;
+mod history_bundle;
+mod known_digests;
+pub mod merge;
+mod rev_list;
+mod tree;
+
+pub use database::{MAX_BYTES, Object, ObjectKind, Objects, commit_id, keep_no_copies};

@@ -1,0 +1,57 @@
+//! Lists commits with `git rev-list`, which takes far less time than reading them.
+
+use crate::id::Oid;
+use crate::repo::process::git::parse_oid;
+use crate::repo::{Repo, RepoError};
+
+impl Repo {
+    /// Returns these commits and all their ancestors, parents before their children.
+    ///
+    /// Check the parents of each commit: git believes its commit graph, which is a cache.
+    ///
+    /// # Errors
+    /// If git cannot list them, for example because one is missing.
+    pub fn parents_first(&self, commits: &[Oid]) -> Result<Vec<Oid>, RepoError> {
+        self.watcher().at("Listing entries", 0, None);
+        let starts: String = commits.iter().map(|oid| format!("{oid}\n")).collect();
+        let command = self
+            .git("rev-list")
+            // Else git keeps the whole pack in memory.
+            .config("core.packedGitWindowSize", "1m")
+            .config("core.packedGitLimit", "32m")
+            .config("core.deltaBaseCacheLimit", "16m")
+            .args(["--topo-order", "--reverse", "--stdin"]);
+        let output = command.input(starts.into_bytes()).run()?;
+        let mut listed = Vec::new();
+        for line in output.stdout.split(|byte| *byte == b'\n') {
+            if !line.is_empty() {
+                listed.push(parse_oid("rev-list", line)?);
+            }
+        }
+        Ok(listed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn parents_come_before_their_children_and_a_missing_commit_is_an_error() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let commit = |parents: &[Oid], text| sandbox.commit_text(&repo, parents, &[("f", text)]);
+        let first = commit(&[], "1");
+        let (left, right) = (commit(&[first], "2"), commit(&[first], "3"));
+        let merge = commit(&[left, right], "4");
+        let other = commit(&[right], "5");
+        let listed = repo.parents_first(&[merge, other, left]).unwrap();
+        let place = |oid| listed.iter().position(|listed| *listed == oid).unwrap();
+        assert_eq!((listed.len(), place(first)), (5, 0));
+        assert!(place(left) < place(merge) && place(right) < place(merge));
+        assert!(place(right) < place(other));
+        assert!(repo.parents_first(&[merge, Oid::new([7; 20])]).is_err());
+        assert_eq!(repo.parents_first(&[]).unwrap(), []);
+    }
+}

@@ -1,0 +1,464 @@
+//! Runs the `git` program with a controlled environment. Knows nothing of what the commands are
+//! for.
+
+use std::ffi::OsString;
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
+
+use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
+use super::environment::Environment;
+use super::watch::{Sieve, Watcher};
+use crate::id::{ObjectFormat, Oid};
+use crate::interrupt;
+use crate::quote::{shell_path, shell_word};
+use crate::repo::text::{clean_text, quoted_lines};
+
+/// Why a git command did not succeed.
+///
+/// `Display` says what happened and why. [`GitError::remedy`] says what to do next.
+#[derive(Debug, thiserror::Error)]
+pub enum GitError {
+    /// The program is missing or could not be started.
+    #[error("could not start `git {command}`: {source}")]
+    Start {
+        /// The subcommand.
+        command: &'static str,
+        /// The system's error.
+        source: io::Error,
+    },
+    /// The command failed.
+    #[error("`git {command}` failed ({status}): {message}")]
+    Failed {
+        /// The subcommand.
+        command: &'static str,
+        /// Its exit status.
+        status: ExitStatus,
+        /// Its standard error, without unprintable characters.
+        message: String,
+    },
+    /// The command found a lock file of another process.
+    #[error(
+        "the lock file {file} exists: another git process is working in this repository, or a \
+         killed process left the file behind"
+    )]
+    Locked {
+        /// The file.
+        file: String,
+    },
+    /// The command found a setting that it cannot use.
+    #[error("git cannot use a setting: {message}")]
+    Setting {
+        /// Where the setting is.
+        setting: BadSetting,
+        /// Git's message.
+        message: String,
+    },
+    /// A file among the refs is no ref, so git cannot compare what is here with a remote.
+    #[error("git cannot use the refs of this repository, because {} is no ref", .file.display())]
+    StrayFile {
+        /// The file.
+        file: PathBuf,
+    },
+    /// The repository belongs to another user, and git does not trust it.
+    #[error("git does not use the repository {folder}, because it belongs to another user")]
+    Owner {
+        /// The repository.
+        folder: String,
+    },
+    /// The command succeeded, but its output has an unknown form.
+    #[error("`git {command}` printed output that this program does not understand: {answer:?}")]
+    Answer {
+        /// The subcommand.
+        command: &'static str,
+        /// The start of the output, without unprintable characters.
+        answer: String,
+    },
+}
+
+impl GitError {
+    /// Returns what the user can do next. Returns `None` if the error itself says all there is to
+    /// say.
+    pub fn remedy(&self) -> Option<String> {
+        match self {
+            Self::Start { .. } => Some("check that git is installed and on PATH".to_owned()),
+            Self::Failed { .. } => None,
+            Self::Locked { file } => Some(format!(
+                "wait for the other git process; if there is none, remove {file}"
+            )),
+            Self::Setting { setting, .. } => Some(match setting {
+                BadSetting::Key(key) => {
+                    format!(
+                        "see where it is set, and correct it: git config --show-origin --get-all {}",
+                        shell_word(key)
+                    )
+                }
+                BadSetting::File(file) => format!("correct that line of {file}"),
+            }),
+            Self::StrayFile { file } => Some(format!(
+                "another program put the file there; remove it: rm {}",
+                shell_path(file)
+            )),
+            Self::Owner { folder } => Some(format!(
+                "if you trust that user: git config --global --add safe.directory {}",
+                shell_word(folder)
+            )),
+            Self::Answer { .. } => {
+                Some("check that git is version 2.38 or newer: git --version".to_owned())
+            }
+        }
+    }
+
+    /// Returns whether the system refused to write: the disk is full, or permissions forbid it.
+    pub(in crate::repo) fn cannot_write(&self) -> bool {
+        match self {
+            Self::Start { source, .. } => is_failed_write(source),
+            Self::Failed { message, .. } => reports_failed_write(message),
+            Self::Locked { .. }
+            | Self::Setting { .. }
+            | Self::StrayFile { .. }
+            | Self::Owner { .. }
+            | Self::Answer { .. } => false,
+        }
+    }
+}
+
+/// Returns whether an error of the system means that a file cannot be written.
+pub(in crate::repo) fn is_failed_write(error: &io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::StorageFull
+            | ErrorKind::QuotaExceeded
+            | ErrorKind::FileTooLarge
+            | ErrorKind::ReadOnlyFilesystem
+            | ErrorKind::PermissionDenied
+    )
+}
+
+/// The result of a command that ended.
+#[derive(Debug)]
+pub struct Output {
+    /// The exit status.
+    pub status: ExitStatus,
+    /// The standard output.
+    pub stdout: Vec<u8>,
+    /// The standard error, without progress reports.
+    pub stderr: Vec<u8>,
+    /// The git directory that the command was given. `None` if git looked for one.
+    pub git_dir: Option<PathBuf>,
+}
+
+impl Output {
+    /// Returns standard error as text, without unprintable characters.
+    pub fn message(&self) -> String {
+        clean_text(String::from_utf8_lossy(&self.stderr).trim())
+    }
+
+    /// Returns the lock file that stopped the command. Returns `None` if no lock did, or if git
+    /// does not name the file and it is gone.
+    pub(in crate::repo) fn lock_file(&self) -> Option<String> {
+        let message = self.message();
+        lock_file(&message).or_else(|| self.lock_of_tables(&message))
+    }
+
+    /// Returns the one lock of a repository that stores its refs in tables. Git does not name it.
+    fn lock_of_tables(&self, message: &str) -> Option<String> {
+        // A line of the remote is about a lock over there.
+        let mut own = message.lines().filter(|line| !line.starts_with("remote: "));
+        if !own.any(|line| line.contains(TABLES_ARE_LOCKED)) {
+            return None;
+        }
+        let git_dir = self.git_dir.as_deref()?;
+        // A linked worktree has tables of its own, and shares the others.
+        let link = std::fs::read_to_string(git_dir.join("commondir")).unwrap_or_default();
+        let folders = [git_dir.to_owned(), git_dir.join(link.trim_end())];
+        let locks = folders.map(|folder| folder.join("reftable/tables.list.lock"));
+        let lock = locks.iter().find_map(|lock| lock.canonicalize().ok())?;
+        Some(clean_text(&lock.to_string_lossy()))
+    }
+}
+
+/// Git's words for a lock on the tables of refs.
+pub(in crate::repo) const TABLES_ARE_LOCKED: &str = "cannot lock references";
+
+/// Builds and runs one `git` command.
+#[derive(Debug)]
+pub struct GitCommand {
+    name: &'static str,
+    env: Environment,
+    dir: PathBuf,
+    git_dir: Option<PathBuf>,
+    config: Vec<String>,
+    args: Vec<OsString>,
+    input: Option<Vec<u8>>,
+    watcher: Watcher,
+}
+
+impl GitCommand {
+    /// Returns `git -C dir name`, which looks for the repository from `dir` upwards.
+    pub fn new(env: &Environment, dir: &Path, name: &'static str) -> Self {
+        Self {
+            name,
+            env: env.clone(),
+            dir: dir.to_owned(),
+            git_dir: None,
+            config: Vec::new(),
+            args: Vec::new(),
+            input: None,
+            watcher: Watcher::default(),
+        }
+    }
+
+    /// Makes the command use this repository, without looking for one.
+    pub fn git_dir(mut self, git_dir: &Path) -> Self {
+        // A path below a file cannot exist, so git never finds a graft file.
+        self.env
+            .set("GIT_GRAFT_FILE", git_dir.join("config").join("no-grafts"));
+        self.git_dir = Some(git_dir.to_owned());
+        self
+    }
+
+    /// Makes the command use no repository.
+    pub fn without_repository(mut self) -> Self {
+        self.git_dir = None;
+        self
+    }
+
+    /// Makes the command run in the git directory, so that no file of a working tree affects it.
+    pub fn without_work_tree(mut self) -> Self {
+        if let Some(git_dir) = &self.git_dir {
+            self.dir.clone_from(git_dir);
+        }
+        self.env("GIT_IMPLICIT_WORK_TREE", "0")
+    }
+
+    /// Makes the command ignore file attributes, which can change a result or name programs to run.
+    pub fn without_attributes(self, format: ObjectFormat) -> Self {
+        self.without_work_tree()
+            .env("GIT_ATTR_NOSYSTEM", "1")
+            .env("GIT_ATTR_SOURCE", format.empty_tree().to_string())
+            .config("core.attributesFile", "")
+    }
+
+    /// Adds `-c key=value`.
+    pub fn config(mut self, key: &str, value: &str) -> Self {
+        self.config.push(format!("{key}={value}"));
+        self
+    }
+
+    /// Adds an argument.
+    pub fn arg(mut self, arg: impl Into<OsString>) -> Self {
+        self.args.push(arg.into());
+        self
+    }
+
+    /// Adds arguments.
+    pub fn args<A: Into<OsString>>(mut self, args: impl IntoIterator<Item = A>) -> Self {
+        self.args.extend(args.into_iter().map(Into::into));
+        self
+    }
+
+    /// Sets a variable for this command.
+    pub fn env(mut self, name: &str, value: impl Into<OsString>) -> Self {
+        self.env.set(name, value);
+        self
+    }
+
+    /// Sets the bytes of standard input, which is empty by default.
+    pub fn input(mut self, bytes: Vec<u8>) -> Self {
+        self.input = Some(bytes);
+        self
+    }
+
+    /// Reports the progress of the command to `watcher`, if somebody watches.
+    pub fn watched(self, watcher: &Watcher) -> Self {
+        let flag = if watcher.is_some() {
+            "--progress"
+        } else {
+            "--no-progress"
+        };
+        Self {
+            watcher: watcher.clone(),
+            ..self.arg(flag)
+        }
+    }
+
+    /// Runs the command and returns its output, even if the command failed.
+    pub fn output(self) -> Result<Output, GitError> {
+        let command = self.name;
+        self.finish()
+            .map_err(|source| GitError::Start { command, source })
+    }
+
+    /// Runs the command. Every exit status but 0 is an error.
+    pub fn run(self) -> Result<Output, GitError> {
+        let command = self.name;
+        let output = self.output()?;
+        if output.status.success() {
+            Ok(output)
+        } else {
+            Err(failed(command, &output))
+        }
+    }
+
+    /// Starts the command with pipes for standard input, output and error.
+    pub fn start(self) -> Result<Child, GitError> {
+        interrupt::check()
+            .and_then(|()| self.command(true).spawn())
+            .map_err(|source| GitError::Start {
+                command: self.name,
+                source,
+            })
+    }
+
+    fn finish(mut self) -> io::Result<Output> {
+        interrupt::check()?;
+        let input = self.input.take();
+        let mut child = self.command(input.is_some()).spawn()?;
+        let writer = feed(&mut child, input);
+        let listener = if self.watcher.is_some() {
+            listen(&mut child, self.watcher.clone())
+        } else {
+            None
+        };
+        let mut output = child.wait_with_output()?;
+        if let Some(listener) = listener {
+            output.stderr = listener.join().unwrap_or_default();
+        }
+        if let Some(writer) = writer {
+            // A child that exits without reading all of its input is no error: its exit status
+            // decides.
+            let _ = writer.join();
+        }
+        Ok(Output {
+            status: output.status,
+            stdout: output.stdout,
+            stderr: output.stderr,
+            git_dir: self.git_dir,
+        })
+    }
+
+    fn command(&self, with_input: bool) -> Command {
+        let mut command = Command::new(self.env.find("git"));
+        command.env_clear().envs(self.env.vars());
+        command.arg("-C").arg(&self.dir);
+        if let Some(git_dir) = &self.git_dir {
+            let mut arg = OsString::from("--git-dir=");
+            arg.push(git_dir);
+            command.arg(arg);
+        }
+        for setting in &self.config {
+            command.arg("-c").arg(setting);
+        }
+        command.arg(self.name).args(&self.args);
+        command.stdin(if with_input {
+            Stdio::piped()
+        } else {
+            Stdio::null()
+        });
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        command
+    }
+}
+
+/// Writes the input in a separate thread. Otherwise the child could wait for its output to be read
+/// while this process waits for its input to be read.
+fn feed(child: &mut Child, input: Option<Vec<u8>>) -> Option<std::thread::JoinHandle<()>> {
+    let (mut stdin, input) = (child.stdin.take()?, input?);
+    Some(std::thread::spawn(move || match stdin.write_all(&input) {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(error),
+        _ => {}
+    }))
+}
+
+/// Reads standard error in a separate thread. Reports progress lines to the watcher and returns
+/// the rest.
+fn listen(child: &mut Child, watcher: Watcher) -> Option<std::thread::JoinHandle<Vec<u8>>> {
+    let mut stderr: ChildStderr = child.stderr.take()?;
+    Some(std::thread::spawn(move || {
+        let (mut sieve, mut buffer) = (Sieve::default(), [0; 4096]);
+        loop {
+            match stderr.read(&mut buffer) {
+                Ok(0) => return sieve.finish(),
+                Ok(count) => sieve.take(buffer.get(..count).unwrap_or_default(), &watcher),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                // A failed read only loses text for a message: the exit status decides.
+                Err(_) => return sieve.finish(),
+            }
+        }
+    }))
+}
+
+/// Returns the error for a command that failed.
+pub(in crate::repo) fn failed(command: &'static str, output: &Output) -> GitError {
+    let message = output.message();
+    if let Some(file) = output.lock_file() {
+        return GitError::Locked { file };
+    }
+    match Cause::of(&message) {
+        Some(Cause::Setting(setting)) => GitError::Setting {
+            setting,
+            message: quoted_lines(&message),
+        },
+        Some(Cause::Owner(folder)) => GitError::Owner { folder },
+        None => GitError::Failed {
+            command,
+            status: output.status,
+            message: quoted_lines(&message),
+        },
+    }
+}
+
+/// Returns the error for output that cannot be parsed.
+pub(in crate::repo) fn unreadable(command: &'static str, answer: &[u8]) -> GitError {
+    let text: String = String::from_utf8_lossy(answer).chars().take(200).collect();
+    GitError::Answer {
+        command,
+        answer: clean_text(&text),
+    }
+}
+
+/// Parses an object id in the output of a git command.
+pub(in crate::repo) fn parse_oid(command: &'static str, text: &[u8]) -> Result<Oid, GitError> {
+    match std::str::from_utf8(text).map(str::parse) {
+        Ok(Ok(oid)) => Ok(oid),
+        _ => Err(unreadable(command, text)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_command_with_much_input_and_much_output_does_not_hang() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let input = b"4b825dc642cb6eb9a060e54bf8d69288fbee4905\n".repeat(50_000);
+        let command =
+            GitCommand::new(&sandbox.env(), repo.git_dir(), "cat-file").git_dir(repo.git_dir());
+        let output = command.arg("--batch-check").input(input).run().unwrap();
+        assert_eq!(
+            output.stdout.iter().filter(|b| **b == b'\n').count(),
+            50_000
+        );
+    }
+
+    #[test]
+    fn a_failure_names_the_command_and_quotes_git() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let command =
+            GitCommand::new(&sandbox.env(), repo.git_dir(), "cat-file").git_dir(repo.git_dir());
+        let error = command
+            .args(["-t", "nothing"])
+            .run()
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.contains("git cat-file") && error.contains("Not a valid object name nothing"),
+            "{error}"
+        );
+    }
+}

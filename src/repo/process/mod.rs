@@ -1,0 +1,11 @@
+//! Starts other programs: `git`, the hooks of a server, and commands on the files of a commit.
+//!
+//! Chooses their environment, follows their progress, and finds out why they failed.
+
+pub(super) mod cause;
+pub(super) mod environment;
+pub mod git;
+pub(super) mod isolated;
+pub(super) mod server_hooks;
+pub(super) mod start_error;
+pub(super) mod watch;

@@ -1,0 +1,64 @@
+//! Why a program that a user named could not be started.
+
+use std::ffi::OsStr;
+use std::io::{self, ErrorKind};
+use std::path::Path;
+
+use super::environment::is_executable;
+use crate::repo::text::clean_text;
+
+/// The number of the system's error for a file that is no program.
+const NO_PROGRAM_FORMAT: i32 = 8;
+
+/// The most characters of a program's name in a message.
+const SHOWN: usize = 200;
+
+/// Why a program could not be started. `Display` says it in a sentence without a full stop.
+#[derive(Debug, thiserror::Error)]
+#[error("The command {program:?} could not be started: {why}")]
+pub struct StartError {
+    /// The program as the caller named it, without unprintable characters.
+    program: String,
+    why: String,
+    source: io::Error,
+}
+
+impl StartError {
+    /// Finds out why the system did not start a program in this working directory.
+    pub(super) fn new(program: &OsStr, folder: &Path, source: io::Error) -> Self {
+        let text = clean_text(&program.to_string_lossy());
+        Self {
+            program: text.chars().take(SHOWN).collect(),
+            why: why(program, folder, &source),
+            source,
+        }
+    }
+}
+
+fn why(program: &OsStr, folder: &Path, source: &io::Error) -> String {
+    let path = folder.join(program);
+    let is_path = program.as_encoded_bytes().contains(&b'/');
+    let is_script = source.kind() == ErrorKind::NotFound && path.is_file();
+    let why = match source.kind() {
+        ErrorKind::NotFound if !is_path && path.is_file() => {
+            "no folder in PATH has it; to run the proposed file of this name, write ./ before it"
+        }
+        ErrorKind::NotFound if !is_path => "no folder in PATH has a program of this name",
+        ErrorKind::NotFound if is_script => {
+            "the file exists, but not the interpreter that its first line names"
+        }
+        ErrorKind::NotFound => "there is no such file",
+        ErrorKind::PermissionDenied if is_path && path.is_dir() => "it is a folder",
+        ErrorKind::PermissionDenied if !is_path || !is_executable(&path) => {
+            "the file lacks its executable bit"
+        }
+        ErrorKind::PermissionDenied => {
+            "this user may not run it, or its file system allows no programs"
+        }
+        _ if source.raw_os_error() == Some(NO_PROGRAM_FORMAT) => {
+            "the file is neither a program for this machine nor a script that begins with #!"
+        }
+        _ => return source.to_string(),
+    };
+    why.to_owned()
+}

@@ -1,0 +1,134 @@
+//! Finds the branches that working trees have checked out. Git refuses to move such a branch from
+//! elsewhere, because the files of the working tree would stay as they are.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use crate::repo::process::git::GitCommand;
+use crate::repo::{Repo, RepoError};
+
+/// For each branch that is checked out, by its full name: the top folder of a working tree.
+pub type CheckedOut = BTreeMap<String, PathBuf>;
+
+/// What `HEAD` names in a repository with reftable, where it is no ref.
+const NOT_A_BRANCH: &str = "refs/heads/.invalid";
+
+impl Repo {
+    /// Returns the branches that any working tree of the repository has checked out. A branch counts
+    /// too if a rebase or a bisection will return to it.
+    pub fn checked_out(&self) -> Result<CheckedOut, RepoError> {
+        let mut found = CheckedOut::new();
+        for git_dir in self.worktrees()? {
+            let is_main = git_dir == self.common_dir;
+            if is_main && self.is_main_bare()? {
+                continue;
+            }
+            let top = self.top_of(&git_dir);
+            let head = self.head_of(&git_dir)?;
+            for branch in head.into_iter().chain(branches_to_return_to(&git_dir)) {
+                found.entry(branch).or_insert_with(|| top.clone());
+            }
+        }
+        Ok(found)
+    }
+
+    /// Whether there is no main working tree.
+    fn is_main_bare(&self) -> Result<bool, RepoError> {
+        if !self.is_linked_worktree() {
+            return Ok(self.bare);
+        }
+        let output = GitCommand::new(&self.env, &self.common_dir, "rev-parse")
+            .git_dir(&self.common_dir)
+            .arg("--is-bare-repository")
+            .run()?;
+        Ok(output.stdout.trim_ascii() == b"true")
+    }
+
+    /// Returns the top folder of the working tree with this git directory.
+    fn top_of(&self, git_dir: &Path) -> PathBuf {
+        // In a linked working tree, this file names the file `.git` at the top.
+        let named = fs::read_to_string(git_dir.join("gitdir")).unwrap_or_default();
+        let inner = if git_dir == self.common_dir {
+            git_dir.to_owned()
+        } else {
+            git_dir.join(named.trim_end())
+        };
+        match inner.parent() {
+            Some(top) if inner.ends_with(".git") => top.to_owned(),
+            _ => inner,
+        }
+    }
+
+    fn head_of(&self, git_dir: &Path) -> Result<Option<String>, RepoError> {
+        let text = fs::read_to_string(git_dir.join("HEAD")).unwrap_or_default();
+        let branch = text.strip_prefix("ref:").map(str::trim);
+        if branch != Some(NOT_A_BRANCH) {
+            return Ok(branch.map(str::to_owned));
+        }
+        let worktree = Repo {
+            own_dir: git_dir.to_owned(),
+            work_dir: git_dir.to_owned(),
+            ..self.clone()
+        };
+        worktree.head()
+    }
+}
+
+/// Returns the branches that operations in progress have left. `HEAD` is detached meanwhile.
+fn branches_to_return_to(git_dir: &Path) -> Vec<String> {
+    let mut found = Vec::new();
+    for file in [
+        "rebase-merge/head-name",
+        "rebase-apply/head-name",
+        "BISECT_START",
+    ] {
+        let Ok(text) = fs::read_to_string(git_dir.join(file)) else {
+            continue;
+        };
+        let name = text.trim_end();
+        if name.starts_with("refs/heads/") {
+            found.push(name.to_owned());
+        } else {
+            // A bisection notes the short name.
+            found.push(format!("refs/heads/{name}"));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_branch_is_found_in_any_working_tree_also_during_a_bisection() {
+        let sandbox = Sandbox::new();
+        let main = sandbox.with_worktree("main");
+        let one = sandbox.commit_text(&main, &[], &[("f", "1")]);
+        let two = sandbox.commit_text(&main, &[one], &[("f", "2")]);
+        let top = sandbox.path().join("main").canonicalize().unwrap();
+        sandbox.git(&top, &["update-ref", "HEAD", &two.to_string()]);
+        sandbox.git(&top, &["reset", "-q", "--hard"]);
+        sandbox.git(&top, &["worktree", "add", "-q", "-b", "side", "../side"]);
+        let side = sandbox.path().join("side").canonicalize().unwrap();
+        let expected = CheckedOut::from([
+            ("refs/heads/main".to_owned(), top.clone()),
+            ("refs/heads/side".to_owned(), side.clone()),
+        ]);
+        let linked = Repo::discover_with(&side, sandbox.env()).unwrap();
+        for repo in [&main, &linked] {
+            assert_eq!(repo.checked_out().unwrap(), expected);
+        }
+        sandbox.git(&side, &["bisect", "start", "HEAD", &one.to_string()]);
+        sandbox.git(&side, &["checkout", "-q", "--detach"]);
+        assert_eq!(main.checked_out().unwrap(), expected);
+        sandbox.git(&side, &["bisect", "reset"]);
+        sandbox.git(&side, &["checkout", "-q", "--detach"]);
+        assert_eq!(main.checked_out().unwrap().len(), 1);
+
+        let bare = sandbox.bare("bare");
+        assert!(bare.checked_out().unwrap().is_empty());
+    }
+}

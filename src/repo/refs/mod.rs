@@ -1,0 +1,15 @@
+//! Reads refs, and moves them in transactions. Knows nothing of what a ref is for.
+
+pub(super) mod checked_out;
+mod files;
+pub(super) mod fold;
+pub(super) mod hold;
+mod list;
+pub(super) mod lookup;
+mod packed;
+mod stray_files;
+pub(super) mod symbolic;
+mod tables;
+pub(super) mod transaction;
+
+pub use list::{RefValue, valid_ref_name};

@@ -1,0 +1,388 @@
+//! Finds symbolic refs, including those whose target does not exist yet.
+//!
+//! `git for-each-ref` does not list a symbolic ref without a target. But a push to such a ref
+//! creates the target. So this module reads Git's own files. Knows nothing of what the refs are
+//! for.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs;
+use std::io::{ErrorKind, Read as _};
+use std::path::{Path, PathBuf};
+
+use super::tables;
+use crate::repo::{Repo, RepoError, git, valid_ref_name};
+
+/// The largest number of bytes to read of a ref's file. Git follows no name of this length.
+const MOST_BYTES: u64 = 1 << 16;
+
+/// The target of a symbolic ref. `None` if it is not certain which ref Git would move.
+pub type Target = Option<String>;
+
+impl Repo {
+    /// Returns the symbolic refs among the given refs, with their targets. Names need not be UTF-8.
+    pub fn symbolic_among<'a>(
+        &self,
+        names: impl IntoIterator<Item = &'a [u8]>,
+    ) -> Result<BTreeMap<String, Target>, RepoError> {
+        let mut found = BTreeMap::new();
+        let mut storage = self.ref_storage()?;
+        for raw in names {
+            let name = String::from_utf8_lossy(raw).into_owned();
+            // Git refuses an invalid name, so it cannot be a symbolic ref.
+            if name != "HEAD" && !valid_ref_name(&name) {
+                continue;
+            }
+            let target = match &mut storage {
+                Storage::Files(folders) => self.read_loose(raw, folders)?,
+                Storage::Tables(symbolic) => symbolic.get(&name).cloned(),
+                Storage::Unknown => self.ask_for_target(raw)?,
+            };
+            found.extend(target.map(|target| (name, target)));
+        }
+        Ok(found)
+    }
+
+    /// Returns the symbolic refs below a folder of refs.
+    ///
+    /// In a repository with an unknown storage of refs, leaves out symbolic refs whose target does
+    /// not exist.
+    pub fn symbolic_below(&self, folder: &str) -> Result<BTreeMap<String, Target>, RepoError> {
+        match self.ref_storage()? {
+            Storage::Files(_) => self.loose_below(folder),
+            Storage::Tables(mut symbolic) => {
+                let folder = format!("{}/", folder.trim_end_matches('/'));
+                symbolic.retain(|name, _| name.starts_with(&folder));
+                Ok(symbolic)
+            }
+            Storage::Unknown => {
+                let mut found = BTreeMap::new();
+                for (name, value) in self.list_values(&[folder])? {
+                    if let Some(target) = value.symbolic {
+                        found.insert(name, followed(&target));
+                    }
+                }
+                Ok(found)
+            }
+        }
+    }
+
+    /// Returns the symbolic refs below a folder, in a repository that stores refs in files.
+    fn loose_below(&self, folder: &str) -> Result<BTreeMap<String, Target>, RepoError> {
+        let mut found = BTreeMap::new();
+        let mut open = vec![folder.trim_end_matches('/').to_owned()];
+        while let Some(folder) = open.pop() {
+            let path = self.loose_path(folder.as_bytes());
+            for entry in entries(&path)? {
+                let entry = entry.map_err(|source| RepoError::Io {
+                    path: path.clone(),
+                    source,
+                })?;
+                let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
+                let path = entry.path();
+                if !path.is_dir() {
+                    found.extend(read_file(&path)?.map(|target| (name, target)));
+                } else if is_link(&path) {
+                    // A linked folder gives one file two names.
+                    found.insert(name, None);
+                } else {
+                    open.push(name);
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns whether refs are files, and not records in tables.
+    pub(in crate::repo) fn refs_are_files(&self) -> Result<bool, RepoError> {
+        let storage = self.config("extensions.refStorage")?;
+        Ok(storage.is_none_or(|storage| storage == "files"))
+    }
+
+    fn ref_storage(&self) -> Result<Storage, RepoError> {
+        Ok(match self.config("extensions.refStorage")?.as_deref() {
+            None | Some("files") => Storage::Files(Folders::default()),
+            Some("reftable") => Storage::Tables(self.read_tables()?),
+            Some(_) => Storage::Unknown,
+        })
+    }
+
+    /// Returns all symbolic refs of a repository that stores refs in tables.
+    fn read_tables(&self) -> Result<BTreeMap<String, Target>, RepoError> {
+        let mut symbolic = tables::read_symbolic(self.git_dir())?;
+        if self.worktree_git_dir() != self.git_dir() {
+            symbolic.retain(|name, _| !is_of_worktree(name));
+            symbolic.extend(tables::read_symbolic(self.worktree_git_dir())?);
+        }
+        let mut targets = BTreeMap::new();
+        for (name, bytes) in symbolic {
+            let target = std::str::from_utf8(&bytes).ok().and_then(followed);
+            targets.insert(String::from_utf8_lossy(&name).into_owned(), target);
+        }
+        Ok(targets)
+    }
+
+    /// Returns the path of a ref's file.
+    fn loose_path(&self, name: &[u8]) -> PathBuf {
+        let base = if is_of_worktree(name) {
+            self.worktree_git_dir()
+        } else {
+            self.git_dir()
+        };
+        base.join(os_string(name))
+    }
+
+    /// Reads the file of a ref. Returns `None` if the ref is not symbolic or does not exist.
+    fn read_loose(&self, name: &[u8], folders: &mut Folders) -> Result<Option<Target>, RepoError> {
+        let path = self.loose_path(name);
+        // The folders below `refs`. The git directory itself may be a link.
+        let slashes = name.iter().filter(|byte| **byte == b'/').count();
+        let mut parents = path.ancestors().skip(1).take(slashes.saturating_sub(1));
+        if parents.any(|folder| folders.is_link(folder)) {
+            // A linked folder gives one file two names.
+            return Ok(Some(None));
+        }
+        read_file(&path)
+    }
+
+    /// Asks git for the target of a ref. Returns `None` if the ref is not symbolic or does not
+    /// exist.
+    fn ask_for_target(&self, name: &[u8]) -> Result<Option<Target>, RepoError> {
+        let output = self
+            .git("symbolic-ref")
+            .args(["--quiet", "--no-recurse"])
+            .arg(os_string(name))
+            .output()?;
+        let printed = std::str::from_utf8(output.stdout.trim_ascii_end()).ok();
+        match output.status.code() {
+            Some(0) => Ok(Some(printed.and_then(followed))),
+            Some(1) => Ok(None),
+            _ => Err(git::failed("symbolic-ref", &output).into()),
+        }
+    }
+}
+
+/// How a repository stores refs.
+enum Storage {
+    /// Each symbolic ref has a file. Other refs can be in `packed-refs`.
+    Files(Folders),
+    /// The refs are in tables. These are the symbolic ones.
+    Tables(BTreeMap<String, Target>),
+    /// This program does not know the storage, or the refs are in another folder.
+    Unknown,
+}
+
+/// Returns whether each worktree has its own ref of this name, in its own git directory.
+pub(super) fn is_of_worktree(name: &[u8]) -> bool {
+    let own: [&[u8]; 4] = [b"HEAD", b"refs/bisect", b"refs/worktree", b"refs/rewritten"];
+    own.into_iter()
+        .any(|folder| matches!(name.strip_prefix(folder), Some([] | [b'/', ..])))
+}
+
+/// A cache of which folders are symbolic links.
+#[derive(Default)]
+struct Folders(BTreeMap<PathBuf, bool>);
+
+impl Folders {
+    fn is_link(&mut self, folder: &Path) -> bool {
+        if let Some(known) = self.0.get(folder) {
+            return *known;
+        }
+        let is_link = is_link(folder);
+        self.0.insert(folder.to_owned(), is_link);
+        is_link
+    }
+}
+
+fn is_link(path: &Path) -> bool {
+    path.symlink_metadata()
+        .is_ok_and(|meta| meta.file_type().is_symlink())
+}
+
+/// Lists a folder. An absent folder is empty.
+fn entries(
+    folder: &Path,
+) -> Result<Box<dyn Iterator<Item = std::io::Result<fs::DirEntry>>>, RepoError> {
+    match fs::read_dir(folder) {
+        Ok(entries) => Ok(Box::new(entries)),
+        Err(error) if is_absent(&error) => Ok(Box::new(std::iter::empty())),
+        Err(source) => Err(RepoError::Io {
+            path: folder.to_owned(),
+            source,
+        }),
+    }
+}
+
+/// Returns whether Git takes the error for the answer that there is no such ref.
+fn is_absent(error: &std::io::Error) -> bool {
+    matches!(
+        error.kind(),
+        ErrorKind::NotFound
+            | ErrorKind::NotADirectory
+            | ErrorKind::IsADirectory
+            | ErrorKind::InvalidFilename
+    )
+}
+
+/// Reads the file of a ref as Git does. Returns `None` if the ref is not symbolic or does not
+/// exist.
+fn read_file(path: &Path) -> Result<Option<Target>, RepoError> {
+    // An old form of symbolic ref is a symbolic link with the target's name. Git never opens it.
+    if let Ok(link) = fs::read_link(path)
+        && let Some(name) = link.to_str()
+        && valid_ref_name(name)
+    {
+        return Ok(Some(Some(name.to_owned())));
+    }
+    let mut bytes = Vec::new();
+    let opened = fs::File::open(path);
+    match opened.and_then(|file| file.take(MOST_BYTES).read_to_end(&mut bytes)) {
+        Ok(_) => {}
+        Err(error) if is_absent(&error) => return Ok(None),
+        Err(source) => {
+            return Err(RepoError::Io {
+                path: path.to_owned(),
+                source,
+            });
+        }
+    }
+    let Some(target) = bytes.trim_ascii_end().strip_prefix(b"ref:") else {
+        return Ok(None);
+    };
+    let target = std::str::from_utf8(target.trim_ascii_start()).ok();
+    Ok(Some(target.and_then(followed)))
+}
+
+/// Returns the target if it is a valid ref name. Git also follows targets such as
+/// `refs/heads/../heads/x`. But these are second names of a file, so `None` is returned.
+fn followed(target: &str) -> Target {
+    if target == "HEAD" || valid_ref_name(target) {
+        Some(target.to_owned())
+    } else {
+        None
+    }
+}
+
+#[cfg(unix)]
+fn os_string(bytes: &[u8]) -> OsString {
+    use std::os::unix::ffi::OsStringExt as _;
+    OsString::from_vec(bytes.to_vec())
+}
+
+#[cfg(not(unix))]
+fn os_string(bytes: &[u8]) -> OsString {
+    String::from_utf8_lossy(bytes).into_owned().into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    fn among(repo: &Repo, names: &[&str]) -> BTreeMap<String, Target> {
+        repo.symbolic_among(names.iter().map(|name| name.as_bytes()))
+            .unwrap()
+    }
+
+    #[test]
+    fn every_symbolic_ref_that_git_follows_is_found() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let one = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        sandbox.git(
+            repo.git_dir(),
+            &["update-ref", "refs/heads/main", &one.to_string()],
+        );
+        sandbox.git(
+            repo.git_dir(),
+            &["symbolic-ref", "refs/heads/a/alias", "refs/heads/main"],
+        );
+        sandbox.git(
+            repo.git_dir(),
+            &["symbolic-ref", "refs/heads/dangling", "refs/heads/none"],
+        );
+        let heads = repo.git_dir().join("refs/heads");
+        for (name, text) in [
+            ("tight", "ref:refs/heads/main"),
+            ("wide", "ref: \t refs/heads/main \n\n"),
+            ("dots", "ref: refs/heads/../heads/main\n"),
+            ("head", "ref: HEAD\n"),
+            ("no-name", "ref: main\n"),
+            ("bytes", "ref: refs/heads/\u{7f}\n"),
+        ] {
+            std::fs::write(heads.join(name), text).unwrap();
+        }
+        let found = repo.symbolic_below("refs/heads/").unwrap();
+        let target = |name: &str| found.get(&format!("refs/heads/{name}")).cloned();
+        let main = Some(Some("refs/heads/main".to_owned()));
+        assert_eq!(
+            (target("a/alias"), target("tight"), target("wide")),
+            (main.clone(), main.clone(), main)
+        );
+        assert_eq!(target("dangling"), Some(Some("refs/heads/none".to_owned())));
+        assert_eq!(target("head"), Some(Some("HEAD".to_owned())));
+        for odd in ["dots", "no-name", "bytes"] {
+            assert_eq!(target(odd), Some(None), "{odd}");
+        }
+        assert_eq!(target("main"), None);
+        let names: Vec<_> = found.keys().map(String::as_str).collect();
+        assert_eq!(among(&repo, &names), found);
+        assert_eq!(
+            among(&repo, &["HEAD"])["HEAD"],
+            Some("refs/heads/main".to_owned())
+        );
+        let others = [
+            "refs/heads/main",
+            "refs/heads/x",
+            "refs/heads/a",
+            "refs/heads/main/x",
+            "refs/../config",
+            "x",
+        ];
+        assert_eq!(among(&repo, &others), BTreeMap::new());
+        assert_eq!(
+            among(&repo, &[&format!("refs/heads/{}", "x".repeat(300))]),
+            BTreeMap::new()
+        );
+        assert_eq!(repo.symbolic_below("refs/none/").unwrap(), BTreeMap::new());
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn symbolic_links_of_the_file_system_count_as_symbolic_refs() {
+        use std::os::unix::fs::symlink;
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let one = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        sandbox.git(
+            repo.git_dir(),
+            &["update-ref", "refs/heads/main", &one.to_string()],
+        );
+        sandbox.git(
+            repo.git_dir(),
+            &["symbolic-ref", "refs/heads/alias", "refs/heads/main"],
+        );
+        let refs = repo.git_dir().join("refs");
+        symlink("refs/heads/main", refs.join("heads/old")).unwrap();
+        symlink("alias", refs.join("heads/twice")).unwrap();
+        symlink("main", refs.join("heads/copy")).unwrap();
+        symlink("heads", refs.join("same")).unwrap();
+        let main = Some("refs/heads/main".to_owned());
+        let names = [
+            "refs/heads/old",
+            "refs/heads/twice",
+            "refs/heads/copy",
+            "refs/same/main",
+            "refs/same/x",
+        ];
+        let expected: [(&str, Target); 4] = [
+            ("refs/heads/old", main.clone()),
+            ("refs/heads/twice", main),
+            ("refs/same/main", None),
+            ("refs/same/x", None),
+        ];
+        let expected = expected.map(|(name, target)| (name.to_owned(), target));
+        assert_eq!(among(&repo, &names), BTreeMap::from(expected));
+        assert_eq!(repo.symbolic_below("refs/").unwrap()["refs/same"], None);
+    }
+}

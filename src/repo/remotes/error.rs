@@ -1,0 +1,211 @@
+//! Errors of fetches and pushes. Each error says what happened and why, and what to do next.
+
+use crate::id::ObjectFormat;
+use crate::repo::process::cause::{RemoteFeature, reports_failed_write};
+use crate::repo::{GitError, RefError, RepoError};
+
+/// The reason why a fetch or a push failed, or failed in part.
+///
+/// `Display` says what happened and why. [`TransportError::remedy`] says what to do next.
+#[derive(Debug, thiserror::Error)]
+pub enum TransportError {
+    /// The remote cannot be reached, or the connection broke. What the remote did is unknown.
+    #[error("could not reach {remote}: {message}")]
+    Unreachable {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// The remote's address leads to no repository, or to none that this user may see.
+    #[error("there is no repository at the address of {remote}: {message}")]
+    NoRepository {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// No remote of this name is configured, and the name is no address either.
+    #[error("there is no remote {remote:?}, and no repository at this address")]
+    NoRemote {
+        /// The name.
+        remote: String,
+    },
+    /// The remote refuses this user, or wants a user name or a password.
+    #[error("{remote} denies access: {message}")]
+    Denied {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// This machine does not know the host key of the remote, or does not accept its certificate.
+    #[error("this machine does not trust {remote}: {message}")]
+    NotTrusted {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// The remote does not support what a setting here, or this program, asks for.
+    #[error("{remote} does not support {feature}")]
+    Lacks {
+        /// The remote.
+        remote: String,
+        /// What it lacks.
+        feature: RemoteFeature,
+    },
+    /// Git on the remote's side stopped, and said why.
+    #[error("git failed on the side of {remote}: {message}")]
+    RemoteFailed {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// The remote names its objects by another hash function, so nothing can be exchanged.
+    #[error(
+        "{remote} names its objects by {theirs}, and this repository names them by {ours}",
+        theirs = ours.other()
+    )]
+    OtherFormat {
+        /// The remote.
+        remote: String,
+        /// The format of this repository.
+        ours: ObjectFormat,
+    },
+    /// The fetch succeeded for some refs only.
+    #[error("some refs could not be fetched from {remote}: {message}")]
+    Rejected {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
+    /// A hook of this repository or git itself stopped a push before anything was sent.
+    #[error("the push to {remote} was stopped in this repository: {message}")]
+    Stopped {
+        /// The remote.
+        remote: String,
+        /// The message of git or the hook.
+        message: String,
+    },
+    /// The remote has a ref that git takes for the pushed one, so that one cannot be pushed.
+    #[error("{wanted} could not be pushed: {remote} has {found}, which git takes for it")]
+    Misled {
+        /// The remote.
+        remote: String,
+        /// The ref that was pushed.
+        wanted: String,
+        /// The ref that git found.
+        found: String,
+    },
+    /// A ref of this repository could not be moved.
+    #[error(transparent)]
+    Ref(#[from] RefError),
+    /// Any other error.
+    #[error(transparent)]
+    Other(#[from] RepoError),
+}
+
+impl TransportError {
+    /// Returns what the user can do next. Returns `None` if the message already says it.
+    pub fn remedy(&self) -> Option<String> {
+        match self {
+            Self::Unreachable { .. } => {
+                Some("check the address and the network, then retry".to_owned())
+            }
+            Self::Misled { found, .. } => Some(format!("delete {found} on the remote")),
+            Self::Ref(error) => error.remedy(),
+            Self::Lacks { feature, .. } => Some(feature.remedy().to_owned()),
+            Self::RemoteFailed { remote, .. } => {
+                Some(format!("whoever runs {remote} must correct that"))
+            }
+            Self::NoRepository { .. }
+            | Self::NoRemote { .. }
+            | Self::Denied { .. }
+            | Self::NotTrusted { .. }
+            | Self::OtherFormat { .. }
+            | Self::Rejected { .. }
+            | Self::Stopped { .. } => None,
+            Self::Other(error) => error.remedy(),
+        }
+    }
+
+    /// Returns whether the system refused to write here: the disk is full, or permissions forbid
+    /// it.
+    pub fn cannot_write(&self) -> bool {
+        match self {
+            Self::Unreachable { message, .. } | Self::Rejected { message, .. } => {
+                reports_failed_write(message)
+            }
+            Self::Other(error) => error.cannot_write(),
+            // A ref is also refused for other reasons, which its error names.
+            Self::Ref(_) => false,
+            // These are obstacles at the remote, or on the way there.
+            Self::NoRepository { .. }
+            | Self::NoRemote { .. }
+            | Self::Denied { .. }
+            | Self::NotTrusted { .. }
+            | Self::Lacks { .. }
+            | Self::RemoteFailed { .. }
+            | Self::Misled { .. }
+            | Self::OtherFormat { .. }
+            | Self::Stopped { .. } => false,
+        }
+    }
+
+    /// Returns the message of git or of a hook. Returns `None` if git gave none, or if the error is
+    /// not about the remote.
+    pub fn git_message(&self) -> Option<&str> {
+        match self {
+            Self::Unreachable { message, .. }
+            | Self::NoRepository { message, .. }
+            | Self::Denied { message, .. }
+            | Self::NotTrusted { message, .. }
+            | Self::RemoteFailed { message, .. }
+            | Self::Rejected { message, .. }
+            | Self::Stopped { message, .. } => Some(message),
+            Self::NoRemote { .. }
+            | Self::Lacks { .. }
+            | Self::OtherFormat { .. }
+            | Self::Misled { .. }
+            | Self::Ref(_)
+            | Self::Other(_) => None,
+        }
+    }
+}
+
+impl RemoteFeature {
+    /// Returns what the user can do if a remote lacks the feature.
+    fn remedy(self) -> &'static str {
+        match self {
+            // An empty value also overrides the options of the user's own settings.
+            Self::PushOptions => {
+                "send none from this clone: git config --replace-all push.pushOption ''"
+            }
+            Self::SignedPush => {
+                "sign only where that is supported: git config push.gpgSign if-asked"
+            }
+            Self::AtomicPush => {
+                "the server's operator must allow them: git config receive.advertiseAtomic true"
+            }
+        }
+    }
+}
+
+impl std::fmt::Display for RemoteFeature {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::PushOptions => "push options, and push.pushOption asks for them",
+            Self::SignedPush => "signed pushes, and push.gpgSign asks for them",
+            Self::AtomicPush => "atomic pushes, which git-quorum needs",
+        })
+    }
+}
+
+impl From<GitError> for TransportError {
+    fn from(error: GitError) -> Self {
+        TransportError::Other(error.into())
+    }
+}

@@ -1,0 +1,9 @@
+//! Reads how remotes are configured, fetches from them and pushes to them.
+//!
+//! All network code is Git's. Knows nothing of what the refs are for.
+
+pub(super) mod configured;
+pub(super) mod error;
+pub(super) mod push;
+pub(super) mod push_report;
+mod transport;

@@ -1,0 +1,345 @@
+//! Reads and changes Git's configuration. Knows nothing of what the settings mean to other modules.
+
+use std::fs;
+use std::io::{ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::cache::Listing;
+use crate::fault;
+use crate::repo::process::git::{self, GitCommand};
+use crate::repo::refs::transaction::PAUSES;
+use crate::repo::text::clean_text;
+use crate::repo::{GitError, Repo, RepoError};
+
+/// The exit status of `git config` if there is nothing to unset.
+const NOTHING_TO_UNSET: i32 = 5;
+
+/// How often to retry a configuration file that another process has locked.
+const LOCK_TRIES: u32 = 20;
+/// The pause before each retry.
+const LOCK_PAUSE: Duration = Duration::from_millis(50);
+
+impl Repo {
+    /// Returns the value of a setting from all files that git reads, the last one if there are
+    /// several. Returns `None` if the setting has no value.
+    pub fn config(&self, key: &str) -> Result<Option<String>, RepoError> {
+        Ok(self.config_all(key)?.pop())
+    }
+
+    /// Returns all values of a setting, in git's order.
+    pub fn config_all(&self, key: &str) -> Result<Vec<String>, RepoError> {
+        let key = canonical_key(checked(key)?);
+        let mut values = Vec::new();
+        for (_, value) in self.settings()?.iter().filter(|(name, _)| *name == key) {
+            let text = std::str::from_utf8(value).map_err(|_| git::unreadable("config", value))?;
+            values.push(text.to_owned());
+        }
+        Ok(values)
+    }
+
+    /// Returns the value of a setting in the repository's own file. Ignores all other files.
+    ///
+    /// Returns `None` if the file does not set it.
+    pub fn local_config(&self, key: &str) -> Result<Option<String>, RepoError> {
+        let output = self
+            .git("config")
+            .args(["--local", "--get", checked(key)?])
+            .output()?;
+        let value = String::from_utf8_lossy(&output.stdout);
+        match output.status.code() {
+            Some(0) => Ok(Some(value.trim_end_matches('\n').to_owned())),
+            Some(1) => Ok(None),
+            _ => Err(git::failed("config", &output).into()),
+        }
+    }
+
+    /// Returns a path that a setting holds. Returns `None` if the setting has no value.
+    ///
+    /// `~` stands for a home directory, as in git. A relative path counts from the folder that
+    /// contains the git directory, so that it means the same in all worktrees and subfolders.
+    pub fn config_path(&self, key: &str) -> Result<Option<PathBuf>, RepoError> {
+        let Some(text) = self.config(key)? else {
+            return Ok(None);
+        };
+        let path = if text.starts_with('~') {
+            let asked = ["--type=path", "--get", checked(key)?];
+            let output = self.git("config").args(asked).run()?;
+            let expanded = String::from_utf8_lossy(&output.stdout);
+            PathBuf::from(expanded.trim_end_matches('\n'))
+        } else {
+            PathBuf::from(text)
+        };
+        let folder = match self.common_dir.parent() {
+            Some(parent) if self.common_dir.ends_with(".git") => parent,
+            _ => &self.work_dir,
+        };
+        Ok(Some(folder.join(path)))
+    }
+
+    /// Returns whether a boolean setting is on. A value that is not a known form of "off" counts as
+    /// on.
+    pub fn is_on(&self, key: &str) -> Result<bool, RepoError> {
+        let value = self.config(key)?.map(|value| value.to_ascii_lowercase());
+        Ok(value.is_some_and(|value| !matches!(value.as_str(), "false" | "no" | "off" | "0")))
+    }
+
+    /// Sets a setting in the repository's own file, and replaces all its values there.
+    pub fn set_config(&self, key: &str, value: &str) -> Result<(), RepoError> {
+        self.change_config(&["--replace-all", checked(key)?, value])
+    }
+
+    /// Adds a value to a setting in the repository's own file.
+    pub fn add_config(&self, key: &str, value: &str) -> Result<(), RepoError> {
+        self.change_config(&["--add", checked(key)?, value])
+    }
+
+    /// Removes all values of a setting from the repository's own file. There may be none.
+    pub fn unset_config(&self, key: &str) -> Result<(), RepoError> {
+        self.change_config(&["--unset-all", checked(key)?])
+    }
+
+    /// Removes one value of a setting from the repository's own file. The value may be absent.
+    pub fn remove_config(&self, key: &str, value: &str) -> Result<(), RepoError> {
+        self.change_config(&["--fixed-value", "--unset-all", checked(key)?, value])
+    }
+
+    /// Changes the text of the repository's own configuration file, under Git's lock.
+    ///
+    /// Other processes see the whole change or none of it. Returns whether `edit` changed anything.
+    pub fn edit_config(&self, edit: impl Fn(&[u8]) -> Vec<u8>) -> Result<bool, RepoError> {
+        self.settings.forget();
+        let named = self.git_dir().join("config");
+        // Git does the same: a symbolic link stays a link, and its target changes.
+        let path = named.canonicalize().unwrap_or(named);
+        replace_under_lock(&path, edit).map_err(|source| RepoError::Settings { path, source })
+    }
+
+    /// Returns whether the repository is a partial clone, so that some objects may only be on a
+    /// remote.
+    pub fn is_partial(&self) -> Result<bool, RepoError> {
+        let settings = self.settings()?;
+        Ok(settings.iter().any(|(key, _)| marks_partial_clone(key)) || self.has_promisor_pack())
+    }
+
+    /// Returns all settings, in git's order.
+    pub(in crate::repo) fn settings(&self) -> Result<Arc<Listing>, RepoError> {
+        self.settings
+            .get_or_read(|| all_settings(self.git("config")))
+    }
+
+    fn has_promisor_pack(&self) -> bool {
+        let packs = fs::read_dir(self.git_dir().join("objects").join("pack"));
+        let mut files = packs.into_iter().flatten().flatten();
+        files.any(|file| file.path().extension().is_some_and(|e| e == "promisor"))
+    }
+
+    fn change_config(&self, args: &[&str]) -> Result<(), RepoError> {
+        self.change_config_in(&["--local"], args)
+    }
+
+    /// Changes the settings file that the options of `git config` name.
+    pub(super) fn change_config_in(&self, file: &[&str], args: &[&str]) -> Result<(), RepoError> {
+        self.settings.forget();
+        let mut pauses = PAUSES.iter();
+        loop {
+            fault::point("settings.change");
+            let output = self.git("config").args(file).args(args).output()?;
+            fault::point("settings.changed");
+            match output.status.code() {
+                Some(0 | NOTHING_TO_UNSET) => return Ok(()),
+                _ => match (git::failed("config", &output), pauses.next()) {
+                    // Git waits for a locked ref by itself, but not for this lock.
+                    (GitError::Locked { .. }, Some(pause)) => std::thread::sleep(*pause),
+                    (error, _) => return Err(error.into()),
+                },
+            }
+        }
+    }
+}
+
+fn marks_partial_clone(key: &str) -> bool {
+    if key.starts_with("remote.") {
+        key.ends_with(".promisor") || key.ends_with(".partialclonefilter")
+    } else {
+        key == "extensions.partialclone"
+    }
+}
+
+fn replace_under_lock(path: &Path, edit: impl Fn(&[u8]) -> Vec<u8>) -> std::io::Result<bool> {
+    let now = fs::read(path)?;
+    if edit(&now) == now {
+        return Ok(false);
+    }
+    let mut lock_path = path.as_os_str().to_owned();
+    lock_path.push(".lock");
+    let lock_path = Path::new(&lock_path);
+    let lock = lock(lock_path)?;
+    let replaced = replace(path, lock, lock_path, edit);
+    if !matches!(replaced, Ok(true)) {
+        fs::remove_file(lock_path)?;
+    }
+    replaced
+}
+
+fn lock(path: &Path) -> std::io::Result<fs::File> {
+    let mut options = fs::OpenOptions::new();
+    options.write(true).create_new(true);
+    for _ in 0..LOCK_TRIES {
+        match options.open(path) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => {
+                std::thread::sleep(LOCK_PAUSE)
+            }
+            result => return result,
+        }
+    }
+    options.open(path)
+}
+
+fn replace(
+    path: &Path,
+    mut lock: fs::File,
+    lock_path: &Path,
+    edit: impl Fn(&[u8]) -> Vec<u8>,
+) -> std::io::Result<bool> {
+    let before = fs::read(path)?;
+    let after = edit(&before);
+    if after == before {
+        return Ok(false);
+    }
+    lock.write_all(&after)?;
+    lock.set_permissions(fs::metadata(path)?.permissions())?;
+    lock.sync_all()?;
+    fault::check("settings.locked")?;
+    fs::rename(lock_path, path)?;
+    Ok(true)
+}
+
+/// Returns all settings that `git config` finds, in git's order.
+pub(in crate::repo) fn all_settings(config: GitCommand) -> Result<Listing, RepoError> {
+    let output = config.args(["--null", "--list"]).output()?;
+    if !output.status.success() {
+        return Err(git::failed("config", &output).into());
+    }
+    let listed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
+    Ok(listed.split(|b| *b == 0).map(parse_setting).collect())
+}
+
+/// Parses a key, a line feed and a value. A setting without `=` has only the key.
+fn parse_setting(text: &[u8]) -> (String, Vec<u8>) {
+    let mut parts = text.splitn(2, |b| *b == b'\n');
+    let key = parts.next().unwrap_or_default();
+    let value = parts.next().unwrap_or_default();
+    (String::from_utf8_lossy(key).into_owned(), value.to_vec())
+}
+
+/// Returns a key as git lists it: the section and the name in lower case, the subsection unchanged.
+fn canonical_key(key: &str) -> String {
+    let (section, rest) = key.split_once('.').unwrap_or((key, ""));
+    let section = section.to_ascii_lowercase();
+    match rest.rsplit_once('.') {
+        Some((subsection, name)) => {
+            format!("{section}.{subsection}.{}", name.to_ascii_lowercase())
+        }
+        None => format!("{section}.{}", rest.to_ascii_lowercase()),
+    }
+}
+
+/// Refuses a key that is not of the form `section.name` or `section.subsection.name`.
+fn checked(key: &str) -> Result<&str, RepoError> {
+    if let Some((section, _)) = key.split_once('.')
+        && let Some((_, name)) = key.rsplit_once('.')
+        && is_word(section)
+        && is_word(name)
+        && !key.contains(['\n', '\0'])
+    {
+        return Ok(key);
+    }
+    Err(RepoError::Name {
+        what: "the configuration key",
+        name: clean_text(key),
+    })
+}
+
+fn is_word(text: &str) -> bool {
+    text.starts_with(|c: char| c.is_ascii_alphabetic())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn settings_are_set_added_to_and_removed() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        assert_eq!(repo.config("quorum.x").unwrap(), None);
+        repo.set_config("quorum.x", "-1\n2").unwrap();
+        repo.add_config("quorum.x", "b").unwrap();
+        assert_eq!(repo.config_all("quorum.x").unwrap(), ["-1\n2", "b"]);
+        assert_eq!(repo.config("quorum.x").unwrap().as_deref(), Some("b"));
+        repo.remove_config("quorum.x", "b").unwrap();
+        repo.remove_config("quorum.x", "b").unwrap();
+        assert_eq!(repo.config_all("quorum.x").unwrap(), ["-1\n2"]);
+        repo.set_config("quorum.x", "").unwrap();
+        assert_eq!(repo.config("quorum.x").unwrap().as_deref(), Some(""));
+        repo.unset_config("quorum.x").unwrap();
+        repo.unset_config("quorum.x").unwrap();
+        assert_eq!(repo.config("quorum.x").unwrap(), None);
+    }
+
+    #[test]
+    fn a_path_in_a_setting_means_the_same_in_every_folder() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("r");
+        let top = repo.git_dir().parent().unwrap().to_owned();
+        assert_eq!(repo.config_path("quorum.key").unwrap(), None);
+        for (text, path) in [
+            ("../keys/bob", top.join("../keys/bob")),
+            ("/keys/bob", "/keys/bob".into()),
+        ] {
+            repo.set_config("quorum.key", text).unwrap();
+            assert_eq!(repo.config_path("quorum.key").unwrap(), Some(path));
+        }
+        repo.set_config("quorum.key", "~/bob").unwrap();
+        let home = repo.config_path("quorum.key").unwrap().unwrap();
+        assert!(home.is_absolute() && home.ends_with("bob"), "{home:?}");
+        assert!(!home.to_string_lossy().contains('~'), "{home:?}");
+    }
+
+    #[test]
+    fn keys_are_found_in_any_case_and_values_may_be_missing_or_long() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let file = repo.git_dir().join("config");
+        let more = "[Quorum]\n\tMember = a\n\tbare\n[remote \"A.b\"]\n\tURL = x\n\turl = y\n";
+        std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + more).unwrap();
+        assert_eq!(repo.config("quorum.MEMBER").unwrap().as_deref(), Some("a"));
+        assert_eq!(repo.config("quorum.bare").unwrap().as_deref(), Some(""));
+        assert_eq!(repo.config_all("remote.A.b.url").unwrap(), ["x", "y"]);
+        assert_eq!(repo.config("remote.a.b.url").unwrap(), None);
+        assert!(repo.remote_exists("A.b").unwrap() && !repo.remote_exists("A").unwrap());
+    }
+
+    #[test]
+    fn a_key_that_git_could_take_for_something_else_is_refused() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        for key in ["", "x", "--list", "-x.y", "a.b\n.c", "a.", ".a", "a.b_c"] {
+            assert!(repo.config(key).is_err(), "{key:?}");
+        }
+        assert!(repo.config("remote.a/b.c d.url").is_ok());
+    }
+
+    #[test]
+    fn shallow_and_partial_repositories_are_recognised() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        assert!(!repo.is_shallow() && !repo.is_partial().unwrap());
+        repo.set_config("remote.origin.promisor", "true").unwrap();
+        std::fs::write(repo.git_dir().join("shallow"), "").unwrap();
+        assert!(repo.is_shallow() && repo.is_partial().unwrap());
+    }
+}

@@ -1,0 +1,7 @@
+//! Reads and changes Git's settings, and finds the editor and the hooks that they name.
+
+pub(super) mod cache;
+pub(super) mod config;
+mod editor;
+pub(super) mod hooks;
+mod worktree;
