@@ -131,8 +131,7 @@ mod armed {
         fs::rename(tmp, here)?;
         let end = Instant::now() + MAX_WAIT;
         // A failed test removes the folder, and nobody waits for the process then.
-        let goes_on = || Instant::now() < end && file.parent().is_some_and(Path::exists);
-        while !file.exists() && goes_on() {
+        while !file.exists() && Instant::now() < end && file.parent().is_some_and(Path::exists) {
             std::thread::sleep(Duration::from_millis(2));
         }
         Ok(())

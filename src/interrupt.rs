@@ -166,31 +166,38 @@ mod unix {
 
     /// Returns the running processes, from `/proc` where it exists, else from `ps`.
     fn processes() -> Vec<Process> {
-        let read = |id: &str| {
-            let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-            // The name of the program can contain anything, also parentheses.
-            let (_, rest) = stat.rsplit_once(')')?;
-            let mut fields = rest.split_whitespace();
-            // A zombie has ended.
-            let is_running = fields.next()? != "Z";
-            let process = parse(id, fields.next()?, fields.next()?)?;
-            is_running.then_some(process)
-        };
         if let Ok(folder) = fs::read_dir("/proc")
             && fs::exists("/proc/self/stat").unwrap_or(false)
         {
             let names = folder.flatten().map(|entry| entry.file_name());
-            return names.filter_map(|name| read(name.to_str()?)).collect();
+            return names
+                .filter_map(|name| running_process(name.to_str()?))
+                .collect();
         }
         let mut ps = Command::new("ps");
-        let listed = ps.args(["-A", "-o", "pid=,ppid=,pgid="]).output();
-        let listed = listed.map(|output| output.stdout);
-        let text = String::from_utf8_lossy(&listed.unwrap_or_default()).into_owned();
-        let line = |line: &str| {
-            let mut fields = line.split_whitespace();
-            parse(fields.next()?, fields.next()?, fields.next()?)
+        let Ok(listed) = ps.args(["-A", "-o", "pid=,ppid=,pgid="]).output() else {
+            return Vec::new();
         };
-        text.lines().filter_map(line).collect()
+        let text = String::from_utf8_lossy(&listed.stdout);
+        text.lines().filter_map(parse_ps_line).collect()
+    }
+
+    /// Reads a process from `/proc`. Returns `None` if the process has ended.
+    fn running_process(id: &str) -> Option<Process> {
+        let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
+        // The name of the program can contain anything, also parentheses.
+        let (_, rest) = stat.rsplit_once(')')?;
+        let mut fields = rest.split_whitespace();
+        let is_zombie = fields.next()? == "Z";
+        if is_zombie {
+            return None;
+        }
+        parse(id, fields.next()?, fields.next()?)
+    }
+
+    fn parse_ps_line(line: &str) -> Option<Process> {
+        let mut fields = line.split_whitespace();
+        parse(fields.next()?, fields.next()?, fields.next()?)
     }
 
     fn parse(id: &str, parent: &str, group: &str) -> Option<Process> {

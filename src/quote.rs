@@ -56,9 +56,10 @@ pub fn line(text: &str) -> String {
 /// too.
 pub fn path(path: impl AsRef<Path>) -> String {
     let bytes = path.as_ref().as_os_str().as_encoded_bytes();
-    let is_special = |c| is_unprintable(c) || c == '"' || c == '\\';
     match std::str::from_utf8(bytes) {
-        Ok(text) if !text.contains(is_special) => text.to_owned(),
+        Ok(text) if !text.contains(is_unprintable) && !text.contains(['"', '\\']) => {
+            text.to_owned()
+        }
         _ => format!("\"{}\"", escaped(bytes, "").replace('"', "\\\"")),
     }
 }
@@ -133,14 +134,17 @@ pub fn shell_path(path: &Path) -> String {
 }
 
 fn word(bytes: &[u8]) -> String {
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-+@%:,=".contains(c);
     match std::str::from_utf8(bytes) {
-        Ok(text) if !text.is_empty() && text.chars().all(is_plain) => text.to_owned(),
+        Ok(text) if !text.is_empty() && text.chars().all(is_plain_in_shell) => text.to_owned(),
         Ok(text) if !text.contains(is_unprintable) => {
             format!("'{}'", text.replace('\'', r"'\''"))
         }
         _ => word_with_escapes(bytes),
     }
+}
+
+fn is_plain_in_shell(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "/._-+@%:,=".contains(c)
 }
 
 /// Returns a word in one line, although it has line breaks or other unprintable characters.

@@ -144,21 +144,24 @@ pub fn read_stdin(most: usize) -> Result<String, ReadError> {
 /// on Windows or on old Macs. NUL characters and the end marks of DOS after the text do not count.
 /// Allocates once, so that a caller can wipe the whole text from memory.
 pub fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
-    let (text, problem) = decode(bytes);
-    let text = with_line_feeds(text);
-    let refused = |line_before: &str, problem| ReadError::NotText {
-        name: name.to_owned(),
-        line: 1 + line_before.matches('\n').count(),
-        problem,
-    };
+    let (decoded, problem) = decode(bytes);
+    let text = with_line_feeds(decoded);
     if let Some(problem) = problem {
-        return Err(refused(&text, problem));
+        return Err(not_text(name, &text, problem));
     }
-    if let Some(at) = text.find('\0') {
-        let before = text.get(..at).unwrap_or_default();
-        return Err(refused(before, NotText::Nul));
+    if let Some((before, _)) = text.split_once('\0') {
+        return Err(not_text(name, before, NotText::Nul));
     }
     Ok(text)
+}
+
+/// Returns the error for a problem that follows the text `before`.
+fn not_text(name: &str, before: &str, problem: NotText) -> ReadError {
+    ReadError::NotText {
+        name: name.to_owned(),
+        line: 1 + before.matches('\n').count(),
+        problem,
+    }
 }
 
 /// Decodes as much as is text. Also returns what stands there instead of the rest.
@@ -192,8 +195,10 @@ fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> (String, Option<NotTe
         };
         text.push(c);
     }
-    let problem = (!rest.is_empty()).then_some(NotText::HalfCharacter);
-    (text, problem)
+    if !rest.is_empty() {
+        return (text, Some(NotText::HalfCharacter));
+    }
+    (text, None)
 }
 
 /// Ends all lines with a line feed. Removes marks before and after the text. Copies no text.
@@ -208,17 +213,22 @@ fn with_line_feeds(text: String) -> String {
         }
     }
     bytes.retain(|byte| *byte != b'\r');
-    let is_end_mark = |byte: &u8| matches!(byte, 0 | 0x1a);
-    let is_filler = |byte: &u8| byte.is_ascii_whitespace() || is_end_mark(byte);
-    let last = bytes.iter().rposition(|byte| !is_filler(byte));
+    let last = bytes
+        .iter()
+        .rposition(|byte| !byte.is_ascii_whitespace() && !is_end_mark(*byte));
     let filler = bytes.split_off(last.map_or(0, |last| last + 1));
-    bytes.extend(filler.iter().filter(|byte| !is_end_mark(byte)));
+    bytes.extend(filler.into_iter().filter(|byte| !is_end_mark(*byte)));
     // The bytes were UTF-8 before, and only ASCII characters were changed.
     let mut text = String::from_utf8(bytes).unwrap_or_default();
     while text.starts_with(BYTE_ORDER_MARK) {
         text.remove(0);
     }
     text
+}
+
+/// Returns whether a byte is NUL or the end mark of DOS.
+fn is_end_mark(byte: u8) -> bool {
+    matches!(byte, 0 | 0x1a)
 }
 
 #[cfg(test)]

@@ -69,11 +69,13 @@ impl AgentKey {
         let key = self.clone();
         // Nobody listens any more after the patience is over. That is no error.
         thread::spawn(move || answer.send(talk(&key)));
-        let silent = |_| SignerError::AgentSilent {
-            socket: self.socket.clone(),
-            waited: self.patience,
-        };
-        answered.recv_timeout(self.patience).map_err(silent)?
+        match answered.recv_timeout(self.patience) {
+            Ok(result) => result,
+            Err(_) => Err(SignerError::AgentSilent {
+                socket: self.socket.clone(),
+                waited: self.patience,
+            }),
+        }
     }
 
     /// Returns the public half.
@@ -95,22 +97,26 @@ impl AgentKey {
         if algorithm != Algorithm::Ed25519 {
             return Err(self.answer(format!("its type is {algorithm}")));
         }
-        let length = signature.as_bytes().len();
-        let wrong_length = |_| self.answer(format!("its length is {length}"));
-        signature.as_bytes().try_into().map_err(wrong_length)
+        let bytes = signature.as_bytes();
+        bytes
+            .try_into()
+            .map_err(|_| self.answer(format!("its length is {}", bytes.len())))
     }
 
     #[cfg(unix)]
     fn connect(&self) -> Result<Client, SignerError> {
-        let connected = || -> io::Result<Client> {
-            let stream = std::os::unix::net::UnixStream::connect(&self.socket)?;
-            // This ends the thread of a conversation that nobody waits for any more.
-            let limit = Some(self.patience * 2);
-            stream.set_read_timeout(limit)?;
-            stream.set_write_timeout(limit)?;
-            Ok(Client::with_read_write(Box::new(stream)))
-        };
-        connected().map_err(|source| self.unreachable(source))
+        self.open_socket()
+            .map_err(|source| self.unreachable(source))
+    }
+
+    #[cfg(unix)]
+    fn open_socket(&self) -> io::Result<Client> {
+        let stream = std::os::unix::net::UnixStream::connect(&self.socket)?;
+        // This ends the thread of a conversation that nobody waits for any more.
+        let limit = Some(self.patience * 2);
+        stream.set_read_timeout(limit)?;
+        stream.set_write_timeout(limit)?;
+        Ok(Client::with_read_write(Box::new(stream)))
     }
 
     #[cfg(not(unix))]

@@ -77,10 +77,6 @@ impl fmt::Debug for FileKey {
 /// If the file is missing, is not an OpenSSH key file, or its key is not ed25519.
 pub fn read_public(path: &Path) -> Result<[u8; 32], SignerError> {
     let bytes = plain(&read_limited(path)?.bytes);
-    let damaged = |source| SignerError::Damaged {
-        path: path.to_owned(),
-        source,
-    };
     match Content::of(&bytes) {
         Content::Private => {
             let key = parse_private(path, &bytes)?;
@@ -88,13 +84,20 @@ pub fn read_public(path: &Path) -> Result<[u8; 32], SignerError> {
         }
         Content::Public => {
             let line = std::str::from_utf8(&bytes).unwrap_or_default().trim();
-            let key = PublicKey::from_openssh(line).map_err(damaged)?;
+            let key = PublicKey::from_openssh(line).map_err(|source| damaged(path, source))?;
             ed25519(path, key.key_data())
         }
         Content::Certificate => Err(SignerError::Certificate {
             path: path.to_owned(),
         }),
         Content::Foreign(content) => Err(foreign(path, content)),
+    }
+}
+
+fn damaged(path: &Path, source: ssh_key::Error) -> SignerError {
+    SignerError::Damaged {
+        path: path.to_owned(),
+        source,
     }
 }
 
@@ -116,13 +119,14 @@ enum Content {
 impl Content {
     fn of(bytes: &[u8]) -> Self {
         let text = bytes.trim_ascii();
-        let starts = |prefix: &&str| text.starts_with(prefix.as_bytes());
-        if starts(&"-----BEGIN OPENSSH PRIVATE KEY-----") {
+        if text.starts_with(b"-----BEGIN OPENSSH PRIVATE KEY-----") {
             return Self::Private;
         }
+        let starts_with_algorithm =
+            text.starts_with(b"ssh-") || text.starts_with(b"ecdsa-") || text.starts_with(b"sk-");
         // A file with several lines is a list of keys, such as authorized_keys. It names no single
         // key.
-        if ["ssh-", "ecdsa-", "sk-"].iter().any(starts) && !text.contains(&b'\n') {
+        if starts_with_algorithm && !text.contains(&b'\n') {
             let algorithm = text.split(|b| *b == b' ').next().unwrap_or_default();
             let is_certificate = algorithm.ends_with(b"-cert-v01@openssh.com");
             return if is_certificate {
@@ -131,22 +135,22 @@ impl Content {
                 Self::Public
             };
         }
-        let holds = |words: &str| {
-            text.windows(words.len())
-                .any(|part| part == words.as_bytes())
-        };
         Self::Foreign(if text.is_empty() {
             ForeignContent::Nothing
-        } else if starts(&"---- BEGIN SSH2 PUBLIC KEY") {
+        } else if text.starts_with(b"---- BEGIN SSH2 PUBLIC KEY") {
             ForeignContent::Ssh2Public
-        } else if starts(&"-----BEGIN ") || starts(&"PuTTY-User-Key-File") {
+        } else if text.starts_with(b"-----BEGIN ") || text.starts_with(b"PuTTY-User-Key-File") {
             ForeignContent::OtherFormat
-        } else if holds("ssh-ed25519 ") {
+        } else if contains(text, b"ssh-ed25519 ") {
             ForeignContent::List
         } else {
             ForeignContent::NoKey
         })
     }
+}
+
+fn contains(text: &[u8], wanted: &[u8]) -> bool {
+    text.windows(wanted.len()).any(|part| part == wanted)
 }
 
 /// The content of a key file.
@@ -227,15 +231,13 @@ fn decrypted(
 }
 
 fn signing_key(path: &Path, key: &PrivateKey) -> Result<FileKey, SignerError> {
-    let damaged = || SignerError::Damaged {
-        path: path.to_owned(),
-        source: ssh_key::Error::PublicKey,
+    let Some(pair) = key.key_data().ed25519() else {
+        return Err(damaged(path, ssh_key::Error::PublicKey));
     };
-    let pair = key.key_data().ed25519().ok_or_else(damaged)?;
     let signing = SigningKey::from(&pair.private);
     // To sign with a public half that does not belong to the private half leaks the private half.
     if signing.verifying_key().to_bytes() != pair.public.0 {
-        return Err(damaged());
+        return Err(damaged(path, ssh_key::Error::PublicKey));
     }
     Ok(FileKey(signing))
 }

@@ -56,15 +56,13 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
 }
 
 fn check_name(name: &str) -> Result<(), SignerError> {
-    let first = name
-        .bytes()
-        .next()
-        .is_some_and(|byte| byte.is_ascii_alphanumeric());
-    let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
+    let is_valid = name.starts_with(|c: char| c.is_ascii_alphanumeric())
+        && name.len() <= MAX_NAME
+        && name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c));
     // A private key in a file `x.pub` would look like a public key.
-    let good =
-        first && name.len() <= MAX_NAME && name.bytes().all(allowed) && !name.ends_with(".pub");
-    if good {
+    if is_valid && !name.ends_with(".pub") {
         Ok(())
     } else {
         Err(SignerError::BadName(name.chars().take(MAX_NAME).collect()))

@@ -67,14 +67,12 @@ impl Log {
     /// Opens the log, or creates it. Repairs the traces of a crash at its end, and checks the last
     /// records.
     pub(super) fn open(path: &Path) -> Result<(Self, Option<Repair>), StateError> {
-        let opened = || {
-            let mut options = OpenOptions::new();
-            let options = options.read(true).write(true).create(true).truncate(false);
-            let file = private_fs::with_mode(options, private_fs::OWNER_ONLY).open(path)?;
-            let len = file.metadata()?.len();
-            Ok((file, len))
-        };
-        let (file, len) = opened().map_err(StateError::io("open", path))?;
+        let mut options = OpenOptions::new();
+        options.read(true).write(true).create(true).truncate(false);
+        let file = private_fs::with_mode(&mut options, private_fs::OWNER_ONLY)
+            .open(path)
+            .map_err(StateError::io("open", path))?;
+        let len = file.metadata().map_err(StateError::io("open", path))?.len();
         let mut log = Self {
             path: path.to_owned(),
             file,
@@ -108,8 +106,8 @@ impl Log {
     }
 
     /// Appends a record and syncs it to disk, or leaves the log unchanged.
-    pub(super) fn append(&mut self, record: &SignedRecord) -> Result<(), StateError> {
-        check(record).map_err(StateError::Inconsistent)?;
+    pub(super) fn write_record(&mut self, record: &SignedRecord) -> Result<(), StateError> {
+        check_record(record).map_err(StateError::Inconsistent)?;
         self.check_unchanged()?;
         if let Some(last) = self.last()
             && record.seq <= last.seq
@@ -165,13 +163,11 @@ impl Log {
     /// Returns the last part of the log, and the offset where it begins. It begins with a whole
     /// line.
     fn end(&self) -> Result<(u64, Vec<u8>), StateError> {
-        let last = |bytes| {
-            let start = self.len.saturating_sub(bytes);
-            Ok((start, self.read(start)?))
-        };
-        let (mut start, mut end) = last(WINDOW)?;
+        let mut start = self.len.saturating_sub(WINDOW);
+        let mut end = self.read(start)?;
         if start > 0 && end.iter().filter(|byte| **byte == b'\n').count() <= CHECKED {
-            (start, end) = last(LONG_WINDOW)?;
+            start = self.len.saturating_sub(LONG_WINDOW);
+            end = self.read(start)?;
         }
         if start == 0 {
             return Ok((0, end));
@@ -185,15 +181,14 @@ impl Log {
 
     /// Reads the log from `start` to the end of the last whole line.
     fn read(&self, start: u64) -> Result<Vec<u8>, StateError> {
-        let read = || {
-            let mut file = &self.file;
-            file.seek(SeekFrom::Start(start))?;
-            let mut bytes = Vec::new();
-            file.take(self.len.saturating_sub(start))
-                .read_to_end(&mut bytes)?;
-            Ok(bytes)
-        };
-        read().map_err(StateError::io("read", &self.path))
+        let mut file = &self.file;
+        file.seek(SeekFrom::Start(start))
+            .map_err(StateError::io("read", &self.path))?;
+        let mut bytes = Vec::new();
+        file.take(self.len.saturating_sub(start))
+            .read_to_end(&mut bytes)
+            .map_err(StateError::io("read", &self.path))?;
+        Ok(bytes)
     }
 
     /// Parses the records in `bytes`, which begin at the offset `start`. The sequence numbers must
@@ -205,8 +200,10 @@ impl Log {
             let text = line.strip_suffix(b"\n").unwrap_or(line);
             let parsed = parse(text).map_err(|problem| self.corrupt(at, problem))?;
             let ParsedLine { record, buries } = parsed;
-            let rises = |last: &&SignedRecord| record.seq > last.seq || buries;
-            if let Some(last) = records.last().filter(|last| !rises(last)) {
+            if let Some(last) = records.last()
+                && record.seq <= last.seq
+                && !buries
+            {
                 let problem = format!("number {} follows number {}", record.seq, last.seq);
                 return Err(self.corrupt(at, problem));
             }
@@ -218,19 +215,23 @@ impl Log {
 
     /// Checks that nobody else wrote to the log in spite of the lock.
     fn check_unchanged(&self) -> Result<(), StateError> {
-        let changed = |problem| StateError::Changed {
+        if self.unknown {
+            return Err(self.changed("an earlier write failed and could not be undone"));
+        }
+        let metadata = self
+            .file
+            .metadata()
+            .map_err(StateError::io("look at", &self.path))?;
+        if metadata.len() != self.len {
+            return Err(self.changed("its length is different"));
+        }
+        Ok(())
+    }
+
+    fn changed(&self, problem: &'static str) -> StateError {
+        StateError::Changed {
             path: self.path.clone(),
             problem,
-        };
-        if self.unknown {
-            return Err(changed("an earlier write failed and could not be undone"));
-        }
-        let metadata = self.file.metadata();
-        let metadata = metadata.map_err(StateError::io("look at", &self.path))?;
-        if metadata.len() == self.len {
-            Ok(())
-        } else {
-            Err(changed("its length is different"))
         }
     }
 
@@ -259,23 +260,22 @@ impl Log {
 
 /// Returns the offset where the last `count` lines begin.
 fn start_of_last(count: usize, bytes: &[u8]) -> usize {
-    let newlines = bytes.iter().enumerate().rev();
-    let newlines = newlines.filter(|(_, byte)| **byte == b'\n');
-    // The line that ends with the newline number n from the end begins after newline number n + 1.
-    let before = newlines.skip(1).nth(count - 1);
+    let mut newlines = bytes.iter().enumerate().filter(|(_, byte)| **byte == b'\n');
+    // The last `count` newlines end these lines. The lines begin after the newline before those.
+    let before = newlines.nth_back(count);
     before.map_or(0, |(at, _)| at + 1)
 }
 
-/// Returns what is wrong with a record, as an error.
+/// Checks the size and the id of a record. The error describes the problem.
 ///
 /// The id is the SHA-256 of the signed bytes, so the check also finds a flipped bit.
-fn check(record: &SignedRecord) -> Result<(), String> {
+fn check_record(record: &SignedRecord) -> Result<(), String> {
     if record.raw.len() > MAX_RAW {
         let bytes = record.raw.len();
         return Err(format!("it has {bytes} bytes, more than {MAX_RAW}"));
     }
-    let signed = signed_bytes(&record.raw);
-    let signed = signed.ok_or("its bytes are not a commit with exactly one signature")?;
+    let signed =
+        signed_bytes(&record.raw).ok_or("its bytes are not a commit with exactly one signature")?;
     if EntryId::of(&signed) != record.id {
         let id = record.id.short();
         return Err(format!("its id {id} is not the id of its bytes"));
@@ -297,7 +297,7 @@ fn signed_bytes(raw: &[u8]) -> Option<Vec<u8>> {
             signed.extend_from_slice(line);
         }
     }
-    (signatures == 1).then_some(signed)
+    if signatures == 1 { Some(signed) } else { None }
 }
 
 fn parse(line: &[u8]) -> Result<ParsedLine, String> {
@@ -318,7 +318,7 @@ fn parse(line: &[u8]) -> Result<ParsedLine, String> {
         oid: line.oid,
         raw,
     };
-    check(&record)?;
+    check_record(&record)?;
     let buries = line.buries;
     Ok(ParsedLine { record, buries })
 }
@@ -400,10 +400,10 @@ mod tests {
         let path = folder.path().join("signed.log");
         let (mut log, _) = Log::open(&path).unwrap();
         let writable = std::mem::replace(&mut log.file, File::open(&path).unwrap());
-        let failed = log.append(&record(1));
+        let failed = log.write_record(&record(1));
         assert!(matches!(failed, Err(StateError::Io { .. })), "{failed:?}");
         log.file = writable;
-        let refused = log.append(&record(1));
+        let refused = log.write_record(&record(1));
         assert!(
             matches!(refused, Err(StateError::Changed { .. })),
             "{refused:?}"

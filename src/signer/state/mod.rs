@@ -97,7 +97,7 @@ impl SignState {
     /// If the record contradicts itself or cannot be written, or if its sequence number is not above
     /// that of a last record that is not buried. The entry must not be published then.
     pub fn record(&mut self, record: &SignedRecord) -> Result<(), StateError> {
-        self.log.append(record)
+        self.log.write_record(record)
     }
 }
 
@@ -135,8 +135,8 @@ impl Drop for Lock {
 /// stays: removing it would let two processes lock two files of the same name.
 fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
     let mut options = OpenOptions::new();
-    let options = options.read(true).write(true).create(true).truncate(false);
-    let file = private_fs::with_mode(options, private_fs::OWNER_ONLY)
+    options.read(true).write(true).create(true).truncate(false);
+    let file = private_fs::with_mode(&mut options, private_fs::OWNER_ONLY)
         .open(path)
         .map_err(StateError::io("open", path))?;
     let start = Instant::now();
@@ -191,18 +191,22 @@ impl StateRoot {
     /// # Errors
     /// If no value is set, or the one that decides is a relative path.
     pub fn resolve(self) -> Result<PathBuf, StateError> {
-        let set = |path: Option<PathBuf>| path.filter(|path| !path.as_os_str().is_empty());
-        if let Some(chosen) = set(self.chosen) {
+        if let Some(chosen) = non_empty(self.chosen) {
             return absolute("GIT_QUORUM_STATE", chosen);
         }
         // The XDG specification says that a relative path is to be ignored.
-        let xdg_state_home = set(self.xdg_state_home).filter(|path| path.is_absolute());
-        if let Some(base) = xdg_state_home {
+        if let Some(base) = self.xdg_state_home
+            && base.is_absolute()
+        {
             return Ok(base.join("git-quorum"));
         }
-        let home = set(self.home).ok_or(StateError::NoRoot)?;
+        let home = non_empty(self.home).ok_or(StateError::NoRoot)?;
         Ok(absolute("HOME", home)?.join(".local/state/git-quorum"))
     }
+}
+
+fn non_empty(path: Option<PathBuf>) -> Option<PathBuf> {
+    path.filter(|path| !path.as_os_str().is_empty())
 }
 
 /// Refuses a relative path: it would name another directory in every working directory, and so
