@@ -2,28 +2,27 @@
 //! circle.
 //!
 //! The rules are the table "What each room may know" in `ARCHITECTURE.md`. This test reads the
-//! paths in every file under `src/` and compares them with that table. Test code is left out.
+//! paths in every file of the rooms and compares them with that table. Test code is left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use proc_macro2::{Delimiter, TokenStream, TokenTree};
+
 /// The heading of the table in `ARCHITECTURE.md`.
 const HEADING: &str = "## What each room may know";
 
-/// Circles that are known and must go: each is the set of files, in order, that reach each other.
-///
-/// This list may only shrink. The test fails when an entry is no longer true, so that it is
-/// removed.
-const KNOWN_CIRCLES: &[&[&str]] = &[];
+/// The folders whose files and folders are rooms. The program re-exports the rooms of the core.
+const SOURCES: [&str; 2] = ["src", "crates/core/src"];
 
 /// Where a source file stands in the module tree, such as `["consensus", "tally"]`.
 type ModulePath = Vec<String>;
 
 /// A source file, with what this test needs to know of it.
+#[derive(Default)]
 struct SourceFile {
-    module: ModulePath,
-    /// The code without comments, strings and test modules.
-    code: String,
+    /// The names that the code uses, alone and in pairs such as `std::fs`.
+    names: BTreeSet<String>,
     /// Modules that the file declares in files of their own.
     children: BTreeSet<String>,
     /// Names that the file re-exports, with the path that leads to each.
@@ -41,265 +40,113 @@ struct Rule {
 
 // --- Reading code -------------------------------------------------------------------------------
 
-/// Replaces comments, strings and character literals by blanks, and drops `super` from
-/// visibilities.
-fn blank_out(text: &str) -> String {
-    let bytes: Vec<char> = text.chars().collect();
-    let mut code = String::with_capacity(text.len());
-    let mut at = 0;
-    let starts = |at: usize, what: &str| {
-        what.chars()
-            .enumerate()
-            .all(|(i, c)| bytes.get(at + i) == Some(&c))
-    };
-    while at < bytes.len() {
-        if starts(at, "//") {
-            while at < bytes.len() && bytes[at] != '\n' {
-                at += 1;
-            }
-        } else if starts(at, "/*") {
-            while at < bytes.len() && !starts(at, "*/") {
-                at += 1;
-            }
-            at += 2;
-        } else if bytes[at] == 'r' && (starts(at, "r\"") || starts(at, "r#\"")) {
-            let end = if starts(at, "r\"") { "\"" } else { "\"#" };
-            at += 1 + end.len();
-            while at < bytes.len() && !starts(at, end) {
-                at += 1;
-            }
-            at += end.len();
-            code.push(' ');
-        } else if bytes[at] == '"' {
-            at += 1;
-            while at < bytes.len() && bytes[at] != '"' {
-                at += if bytes[at] == '\\' { 2 } else { 1 };
-            }
-            at += 1;
-            code.push(' ');
-        } else if bytes[at] == '\'' && bytes.get(at + 1) == Some(&'\\') {
-            at += 3;
-            while at < bytes.len() && bytes[at] != '\'' {
-                at += 1;
-            }
-            at += 1;
-        } else if bytes[at] == '\'' && bytes.get(at + 2) == Some(&'\'') {
-            at += 3;
-        } else {
-            code.push(bytes[at]);
-            at += 1;
-        }
-    }
-    // A visibility names a module, but imports nothing from it.
-    code.replace("pub(super)", "pub")
-}
-
-/// Returns the position after the brace that closes the one at `open`.
-fn closing(code: &str, open: usize) -> usize {
-    let mut depth = 0;
-    for (at, c) in code[open..].char_indices() {
-        match c {
-            '{' => depth += 1,
-            '}' => depth -= 1,
-            _ => {}
-        }
-        if depth == 0 {
-            return open + at + 1;
-        }
-    }
-    code.len()
-}
-
-/// Whether an attribute says that what follows is for tests only.
-fn is_test_attribute(line: &str) -> bool {
-    line.starts_with("#[cfg(test)]") || line.starts_with("#[cfg(all(test")
-}
-
-/// Removes items that exist in tests only, and returns the modules among them that are files.
-fn without_tests(code: &str) -> (String, BTreeSet<String>) {
-    let mut kept = String::new();
-    let mut test_files = BTreeSet::new();
-    let mut rest = code;
-    while let Some(start) = rest
-        .find("#[cfg(test)]")
-        .into_iter()
-        .chain(rest.find("#[cfg(all(test"))
-        .min()
-    {
-        assert!(is_test_attribute(&rest[start..]));
-        kept.push_str(&rest[..start]);
-        let item = &rest[start..];
-        let attribute_end = item.find(")]").map_or(item.len(), |end| end + 2);
-        let body = &item[attribute_end..];
-        let semicolon = body.find(';').unwrap_or(body.len());
-        let brace = body.find('{').unwrap_or(body.len());
-        let end = if semicolon < brace {
-            semicolon + 1
-        } else {
-            closing(body, brace)
+/// Returns the tokens as words. A group becomes its words between two brackets. Items that exist in
+/// tests only are left out.
+fn words(tokens: TokenStream) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut tokens = tokens.into_iter();
+    while let Some(token) = tokens.next() {
+        let TokenTree::Group(group) = token else {
+            found.push(token.to_string());
+            continue;
         };
-        if let Some(name) = body[..end]
-            .trim()
-            .trim_end_matches(';')
-            .rsplit("mod ")
-            .next()
-            .filter(|_| semicolon < brace)
-        {
-            test_files.insert(name.trim().to_owned());
-        }
-        rest = &body[end..];
-    }
-    kept.push_str(rest);
-    (kept, test_files)
-}
-
-fn is_word(c: char) -> bool {
-    c.is_alphanumeric() || c == '_'
-}
-
-/// Reads the path at the start of `code`, with its groups unfolded: `a::{b, c::d}` is two paths.
-fn read_paths(code: &str) -> (Vec<Vec<String>>, usize) {
-    let mut path = Vec::new();
-    let mut at = 0;
-    loop {
-        let word: String = code[at..].chars().take_while(|c| is_word(*c)).collect();
-        if word.is_empty() {
-            break;
-        }
-        at += word.len();
-        path.push(word);
-        if !code[at..].starts_with("::") {
-            break;
-        }
-        at += 2;
-        if code[at..].starts_with('{') {
-            let end = closing(code, at);
-            let inner = &code[at + 1..end.saturating_sub(1).max(at + 1)];
-            let paths = split_group(inner)
-                .into_iter()
-                .flat_map(|part| read_paths(part.trim()).0);
-            let whole = paths.map(|rest| [path.clone(), rest].concat()).collect();
-            return (whole, end);
+        let inner = words(group.stream());
+        let start = inner[..inner.len().min(5)].concat();
+        if ["cfg(test)", "cfg(all(test", "cfg(any(test"].contains(&start.as_str()) {
+            tokens.find(|token| match token {
+                TokenTree::Group(body) => body.delimiter() == Delimiter::Brace,
+                other => other.to_string() == ";",
+            });
+        } else if group.delimiter() == Delimiter::Brace {
+            found.extend([vec!["{".into()], inner, vec!["}".into()]].concat());
+        } else if found.last().is_none_or(|word| word != "pub") {
+            // The other case is a visibility. It names a module, but imports nothing.
+            found.extend([vec!["(".into()], inner, vec![")".into()]].concat());
         }
     }
-    (vec![path], at)
+    found
 }
 
-/// Splits the parts of a group at the commas outside inner groups.
-fn split_group(inner: &str) -> Vec<&str> {
-    let (mut parts, mut depth, mut from) = (Vec::new(), 0, 0);
-    for (at, c) in inner.char_indices() {
-        match c {
-            '{' => depth += 1,
-            '}' => depth -= 1,
-            ',' if depth == 0 => {
-                parts.push(&inner[from..at]);
-                from = at + 1;
+/// Takes the path at the start of `code`, with its groups unfolded: `a::{b, c::d}` is two paths.
+fn take_paths(code: &mut &[&str]) -> Vec<Vec<String>> {
+    let first = vec![code[0].to_owned()];
+    *code = &code[1..];
+    let mut tails = Vec::new();
+    if let [":", ":", "{", rest @ ..] = code {
+        *code = rest;
+        while code[0] != "}" {
+            match code[0] {
+                "," => *code = &code[1..],
+                "as" => *code = &code[2..],
+                _ => tails.extend(take_paths(code)),
             }
-            _ => {}
         }
+        *code = &code[1..];
+    } else if let [":", ":", rest @ ..] = code {
+        *code = rest;
+        tails = take_paths(code);
+    } else {
+        return vec![first];
     }
-    parts.push(&inner[from..]);
-    parts
+    tails
         .into_iter()
-        .filter(|part| !part.trim().is_empty())
+        .map(|tail| [first.clone(), tail].concat())
         .collect()
 }
 
-/// The spans of modules that are written out in the file.
-fn inline_modules(code: &str) -> Vec<(usize, usize)> {
-    let mut spans = Vec::new();
-    for (at, _) in code.match_indices("mod ") {
-        let is_start = !code[..at].ends_with(is_word);
-        let name = code[at + 4..].trim_start_matches(is_word);
-        if is_start && name.trim_start().starts_with('{') {
-            let open = code.len() - name.trim_start().len();
-            spans.push((open, closing(code, open)));
-        }
-    }
-    spans
-}
-
 impl SourceFile {
-    fn read(module: ModulePath, text: &str) -> (SourceFile, BTreeSet<String>) {
-        let (code, test_files) = without_tests(&blank_out(text));
-        let children = code
-            .split(';')
-            .filter_map(|item| item.trim().rsplit_once("mod "))
-            .filter(|(before, name)| !before.ends_with(is_word) && name.chars().all(is_word))
-            .map(|(_, name)| name.to_owned())
-            .collect();
-        let mut file = SourceFile {
-            module,
-            code,
-            children,
-            exports: BTreeMap::new(),
-            paths: BTreeSet::new(),
-        };
-        file.read_all_paths();
-        (file, test_files)
-    }
-
-    fn read_all_paths(&mut self) {
-        let code = self.code.clone();
-        let spans = inline_modules(&code);
-        let mut at = 0;
-        while at < code.len() {
-            let before = code[..at].chars().next_back();
-            let starts_word = code[at..].starts_with(is_word) && !before.is_some_and(is_word);
-            let is_continued = code[..at].ends_with("::");
-            if !starts_word || is_continued {
-                at += code[at..].chars().next().map_or(1, char::len_utf8);
-                continue;
+    fn read(module: &ModulePath, text: &str) -> SourceFile {
+        let owned = words(text.parse().unwrap());
+        let all: Vec<_> = owned.iter().map(String::as_str).collect();
+        let mut file = SourceFile::default();
+        for item in all.windows(3) {
+            if let ["mod", name, ";"] = item {
+                file.children.insert((*name).to_owned());
             }
-            let (paths, length) = read_paths(&code[at..]);
-            let depth = spans
-                .iter()
-                .filter(|(open, end)| (*open..*end).contains(&at))
-                .count();
-            let is_export = is_public_use(&code[..at]);
-            for path in paths {
-                let Some(absolute) = self.absolute(&path, depth) else {
+        }
+        // The module that the code is in, for each brace that is open.
+        let mut scopes = vec![module.clone()];
+        let mut code = all.as_slice();
+        while let Some(word) = code.first() {
+            let before = &all[..all.len() - code.len()];
+            let scope = scopes.last().unwrap().clone();
+            match (before, *word) {
+                ([.., "mod", name], "{") => scopes.push([&scope[..], &[(*name).into()]].concat()),
+                (_, "{") => scopes.push(scope.clone()),
+                (_, "}") => drop(scopes.pop()),
+                _ => {}
+            }
+            for path in take_paths(&mut code) {
+                file.names.extend(path.iter().cloned());
+                file.names
+                    .extend(path.windows(2).map(|pair| pair.join("::")));
+                let Some(absolute) = file.absolute(&scope, &path) else {
                     continue;
                 };
-                if is_export {
-                    let name = absolute.last().cloned().unwrap_or_default();
-                    self.exports.insert(name, absolute);
+                if before.ends_with(&["pub", "use"]) {
+                    file.exports.insert(path.last().unwrap().clone(), absolute);
                 } else {
-                    self.paths.insert(absolute);
+                    file.paths.insert(absolute);
                 }
             }
-            at += length.max(1);
         }
+        file
     }
 
     /// Returns the path from the root of the crate, or `None` if the path leads elsewhere.
-    fn absolute(&self, path: &[String], depth: usize) -> Option<Vec<String>> {
-        let first = path.first()?.as_str();
-        match first {
-            "crate" => Some(path[1..].to_vec()),
-            "self" => (depth == 0 && path.len() > 1).then(|| [&self.module, &path[1..]].concat()),
+    fn absolute(&self, scope: &[String], path: &[String]) -> Option<Vec<String>> {
+        match path[0].as_str() {
+            _ if path.len() == 1 => None,
+            "crate" | "git_quorum_core" => Some(path[1..].to_vec()),
+            "self" => Some([scope, &path[1..]].concat()),
             "super" => {
-                let supers = path.iter().take_while(|part| *part == "super").count();
-                let up = supers.checked_sub(depth).filter(|up| *up > 0)?;
-                let parent = self.module.len().checked_sub(up)?;
-                Some([&self.module[..parent], &path[supers..]].concat())
+                let up = path.iter().take_while(|part| *part == "super").count();
+                Some([&scope[..scope.len() - up], &path[up..]].concat())
             }
-            child if path.len() > 1 && self.children.contains(child) => {
-                Some([self.module.as_slice(), path].concat())
-            }
+            child if self.children.contains(child) => Some([scope, path].concat()),
             _ => None,
         }
     }
-}
-
-/// Whether the code ends with the beginning of a re-export, such as `pub use` or `pub(crate) use`.
-fn is_public_use(before: &str) -> bool {
-    let Some(before) = before.trim_end().strip_suffix("use") else {
-        return false;
-    };
-    let item = before.rsplit([';', '}', ']']).next().unwrap_or(before);
-    item.trim().starts_with("pub")
 }
 
 // --- The crate ----------------------------------------------------------------------------------
@@ -310,31 +157,36 @@ struct Crate {
 
 impl Crate {
     fn read() -> Crate {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-        let mut found = Vec::new();
-        list(&root, &mut found);
-        let texts = found.into_iter().map(|file| {
-            let text = std::fs::read_to_string(&file).unwrap();
-            let name = file.strip_prefix(&root).unwrap().with_extension("");
-            let parts = name.iter().map(|part| part.to_str().unwrap().to_owned());
-            (parts.filter(|part| part != "mod").collect(), text)
-        });
-        Crate::of(texts)
+        let mut texts = Vec::new();
+        for folder in SOURCES {
+            let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+            let mut found = Vec::new();
+            list(&root, &mut found);
+            for file in found {
+                let name = file.strip_prefix(&root).unwrap().with_extension("");
+                let parts = name.iter().map(|part| part.to_str().unwrap().to_owned());
+                let module = parts.filter(|part| part != "mod").collect();
+                texts.push((module, std::fs::read_to_string(&file).unwrap()));
+            }
+        }
+        Crate::of(texts.into_iter())
     }
 
     /// Builds the crate from the texts of its files; files of tests only are dropped.
     fn of(texts: impl Iterator<Item = (ModulePath, String)>) -> Crate {
-        let mut files = BTreeMap::new();
-        let mut dropped = BTreeSet::new();
-        for (module, text) in texts {
-            let (file, test_files) = SourceFile::read(module.clone(), &text);
-            let test_modules = test_files
-                .into_iter()
-                .map(|name| [module.clone(), vec![name]].concat());
-            dropped.extend(test_modules);
-            files.insert(module, file);
+        let mut files: BTreeMap<ModulePath, SourceFile> = BTreeMap::new();
+        // Sorted, a module comes before its children.
+        for (module, text) in BTreeMap::from_iter(texts) {
+            let (name, parent) = module.split_last().unwrap();
+            if parent.is_empty()
+                || files
+                    .get(parent)
+                    .is_some_and(|file| file.children.contains(name))
+            {
+                let file = SourceFile::read(&module, &text);
+                files.insert(module, file);
+            }
         }
-        files.retain(|module, _| !dropped.iter().any(|test| module.starts_with(test)));
         Crate { files }
     }
 
@@ -494,17 +346,10 @@ fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> 
         let used = rule
             .forbidden
             .iter()
-            .filter(|word| uses_word(&file.code, word));
+            .filter(|word| file.names.contains(*word));
         broken.extend(used.map(|word| format!("{}.rs must not use {word}", module.join("/"))));
     }
     broken
-}
-
-/// Whether a path or name occurs in the code as a whole word.
-fn uses_word(code: &str, word: &str) -> bool {
-    code.match_indices(word).any(|(at, _)| {
-        !code[..at].ends_with(is_word) && !code[at + word.len()..].starts_with(is_word)
-    })
 }
 
 /// Whether a room may know itself by way of others.
@@ -519,11 +364,6 @@ fn room_circles(rules: &BTreeMap<String, Rule>) -> Vec<String> {
         seen.contains(from)
     };
     rules.keys().filter(|room| reaches(room)).cloned().collect()
-}
-
-fn known_circles() -> BTreeSet<Vec<String>> {
-    let owned = |circle: &&[&str]| circle.iter().map(|file| (*file).to_owned()).collect();
-    KNOWN_CIRCLES.iter().map(owned).collect()
 }
 
 // --- The tests ----------------------------------------------------------------------------------
@@ -582,20 +422,9 @@ fn every_file_of_tests_belongs_to_a_test_program() {
     assert!(forgotten.is_empty(), "no test program runs {forgotten:?}");
 }
 
-/// Fails too when a known circle is gone: then it must leave the list.
 #[test]
 fn files_of_a_room_import_each_other_in_no_circle() {
-    let (found, known) = (Crate::read().circles(), known_circles());
-    let new: Vec<_> = found.difference(&known).collect();
-    assert!(
-        new.is_empty(),
-        "these files import each other in a circle: {new:?}"
-    );
-    let gone: Vec<_> = known.difference(&found).collect();
-    assert!(
-        gone.is_empty(),
-        "remove from KNOWN_CIRCLES, they are gone: {gone:?}"
-    );
+    assert_eq!(Crate::read().circles(), BTreeSet::new());
 }
 
 #[cfg(test)]

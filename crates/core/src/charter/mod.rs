@@ -1,0 +1,60 @@
+//! The charter: the members with their keys, the protected refs, the thresholds and the rules. A
+//! charter exists only if it has passed its checks. Knows nothing of Git, files, entries or votes.
+
+mod check;
+mod condition;
+mod document;
+mod domains;
+mod key;
+mod member;
+mod name;
+mod paths;
+mod refs;
+mod rules;
+mod succession;
+#[cfg(test)]
+mod tests;
+mod text;
+mod threshold;
+
+pub use check::CharterError;
+pub use condition::{Condition, Holders};
+pub use document::{Charter, ProposedCharter};
+pub use domains::DomainLoad;
+pub use key::{KeyError, PublicKey};
+pub use member::{Member, MemberKind, Removal};
+pub use name::{MemberName, NameError};
+pub use paths::wildcard;
+pub use paths::{PathPattern, PathPatternError};
+pub use refs::{RefName, RefNameError, RefPattern};
+pub use rules::CharterRules;
+pub use succession::SuccessionError;
+pub(crate) use text::parsed;
+pub use threshold::Threshold;
+
+/// The format version of this program. Each charter names its own version.
+pub const FORMAT_VERSION: u64 = 1;
+
+/// The limits of format version 1. They are part of the format: another limit changes verdicts.
+pub mod limits {
+    /// The members of a charter, voting or not.
+    pub const MEMBERS: usize = 128;
+    /// The former members that a charter lists as removed.
+    pub const REMOVED: usize = 512;
+    /// The patterns of protected refs.
+    pub const PROTECT: usize = 64;
+    /// The roles of one member.
+    pub const ROLES: usize = 16;
+    /// The bytes of the name of a member, role or fault domain.
+    pub const NAME_BYTES: usize = 32;
+    /// The bytes of a ref name or pattern.
+    pub const REF_BYTES: usize = 255;
+    /// The requirements and checks of a charter, together.
+    pub const CONDITIONS: usize = 64;
+    /// The patterns of paths of one requirement or check, and also its patterns of refs.
+    pub const PATTERNS: usize = 64;
+    /// The bytes of a pattern of paths.
+    pub const PATH_PATTERN_BYTES: usize = 255;
+    /// The longest patience, in seconds.
+    pub const PATIENCE_SECONDS: u64 = 600;
+}

@@ -1,0 +1,143 @@
+//! The names of members, roles and fault domains. Every such name is safe as a part of a ref name,
+//! as a file name on any system, and on a terminal.
+
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::limits::NAME_BYTES;
+use super::text::{InternedNames, parsed};
+
+/// The name of a member, a role, a fault domain, a requirement or a check.
+///
+/// It matches `[a-z0-9][a-z0-9-]{0,31}`, and is not the name of a Windows device.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct MemberName(Arc<str>);
+
+/// The reason why a text is not a name.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum NameError {
+    /// The text does not have the form of a name.
+    #[error("{0:?} is no name: use 1 to 32 of a-z, 0-9 and '-', beginning with a letter or digit")]
+    Form(String),
+    /// Windows reserves the name for a device.
+    #[error("{0:?} is reserved for a device on Windows: choose another name")]
+    Device(String),
+}
+
+impl MemberName {
+    /// Returns the name as text.
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// Splits a name before the number at its end: `dave-2` gives `dave` and 2.
+    ///
+    /// `charter rotate` names a member with a new key so.
+    pub fn split_number(name: &str) -> (&str, Option<u32>) {
+        if let Some((stem, digits)) = name.rsplit_once('-')
+            && let Ok(number) = digits.parse()
+        {
+            return (stem, Some(number));
+        }
+        (name, None)
+    }
+}
+
+impl FromStr for MemberName {
+    type Err = NameError;
+
+    fn from_str(text: &str) -> Result<Self, NameError> {
+        thread_local! {
+            static INTERNED: InternedNames = InternedNames::default();
+        }
+        INTERNED
+            .with(|names| names.get(text, || check_name(text)))
+            .map(Self)
+    }
+}
+
+fn check_name(text: &str) -> Result<(), NameError> {
+    let is_well_formed = (1..=NAME_BYTES).contains(&text.len())
+        && !text.starts_with('-')
+        && text
+            .bytes()
+            .all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+    if !is_well_formed {
+        return Err(NameError::Form(text.chars().take(80).collect()));
+    }
+    if is_windows_device(text) {
+        return Err(NameError::Device(text.to_owned()));
+    }
+    Ok(())
+}
+
+fn is_windows_device(name: &str) -> bool {
+    match name.as_bytes() {
+        b"con" | b"prn" | b"aux" | b"nul" => true,
+        [port @ .., b'0'..=b'9'] => port == b"com" || port == b"lpt",
+        _ => false,
+    }
+}
+
+impl fmt::Display for MemberName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.0)
+    }
+}
+
+impl fmt::Debug for MemberName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Serialize for MemberName {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&self.0)
+    }
+}
+
+impl<'de> Deserialize<'de> for MemberName {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        parsed(deserializer)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_names_of_the_right_form_are_accepted() {
+        for good in [
+            "a",
+            "alice",
+            "ci-bot-2",
+            "0",
+            &"x".repeat(32),
+            "com10",
+            "console",
+        ] {
+            assert!(good.parse::<MemberName>().is_ok(), "{good}");
+        }
+        for bad in [
+            "",
+            "-a",
+            "Alice",
+            "a_b",
+            "a.b",
+            "a/b",
+            "é",
+            &"x".repeat(33),
+            "con",
+            "com1",
+            "lpt0",
+            "nul",
+        ] {
+            assert!(bad.parse::<MemberName>().is_err(), "{bad}");
+        }
+    }
+}

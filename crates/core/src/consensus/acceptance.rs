@@ -1,0 +1,361 @@
+//! Acceptance: what a proposal needs before anybody votes for it (`ledger-spec/deciding.md`,
+//! section 2). The quorum must approve it, and so must whoever the charter requires for such a
+//! change. The charter's checks must have passed.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+
+use super::casts::Casts;
+use super::tally::{Proposal, Tally};
+use super::words::Support;
+use crate::charter::{Charter, Condition, Member, MemberName};
+use crate::id::EntryId;
+use crate::ledger::{Content, Place};
+
+/// What a condition of acceptance asks for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(feature = "schemars", derive(schemars::JsonSchema))]
+#[serde(rename_all = "lowercase")]
+pub enum ConditionKind {
+    /// Approvals by a quorum.
+    Quorum,
+    /// Approvals by the members that a requirement of the charter names.
+    Requirement,
+    /// Reports that a check of the charter has passed.
+    Check,
+}
+
+/// A charter, and what it asks of one proposal.
+#[derive(Clone, Copy)]
+pub(super) struct Conditions<'a> {
+    tally: &'a Tally,
+    charter: EntryId,
+    pub(super) electorate: &'a Charter,
+    proposal: &'a Proposal,
+    /// The fault domain of the proposal's author. `None` if its charter does not list the author.
+    author: Option<&'a MemberName>,
+    /// Whether approvals and passed checks that were taken back are left out.
+    must_stand: bool,
+}
+
+/// A requirement or check of the charter that the proposal touches.
+#[derive(Clone, Copy)]
+pub(super) struct Touched<'a> {
+    pub(super) kind: ConditionKind,
+    pub(super) condition: &'a Condition,
+}
+
+/// Approvals or passes that count under one charter, for one version of a proposal.
+struct CastsFor<'a> {
+    version: EntryId,
+    casts: &'a Casts,
+    charter: &'a Charter,
+}
+
+impl Tally {
+    /// Returns what a charter asks of a proposal. Returns `None` if the charter is not known.
+    pub(super) fn conditions<'a>(
+        &'a self,
+        charter: EntryId,
+        proposal: &'a Proposal,
+    ) -> Option<Conditions<'a>> {
+        let made_under = self.dag.charter(proposal.charter);
+        let author = made_under.and_then(|node| node.charter.member(&proposal.proposer));
+        Some(Conditions {
+            tally: self,
+            charter,
+            electorate: &self.dag.charter(charter)?.charter,
+            proposal,
+            author: author.map(|author| &author.domain),
+            must_stand: false,
+        })
+    }
+
+    /// Returns the voting members whose approvals of a proposal count under a charter.
+    pub fn approvers(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<&MemberName> {
+        let Some(proposal) = self.proposal(proposal) else {
+            return BTreeSet::new();
+        };
+        match self.conditions(charter, proposal) {
+            Some(conditions) => conditions.approvers(None),
+            None => BTreeSet::new(),
+        }
+    }
+}
+
+impl<'a> Conditions<'a> {
+    /// Leaves out approvals and passed checks that were taken back. Tools do so, rules of validity
+    /// do not.
+    pub fn that_stand(self) -> Self {
+        Self {
+            must_stand: true,
+            ..self
+        }
+    }
+
+    /// Counts approvals and passed checks even if they were taken back.
+    pub(super) fn ever_given(self) -> Self {
+        Self {
+            must_stand: false,
+            ..self
+        }
+    }
+
+    /// Returns whether the proposal is accepted by statements that are known to the statement at
+    /// `at`. If `at` is `None`, all statements are known.
+    pub fn are_met(&self, at: Option<Place>) -> bool {
+        self.are_met_without(None, at)
+    }
+
+    /// Returns whether everybody has approved the proposal who must. Leaves out checks.
+    pub fn are_approvals_met(&self) -> bool {
+        self.are_met_without(Some(ConditionKind::Check), None)
+    }
+
+    /// Returns whether all conditions are met, apart from those of the kind `left_out`.
+    fn are_met_without(&self, left_out: Option<ConditionKind>, at: Option<Place>) -> bool {
+        if self.is_batch() {
+            let Some(parts) = self.parts() else {
+                return false;
+            };
+            let mut parts = parts.iter();
+            return self.electorate.rules().carry_over
+                && parts.all(|part| part.are_met_without(left_out, at));
+        }
+        let Some(touched) = self.touched() else {
+            return false;
+        };
+        let mut asked = touched.into_iter();
+        self.can_be_met()
+            && self.approvers(at).len() >= self.electorate.threshold().q
+            && asked.all(|touched| Some(touched.kind) == left_out || self.is_met(touched, at))
+    }
+
+    pub(super) fn is_batch(&self) -> bool {
+        !self.tally.parts(self.proposal.id).is_empty()
+    }
+
+    /// Returns what the charter asks of each part of a batch. Returns `None` if a part is not known.
+    pub(super) fn parts(&self) -> Option<Vec<Self>> {
+        let mut conditions = Vec::new();
+        for part in self.tally.parts(self.proposal.id) {
+            let part = self.tally.proposal(*part)?;
+            conditions.push(Self {
+                must_stand: self.must_stand,
+                ..self.tally.conditions(self.charter, part)?
+            });
+        }
+        Some(conditions)
+    }
+
+    /// Returns whether the charter can judge the proposal.
+    ///
+    /// A proposal names the requirements and checks that it touches. It does so for the charter
+    /// under which it was made. If another charter has others, or has them for other paths, the
+    /// names say nothing. So nobody can evade a new requirement with an old proposal.
+    pub fn can_be_met(&self) -> bool {
+        if self.is_batch() {
+            let parts = self.parts();
+            return parts.is_some_and(|parts| parts.iter().all(Self::can_be_met));
+        }
+        if self.proposal.charter == self.charter {
+            return true;
+        }
+        let made_under = self.tally.dag.charter(self.proposal.charter);
+        made_under.is_some_and(|node| node.charter.has_the_scopes_of(self.electorate))
+    }
+
+    /// Returns the voting members whose approvals are known and count for the quorum. Those of a
+    /// batch are those of the part that has the fewest.
+    pub fn approvers(&self, at: Option<Place>) -> BTreeSet<&'a MemberName> {
+        if self.is_batch() {
+            let parts = self.parts().unwrap_or_default();
+            let of_parts = parts.iter().map(|part| part.approvers(at));
+            return of_parts.min_by_key(BTreeSet::len).unwrap_or_default();
+        }
+        let mut approvers = BTreeSet::new();
+        for member in self.known(self.approvals(), at, |member| member.vote) {
+            let stands = !self.must_stand || self.approval_by(member).stands();
+            if stands && self.counts_for_quorum(member) {
+                approvers.insert(&member.name);
+            }
+        }
+        approvers
+    }
+
+    pub(super) fn approval_by(&self, member: &Member) -> Support {
+        self.tally.approval_by(&member.name, self.proposal.id)
+    }
+
+    /// Returns whether the member's approval counts for the quorum.
+    pub fn counts_for_quorum(&self, member: &Member) -> bool {
+        let is_own = self.author == Some(&member.domain);
+        member.vote && (self.electorate.rules().own_approval_counts || !is_own)
+    }
+
+    /// Returns whether the member's approval counts for a requirement that the proposal touches.
+    pub fn counts_for_requirement(&self, member: &Member) -> bool {
+        let mut touched = self.known_touched().into_iter();
+        touched.any(|touched| {
+            touched.kind == ConditionKind::Requirement && self.is_holder(touched, member)
+        })
+    }
+
+    /// Returns whether the charter has a check of this name on which the member may report.
+    pub fn may_report(&self, member: &Member, check: &MemberName) -> bool {
+        let mut checks = self.electorate.rules().checks.iter();
+        checks.any(|condition| condition.name == *check && condition.accepts(member, self.author))
+    }
+
+    /// Returns whether the member's approval or report counts for the condition.
+    pub(super) fn is_holder(&self, touched: Touched<'_>, member: &Member) -> bool {
+        touched.condition.accepts(member, self.author)
+    }
+
+    /// Returns the requirements and checks that the proposal touches. Returns `None` if the charter
+    /// lacks one of them: nobody can satisfy that one.
+    fn touched(&self) -> Option<Vec<Touched<'a>>> {
+        let known = self.known_touched();
+        match self.tally.content(self.proposal) {
+            Content::Ref(change) if known.len() < change.touches.len() => None,
+            _ => Some(known),
+        }
+    }
+
+    /// Returns the requirements and checks of the charter that the proposal touches, by name.
+    pub(super) fn known_touched(&self) -> Vec<Touched<'a>> {
+        let content = self.tally.content(self.proposal);
+
+        let rules = self.electorate.rules();
+        let mut touched = Vec::new();
+        for (kind, conditions) in [
+            (ConditionKind::Requirement, &rules.requirements),
+            (ConditionKind::Check, &rules.checks),
+        ] {
+            for condition in conditions {
+                if touches(content, condition) {
+                    touched.push(Touched { kind, condition });
+                }
+            }
+        }
+        touched.sort_by_key(|touched| &touched.condition.name);
+        touched
+    }
+
+    fn is_met(&self, touched: Touched<'a>, at: Option<Place>) -> bool {
+        let by = self.satisfying(touched, at);
+        let domains: BTreeSet<_> = by.iter().map(|member| &member.domain).collect();
+        domains.len() >= touched.condition.count
+    }
+
+    /// Returns the members whose known approvals or passes satisfy the condition.
+    pub(super) fn satisfying(&self, touched: Touched<'a>, at: Option<Place>) -> Vec<&'a Member> {
+        let Touched { kind, condition } = touched;
+        let casts = match kind {
+            ConditionKind::Check => self.passes(&condition.name),
+            ConditionKind::Quorum | ConditionKind::Requirement => self.approvals(),
+        };
+        let mut members = self.known(casts, at, |member| condition.by.include(member));
+        members.retain(|member| {
+            let stands = !self.must_stand || self.support_by(touched, member).stands();
+            stands && self.is_holder(touched, member)
+        });
+        members
+    }
+
+    /// Returns how the member's approval stands, or its report on the check.
+    pub(super) fn support_by(&self, touched: Touched<'_>, member: &Member) -> Support {
+        let Touched { kind, condition } = touched;
+        let proposal = self.proposal.id;
+        match kind {
+            ConditionKind::Check => self.tally.pass_by(&member.name, &condition.name, proposal),
+            ConditionKind::Quorum | ConditionKind::Requirement => self.approval_by(member),
+        }
+    }
+
+    /// Returns the approvals of the proposal under the charter. If the charter carries approvals
+    /// over, adds those of other versions and those under earlier charters.
+    fn approvals(&self) -> Vec<CastsFor<'a>> {
+        let (tally, own) = (self.tally, self.proposal.id);
+        let carries_over = self.electorate.rules().carry_over;
+        let versions: Vec<_> = if carries_over {
+            tally.versions(own).collect()
+        } else {
+            vec![own]
+        };
+        // Nobody approved the proposal under a charter that is older than its first version.
+        let first = tally.proposal(tally.first_version(own));
+        let made_under = first.and_then(|first| tally.dag.charter(first.charter));
+        let oldest = made_under.map_or(0, |node| node.depth);
+        let mut approvals = Vec::new();
+        for (charter, node) in tally.dag.lineage(self.charter) {
+            let is_earlier = charter != self.charter;
+            if is_earlier && (!carries_over || node.depth < oldest) {
+                break;
+            }
+            for version in &versions {
+                if let Some(casts) = tally.approvals.get(&(charter, *version)) {
+                    approvals.push(CastsFor {
+                        version: *version,
+                        casts,
+                        charter: &node.charter,
+                    });
+                }
+            }
+        }
+        approvals
+    }
+
+    /// Returns the reports that a check has passed on this version of the proposal. Other versions
+    /// lead to other files.
+    fn passes(&self, check: &MemberName) -> Vec<CastsFor<'a>> {
+        let version = self.proposal.id;
+        let passes = self.tally.passes.get(&(self.charter, version));
+        match passes.and_then(|passes| passes.get(check)) {
+            Some(casts) => vec![CastsFor {
+                version,
+                casts,
+                charter: self.electorate,
+            }],
+            None => Vec::new(),
+        }
+    }
+
+    /// Returns the members behind the approvals or passes that are known to the statement at `at`.
+    /// Leaves out those that were not `able` under the charter of their approval. Returns each
+    /// member once, as the charter has it now.
+    fn known(
+        &self,
+        casts: Vec<CastsFor<'a>>,
+        at: Option<Place>,
+        able: impl Fn(&Member) -> bool,
+    ) -> Vec<&'a Member> {
+        let mut names = BTreeSet::new();
+        for given in casts {
+            for name in given.casts.supporters(given.version) {
+                let is_known = match at {
+                    Some(at) => given.casts.is_raised(&self.tally.dag, name, at, |version| {
+                        version == given.version
+                    }),
+                    None => true,
+                };
+                if is_known && given.charter.member(name).is_some_and(&able) {
+                    names.insert(name);
+                }
+            }
+        }
+        let members = names.into_iter();
+        members
+            .filter_map(|name| self.electorate.member(name))
+            .collect()
+    }
+}
+
+fn touches(content: Content<'_>, condition: &Condition) -> bool {
+    match content {
+        Content::Charter(_) => condition.charter,
+        Content::Answer(_) => false,
+        Content::Ref(change) => change.touches.binary_search(&condition.name).is_ok(),
+    }
+}

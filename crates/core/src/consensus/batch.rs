@@ -1,0 +1,215 @@
+//! Batches: one decision that brings the changes of several accepted proposals into a ref
+//! (`ledger-spec/deciding.md`, section 2, "Batches").
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::discount::Discount;
+use super::renewal::is_plain_move;
+use super::report::State;
+use super::slot::Slot;
+use super::tally::{Proposal, Tally};
+use crate::charter::{Charter, MemberName};
+use crate::id::EntryId;
+use crate::ledger::{Place, RefProposal, Round};
+use crate::mutation::Mutation;
+
+impl Tally {
+    /// Returns the parts of a batch, sorted. The list is empty for every other proposal.
+    pub fn parts(&self, id: EntryId) -> &[EntryId] {
+        let change = self.ref_change(id);
+        change.map_or(&[], |change| change.carries.as_slice())
+    }
+
+    /// Returns the decided batch that carries a proposal. Returns `None` if there is none.
+    pub fn deciding_batch(&self, id: EntryId) -> Option<EntryId> {
+        let batches = self.batches.get(&self.first_version(id))?;
+        batches
+            .iter()
+            .copied()
+            .find(|batch| self.is_decided(*batch))
+    }
+
+    /// Returns whether a decision is a version of a proposal, or a batch that carries it. `first`
+    /// is the first version of the proposal.
+    pub(super) fn brings(&self, decided: EntryId, first: EntryId) -> bool {
+        self.first_version(decided) == first || self.parts(decided).binary_search(&first).is_ok()
+    }
+
+    /// Returns the proposals that a batch in this slot can carry, as far as the rules and the last
+    /// words of members say, sorted. Does not look at objects.
+    pub fn candidates_for_batch(&self, slot: &Slot) -> Vec<EntryId> {
+        let Some(node) = self.dag.charter(self.charter_in_force()) else {
+            return Vec::new();
+        };
+        let mut candidates = Vec::new();
+        for proposal in self.unsettled() {
+            let has_lost_its_slot = proposal.slot != *slot && proposal.slot.subject == slot.subject;
+            if has_lost_its_slot
+                && let Some(change) = self.content(proposal).as_ref_change()
+                && !change.is_renewal_or_batch()
+                && !touches_check(&node.charter, change)
+                && self.slot_for_renewal(proposal.id).as_ref() == Some(slot)
+                && self.is_reviewed(proposal.id)
+            {
+                candidates.push(proposal.id);
+            }
+        }
+        candidates
+    }
+
+    /// Returns the renewals and batches in open slots. Nobody has to approve them, so a tool looks
+    /// at their objects before it votes.
+    pub fn unreviewed(&self) -> Vec<EntryId> {
+        let mut unreviewed = Vec::new();
+        for slot in self.next_ref_slots() {
+            for rival in self.rivals(&slot) {
+                let change = self.content(rival).as_ref_change();
+                if change.is_some_and(RefProposal::is_renewal_or_batch) {
+                    unreviewed.push(rival.id);
+                }
+            }
+        }
+        unreviewed
+    }
+
+    /// Returns whether a member must not vote for a proposal of its own accord. `unsound` are the
+    /// renewals and batches that do not match their objects, as far as the member can tell.
+    ///
+    /// A proposal is doubtful if approvals were taken back, and too few stand. Nothing but a prevote
+    /// quorum ends this doubt. Missing objects are another matter. If more than f others have
+    /// prevoted the proposal, one of them is honest, and has looked.
+    pub fn is_doubtful(
+        &self,
+        id: EntryId,
+        member: &MemberName,
+        unsound: &BTreeSet<EntryId>,
+    ) -> bool {
+        let Some(proposal) = self.proposal(id) else {
+            return true;
+        };
+        if self.is_past_doubt(proposal) {
+            return false;
+        }
+        let is_backed = self.is_backed(proposal) || Mutation::StandingApprovals.is_active();
+        !is_backed || (unsound.contains(&id) && !self.others_have_looked(proposal, member))
+    }
+
+    /// Returns whether more than f other members have prevoted a proposal.
+    fn others_have_looked(&self, proposal: &Proposal, member: &MemberName) -> bool {
+        let charter = self.charter_in_force();
+        let Some(node) = self.dag.charter(charter) else {
+            return false;
+        };
+        let ballots = self.ballots.get(&proposal.slot);
+        let ballot = ballots.and_then(|ballots| ballots.get(&charter));
+        let mut voters = BTreeSet::new();
+        for votes in ballot.into_iter().flat_map(BTreeMap::values) {
+            voters.extend(votes.prevotes.supporters(proposal.id));
+        }
+        voters.remove(member);
+        voters.len() > node.charter.threshold().f
+    }
+
+    /// Returns whether a member would vote for one of the proposals in a slot. Others must wait
+    /// then, because several accepted proposals split the votes.
+    pub fn is_under_vote(
+        &self,
+        slot: &Slot,
+        member: &MemberName,
+        unsound: &BTreeSet<EntryId>,
+    ) -> bool {
+        let mut rivals = self.rivals(slot);
+        rivals.any(|rival| {
+            self.state(rival.id) == Some(State::Approved)
+                && !self.is_doubtful(rival.id, member, unsound)
+        })
+    }
+
+    /// Returns how many members may make a batch in this slot before a member does. Returns `None`
+    /// if the member does not vote, or has made a batch there.
+    ///
+    /// Those that decided the base come first, because they were here a moment ago.
+    pub fn turn_for_batch(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
+        if self.batches_by(slot, member).next().is_some() {
+            return None;
+        }
+        let charter = &self.dag.charter(self.charter_in_force())?.charter;
+        let mut voters: Vec<_> = charter.voters().map(|voter| &voter.name).collect();
+        let count = voters.len();
+        voters.rotate_left(slot.guide_place(Round::FIRST, count).min(count));
+        let decision = self.decision(slot.base)?;
+        voters.sort_by_key(|name| !decision.precommits.contains_key(*name));
+        voters.iter().position(|name| *name == member)
+    }
+
+    /// Checks what a batch needs beyond other proposals. `slot` and `root` are those of the batch,
+    /// and its base is checked.
+    pub(super) fn check_batch(
+        &self,
+        batch: &RefProposal,
+        (slot, root): (&Slot, EntryId),
+        at: Place,
+    ) -> Result<(), Discount> {
+        if !batch.is_batch() {
+            return Ok(());
+        }
+        let charter = self.dag.charter(self.dag.entry(at.entry).charter);
+        let is_allowed = charter.is_some_and(|node| {
+            let mut parts = batch.carries.iter();
+            node.charter.rules().carry_over
+                && parts.all(|part| self.is_part(&node.charter, *part, (slot, root), at))
+        });
+        let is_batch = is_plain_move(batch)
+            && self.starts_at_its_base(batch)
+            && self.is_only_batch_of_member(slot, at);
+        if is_allowed && is_batch {
+            Ok(())
+        } else {
+            Err(Discount::NotABatch)
+        }
+    }
+
+    /// Returns whether a batch in this slot can carry a proposal.
+    fn is_part(
+        &self,
+        charter: &Charter,
+        part: EntryId,
+        (slot, root): (&Slot, EntryId),
+        at: Place,
+    ) -> bool {
+        let (Ok(part), Some(change)) = (self.known_proposal(part, at), self.ref_change(part))
+        else {
+            return false;
+        };
+        part.slot.subject == slot.subject
+            && part.root == root
+            && !change.is_renewal_or_batch()
+            && is_plain_move(change)
+            && !touches_check(charter, change)
+            && !self.rests_on_old_answers(change, Some(at))
+            && part.slot != *slot
+            && self.is_reached(slot, part)
+    }
+
+    /// Returns whether the statement at `at` knows no batch by its member in this slot.
+    ///
+    /// Why: a batch needs no new approvals. Many of them would split the votes.
+    fn is_only_batch_of_member(&self, slot: &Slot, at: Place) -> bool {
+        let member = &self.dag.entry(at.entry).member;
+        let mut batches = self.batches_by(slot, member);
+        !batches.any(|batch| self.dag.precedes(batch.place, at))
+    }
+
+    /// Returns the batches that a member has made for a slot.
+    fn batches_by(&self, slot: &Slot, member: &MemberName) -> impl Iterator<Item = &Proposal> {
+        let rivals = self.rivals(slot);
+        rivals.filter(move |rival| rival.proposer == *member && !self.parts(rival.id).is_empty())
+    }
+}
+
+/// Returns whether a change touches a check of the charter. A check that passed on one part says
+/// nothing about all parts together.
+fn touches_check(charter: &Charter, change: &RefProposal) -> bool {
+    let mut checks = charter.rules().checks.iter();
+    checks.any(|check| change.touches.contains(&check.name))
+}

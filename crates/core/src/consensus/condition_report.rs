@@ -1,0 +1,139 @@
+//! The report on the conditions of acceptance: who satisfies each, and who still could.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::acceptance::{ConditionKind, Conditions, Touched};
+use crate::charter::{Member, MemberName};
+
+/// A condition of acceptance, and how far a proposal meets it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[cfg_attr(feature = "schemars", derive(schemars::JsonSchema))]
+pub struct ConditionReport {
+    /// What the condition asks for.
+    pub kind: ConditionKind,
+    /// The name of the requirement or check. `None` for the quorum.
+    pub name: Option<MemberName>,
+    /// How many members are needed. For requirements and checks they must be of as many fault
+    /// domains.
+    pub needed: usize,
+    /// The members that approved or reported a pass.
+    pub by: BTreeSet<MemberName>,
+    /// The members that could still do so. Leaves out those whose last taking-back is final.
+    pub missing: BTreeSet<MemberName>,
+    /// The members that took their approval or passed check back.
+    pub taken_back: BTreeSet<MemberName>,
+    /// Whether the condition is satisfied.
+    pub satisfied: bool,
+}
+
+impl Conditions<'_> {
+    /// Returns the report on each condition: the quorum, then requirements and checks by name. For
+    /// a batch, each report is about the part that has the least.
+    pub(super) fn reports(&self) -> Vec<ConditionReport> {
+        if !self.is_batch() {
+            let mut reports = vec![self.quorum_report()];
+            for touched in self.known_touched() {
+                reports.push(self.report(touched));
+            }
+            return reports;
+        }
+        let parts = self.parts().unwrap_or_default();
+        let mut least: BTreeMap<_, ConditionReport> = BTreeMap::new();
+        for report in parts.iter().flat_map(Self::reports) {
+            let key = (report.kind, report.name.clone());
+            let known = least.entry(key).or_insert_with(|| report.clone());
+            if (report.satisfied, report.by.len()) < (known.satisfied, known.by.len()) {
+                *known = report;
+            }
+        }
+        least.into_values().collect()
+    }
+
+    fn quorum_report(&self) -> ConditionReport {
+        let by = owned(self.approvers(None));
+        let mut missing = BTreeSet::new();
+        for member in self.electorate.members() {
+            let may_approve = self.counts_for_quorum(member) && !self.approval_by(member).is_over();
+            if may_approve && !by.contains(&member.name) {
+                missing.insert(member.name.clone());
+            }
+        }
+        let needed = self.electorate.threshold().q;
+        ConditionReport {
+            kind: ConditionKind::Quorum,
+            name: None,
+            needed,
+            missing,
+            taken_back: &owned(self.ever_given().approvers(None)) - &by,
+            satisfied: by.len() >= needed,
+            by,
+        }
+    }
+
+    fn report(&self, touched: Touched<'_>) -> ConditionReport {
+        let satisfying = self.satisfying(touched, None);
+        let domains: BTreeSet<_> = satisfying.iter().map(|member| &member.domain).collect();
+        let mut missing = BTreeSet::new();
+        for member in self.electorate.members() {
+            let may_help =
+                self.is_holder(touched, member) && !self.support_by(touched, member).is_over();
+            if may_help && !domains.contains(&member.domain) {
+                missing.insert(member.name.clone());
+            }
+        }
+        let by = names(&satisfying);
+        ConditionReport {
+            kind: touched.kind,
+            name: Some(touched.condition.name.clone()),
+            needed: touched.condition.count,
+            missing,
+            taken_back: &names(&self.ever_given().satisfying(touched, None)) - &by,
+            satisfied: domains.len() >= touched.condition.count,
+            by,
+        }
+    }
+
+    /// Returns whether enough members are left that can satisfy each condition. A member whose last
+    /// taking-back is final cannot.
+    pub(super) fn can_still_be_satisfied(&self) -> bool {
+        // Few members change their mind twice.
+        if !self
+            .electorate
+            .members()
+            .iter()
+            .any(|member| self.is_over(member))
+        {
+            return true;
+        }
+        self.reports().iter().all(|report| {
+            let mut able = BTreeSet::new();
+            for name in report.by.union(&report.missing) {
+                let Some(member) = self.electorate.member(name) else {
+                    continue;
+                };
+                able.insert(match report.kind {
+                    ConditionKind::Quorum => &member.name,
+                    ConditionKind::Requirement | ConditionKind::Check => &member.domain,
+                });
+            }
+            able.len() >= report.needed
+        })
+    }
+
+    /// Returns whether the member has taken back an approval or a passed check for good.
+    fn is_over(&self, member: &Member) -> bool {
+        let mut touched = self.known_touched().into_iter();
+        self.approval_by(member).is_over()
+            || touched.any(|touched| self.support_by(touched, member).is_over())
+    }
+}
+
+fn names(members: &[&Member]) -> BTreeSet<MemberName> {
+    members.iter().map(|member| member.name.clone()).collect()
+}
+
+fn owned(names: BTreeSet<&MemberName>) -> BTreeSet<MemberName> {
+    names.into_iter().cloned().collect()
+}

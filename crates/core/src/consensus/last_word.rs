@@ -1,0 +1,150 @@
+//! The last word counts: a member can take back an approval, and a check that passed can fail
+//! later. Rules of validity count both for ever. Tools do not (`ledger-spec/deciding.md`, section 5,
+//! "The last word").
+
+use std::collections::BTreeMap;
+
+use super::admission::Admission;
+use super::tally::{Proposal, Tally};
+use super::words::{Rank, Support};
+use crate::charter::MemberName;
+use crate::id::EntryId;
+use crate::ledger::{Place, Verdict};
+
+impl Tally {
+    /// Returns whether a member took back its approval of a proposal for good, or its report that
+    /// `check` has passed.
+    pub fn is_taken_back_for_good(
+        &self,
+        id: EntryId,
+        member: &MemberName,
+        check: Option<&MemberName>,
+    ) -> bool {
+        match check {
+            Some(check) => self.pass_by(member, check, id).is_over(),
+            None => self.approval_by(member, id).is_over(),
+        }
+    }
+
+    /// Returns whether a member still approves a proposal, in whatever version.
+    pub(super) fn approval_by(&self, member: &MemberName, proposal: EntryId) -> Support {
+        let mut words = BTreeMap::new();
+        for version in self.versions(proposal) {
+            let reviews = self.reviews.get(&version);
+            if let Some(reviews) = reviews.and_then(|reviews| reviews.get(member)) {
+                for word in reviews.iter() {
+                    words.insert(word.rank, word.said == Verdict::Approve);
+                }
+            }
+        }
+        let mut support = self.support_after(&words);
+        if support.has_last_word && self.is_given_up(proposal, &words) {
+            support.has_last_word = false;
+        }
+        support
+    }
+
+    /// Returns whether a member still reports that a check has passed on this version of a
+    /// proposal.
+    pub(super) fn pass_by(
+        &self,
+        member: &MemberName,
+        check: &MemberName,
+        proposal: EntryId,
+    ) -> Support {
+        let mut support = self.support_after(&self.reports_by(member, check, proposal));
+        // Otherwise an author that reports on its own change could begin afresh with each renewal.
+        let slot = self.proposal(proposal).map(|proposal| &proposal.slot);
+        for other in self.versions(proposal) {
+            if other != proposal && self.proposal(other).map(|other| &other.slot) == slot {
+                let words = self.reports_by(member, check, other);
+                support.times_taken_back += self.support_after(&words).times_taken_back;
+            }
+        }
+        support
+    }
+
+    fn reports_by(
+        &self,
+        member: &MemberName,
+        check: &MemberName,
+        version: EntryId,
+    ) -> BTreeMap<Rank, bool> {
+        if let Some(reports) = self.checks.get(&version)
+            && let Some(words) = reports.get(&(check.clone(), member.clone()))
+        {
+            return words.iter().map(|word| (word.rank, word.said)).collect();
+        }
+        BTreeMap::new()
+    }
+
+    /// Follows what a member said, from the first word to the last. `true` supports the proposal.
+    fn support_after(&self, words: &BTreeMap<Rank, bool>) -> Support {
+        let mut support = Support::default();
+        let mut supported = false;
+        for supports in words.values() {
+            if supported && !supports {
+                support.times_taken_back += 1;
+            }
+            supported = *supports;
+        }
+        let last = words.iter().rfind(|(_, supports)| **supports);
+        let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
+            return support;
+        };
+        // A member that works on two machines may approve on one and reject on the other. Then the
+        // approval does not know the rejection, and does not answer it.
+        let mut against = words.iter().rev().filter(|(_, supports)| !**supports);
+        support.has_last_word = against.all(|(rank, _)| {
+            let word = self.at(*rank);
+            word.is_some_and(|word| self.dag.precedes(word, last))
+        });
+        support
+    }
+
+    /// Returns whether the author has withdrawn a proposal, and the last of a member's words does not
+    /// know it: it was given to a change that the author answered for.
+    fn is_given_up(&self, proposal: EntryId, words: &BTreeMap<Rank, bool>) -> bool {
+        let last = words.last_key_value();
+        let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
+            return false;
+        };
+        let mut unknown: Vec<&Place> = Vec::new();
+        for version in self.versions(proposal) {
+            if let Some(withdrawals) = self.withdrawals.get(&version) {
+                if self.dag.knows(last, withdrawals, |_| true) {
+                    return false;
+                }
+                unknown.extend(withdrawals.iter());
+            }
+        }
+        // Nobody builds on an entry that is no longer admitted. So no review could ever know it.
+        let admission = Admission::of(self);
+        unknown.iter().any(|place| admission.admits(place.entry))
+    }
+
+    fn at(&self, (_, entry, statement): Rank) -> Option<Place> {
+        let entry = self.dag.find(entry)?;
+        Some(Place { entry, statement })
+    }
+
+    /// Returns whether standing approvals and reports alone make a proposal accepted under the
+    /// charter in force.
+    pub(super) fn is_backed(&self, proposal: &Proposal) -> bool {
+        let conditions = self.conditions(self.charter_in_force(), proposal);
+        conditions.is_some_and(|conditions| conditions.that_stand().are_met(None))
+    }
+
+    /// Returns whether a quorum has prevoted a proposal, in any round and under any charter. Then it
+    /// can be decided already, and no change of mind stops it.
+    pub fn is_past_doubt(&self, proposal: &Proposal) -> bool {
+        let Some(ballots) = self.ballots.get(&proposal.slot) else {
+            return false;
+        };
+        ballots.iter().any(|(charter, ballot)| {
+            let quorum = self.quorum(*charter);
+            let mut rounds = ballot.values();
+            rounds.any(|votes| votes.prevotes.supporters(proposal.id).count() >= quorum)
+        })
+    }
+}

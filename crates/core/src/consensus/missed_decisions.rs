@@ -1,0 +1,59 @@
+//! Decisions that others lack, and that a member must relay (`ledger-spec/deciding.md`, rule 5e).
+
+use super::draft::Draft;
+use super::tally::Proposal;
+use crate::ledger::Place;
+
+impl Draft {
+    /// Returns whether others lack a decision that the member's own last entry does not build on.
+    ///
+    /// A member that knows a decision votes no more in its slot. A faulty member could show its
+    /// precommit to this member alone. Without the relay nobody else would learn of the decision.
+    pub(super) fn owes_decision(&self) -> bool {
+        let tally = &self.tally;
+        let Some(own) = self.own_last() else {
+            return false;
+        };
+        let shown = Place {
+            entry: own,
+            statement: usize::MAX,
+        };
+        for subject in tally.subjects() {
+            for decided in tally.decisions_back(subject).into_iter().flatten() {
+                if tally.decided_before(decided.id, shown) {
+                    break;
+                }
+                if self.is_missed(decided) {
+                    return true;
+                }
+            }
+        }
+        false
+    }
+
+    /// Returns whether another member voted later than the decision without knowing it: under a
+    /// later charter, or in a later round.
+    fn is_missed(&self, decided: &Proposal) -> bool {
+        let tally = &self.tally;
+        let (Some(decision), Some(ballots)) =
+            (tally.decision(decided.id), tally.ballots.get(&decided.slot))
+        else {
+            return false;
+        };
+        let decided_in = (tally.depth(decision.charter), decision.round);
+        for (charter, ballot) in ballots {
+            for (round, votes) in ballot {
+                if (tally.depth(*charter), *round) <= decided_in {
+                    continue;
+                }
+                for cast in votes.prevotes.iter().chain(votes.precommits.iter()) {
+                    let is_other = *cast.member != self.member;
+                    if is_other && !tally.decided_before(decided.id, cast.place) {
+                        return true;
+                    }
+                }
+            }
+        }
+        false
+    }
+}

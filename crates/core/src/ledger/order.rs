@@ -1,0 +1,164 @@
+//! The order of entries and statements: which of them are ancestors of others. The arrival of
+//! entries has no influence on it.
+//!
+//! Whether an entry is an ancestor of another takes one lookup in the tables of `ancestry/`,
+//! however many entries lie between.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+
+use super::dag::Dag;
+use super::marks::{Mark, Marks};
+use super::place::{EntryIndex, Place};
+
+/// The statements that several places in a ledger all know.
+#[derive(Debug, Clone)]
+pub struct Common {
+    /// How many entries of each segment all places know.
+    counts: BTreeMap<u32, u32>,
+    /// For an entry that contains one of the places: how many of its statements are known there.
+    /// They are the statements before the place.
+    statements: BTreeMap<EntryIndex, usize>,
+}
+
+impl Dag {
+    /// Returns whether `ancestor` is `index` itself or one of its ancestors.
+    pub fn reaches(&self, ancestor: EntryIndex, index: EntryIndex) -> bool {
+        if ancestor == EntryIndex::GENESIS {
+            return true;
+        }
+        if index == EntryIndex::GENESIS {
+            return false;
+        }
+        let (earlier, later) = (self.entry(ancestor), self.entry(index));
+        if earlier.segment == later.segment {
+            return earlier.position <= later.position;
+        }
+        let known = self.ancestries.count(later.ancestry, earlier.segment);
+        known > earlier.position
+    }
+
+    /// Returns how many ancestors an entry has, without the genesis. Each entry has more than any of
+    /// its ancestors.
+    pub fn ancestor_count(&self, index: EntryIndex) -> u64 {
+        let entry = self.entry(index);
+        let known = self.ancestries.total(entry.ancestry);
+        let own = self.ancestries.count(entry.ancestry, entry.segment);
+        known - u64::from(own) + u64::from(entry.position)
+    }
+
+    /// Returns whether the statement at `earlier` is among the ancestors of the one at `later`: in
+    /// an ancestor of its entry, or before it in the same entry.
+    pub fn precedes(&self, earlier: Place, later: Place) -> bool {
+        if earlier.entry == later.entry {
+            return earlier.statement < later.statement;
+        }
+        self.reaches(earlier.entry, later.entry)
+    }
+
+    /// Returns an entry and its ancestors, without those that `known` reaches. Returns all of them
+    /// if `known` is `None`.
+    ///
+    /// The time is in proportion to the result, however long the ledger is.
+    pub fn added(&self, tip: EntryIndex, known: Option<EntryIndex>) -> BTreeSet<EntryIndex> {
+        let mut pending = vec![tip];
+        let mut added = BTreeSet::new();
+        while let Some(index) = pending.pop() {
+            let is_known = known.is_some_and(|known| self.reaches(index, known));
+            if !is_known && added.insert(index) {
+                pending.extend(&self.entry(index).parents);
+            }
+        }
+        added
+    }
+
+    /// Returns what all of these places know. Ask for one statement with [`Dag::is_common`].
+    pub fn common(&self, places: impl Iterator<Item = Place>) -> Common {
+        // Of several places in one segment, the first one knows the least.
+        let mut first: BTreeMap<u32, Place> = BTreeMap::new();
+        for place in places {
+            let segment = self.entry(place.entry).segment;
+            let known = first.entry(segment).or_insert(place);
+            *known = (*known).min(place);
+        }
+        let knowledge = first.values().map(|at| self.entry(at.entry).knowledge());
+        let counts = self.ancestries.common(&knowledge.collect::<Vec<_>>());
+        let statements = first.values().map(|at| (at.entry, at.statement)).collect();
+        Common { counts, statements }
+    }
+
+    /// Returns whether the statement at `place` is known to all places that `common` was made for.
+    pub fn is_common(&self, place: Place, common: &Common) -> bool {
+        let entry = self.entry(place.entry);
+        let known = common.counts.get(&entry.segment);
+        let is_entry_known = known.is_some_and(|known| *known > entry.position);
+        let statements = common.statements.get(&place.entry);
+        is_entry_known && statements.is_none_or(|known| place.statement < *known)
+    }
+
+    /// Adds the position of a statement to `marks`, with a value for [`Dag::knows`].
+    pub fn mark<T>(&self, marks: &mut Marks<T>, place: Place, value: T) {
+        let entry = self.entry(place.entry);
+        marks.add(Mark {
+            segment: entry.segment,
+            position: entry.position,
+            statement: place.statement,
+            value,
+        });
+    }
+
+    /// Returns whether the statement at `later` knows a marked statement whose value `wanted`
+    /// accepts.
+    ///
+    /// The search looks only at marks on segments of which the later entry knows something, and at
+    /// a few beside them. So marks on other branches cost nothing.
+    pub fn knows<T>(&self, later: Place, marks: &Marks<T>, wanted: impl Fn(&T) -> bool) -> bool {
+        let entry = self.entry(later.entry);
+        let end = (entry.position, later.statement);
+        for mark in marks.on(entry.segment) {
+            if (mark.position, mark.statement) < end && wanted(&mark.value) {
+                return true;
+            }
+        }
+        let others = marks.in_order();
+        self.ancestries.knows_any(entry.ancestry, others, &wanted)
+    }
+
+    /// Returns all entries, parents before their children. Entries that are no ancestors of each
+    /// other are sorted by the time that they claim, and then by id. So everybody gets the same
+    /// order.
+    pub fn history(&self) -> Vec<EntryIndex> {
+        let count = self.entries().len();
+        let mut children: Vec<Vec<EntryIndex>> = vec![Vec::new(); count];
+        // How many parents of each entry are not in the result yet.
+        let mut missing_parents: Vec<usize> = Vec::with_capacity(count);
+        for (index, entry) in self.entries() {
+            missing_parents.push(entry.parents.len());
+            for parent in &entry.parents {
+                if let Some(children) = children.get_mut(parent.as_usize()) {
+                    children.push(index);
+                }
+            }
+        }
+        // The heap returns the greatest item first, and the earliest entry must come first.
+        let ranked = |index: EntryIndex| {
+            let entry = self.entry(index);
+            Reverse((entry.time, entry.id, index))
+        };
+        let mut ready = BinaryHeap::from([ranked(EntryIndex::GENESIS)]);
+        let mut history = Vec::with_capacity(count);
+        while let Some(Reverse((_, _, index))) = ready.pop() {
+            history.push(index);
+            for child in children.get(index.as_usize()).into_iter().flatten() {
+                let Some(missing) = missing_parents.get_mut(child.as_usize()) else {
+                    continue;
+                };
+                *missing = missing.saturating_sub(1);
+                if *missing == 0 {
+                    ready.push(ranked(*child));
+                }
+            }
+        }
+        history
+    }
+}

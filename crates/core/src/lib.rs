@@ -1,0 +1,16 @@
+//! The rules of git-quorum, as pure functions. This crate reads no file, clock or repository.
+//!
+//! - [`charter`] says who the members are, and how many of them decide.
+//! - [`ledger`] parses signed entries and puts them in order.
+//! - [`consensus`] judges the entries, and computes the decisions and the votes that are due.
+//!
+//! The folder `ledger-spec/` of the repository has the rules and their reasons.
+
+pub mod charter;
+pub mod consensus;
+pub mod id;
+pub mod lazy_table;
+pub mod ledger;
+pub mod mutation;
+#[cfg(feature = "schemars")]
+mod schema;
