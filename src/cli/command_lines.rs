@@ -43,7 +43,7 @@ fn example_of(word: String) -> String {
 }
 
 /// Fails unless the program understands a command line that begins with `git quorum`.
-pub fn check(line: &str) {
+pub fn assert_accepted(line: &str) {
     let line = &line.replace("...", "--as a --key k --protect main");
     let words = shell_words(line).into_iter().map(example_of);
     let words: Vec<_> = words.collect();
@@ -151,7 +151,7 @@ fn the_program_accepts_every_command_that_its_texts_name() {
         for text in literals(&std::fs::read_to_string(file).unwrap()) {
             for command in commands_in(&filled(&text)) {
                 count += 1;
-                if std::panic::catch_unwind(|| check(&command)).is_err() {
+                if std::panic::catch_unwind(|| assert_accepted(&command)).is_err() {
                     bad.push(format!("{}: {command}", file.display()));
                 }
             }

@@ -37,13 +37,16 @@ pub fn agent_socket() -> Option<PathBuf> {
 /// Returns the directory of the sign states that `GIT_QUORUM_STATE`, `XDG_STATE_HOME` and `HOME`
 /// name.
 pub fn state_root() -> Result<PathBuf, StateError> {
-    let path = |name| variable(name).map(PathBuf::from);
     let root = StateRoot {
-        chosen: path("GIT_QUORUM_STATE"),
-        xdg_state_home: path("XDG_STATE_HOME"),
-        home: path("HOME"),
+        chosen: path_variable("GIT_QUORUM_STATE"),
+        xdg_state_home: path_variable("XDG_STATE_HOME"),
+        home: path_variable("HOME"),
     };
     root.resolve()
+}
+
+fn path_variable(name: &str) -> Option<PathBuf> {
+    variable(name).map(PathBuf::from)
 }
 
 /// The value of a variable, unless it is empty.

@@ -1,18 +1,52 @@
-//! What `--help` and the man pages show beside the options: exit statuses, the environment,
-//! settings and files. The examples of a command stand beside the command.
+//! What `--help` and the man pages show beside the options: groups of commands, exit statuses, the
+//! environment, settings and files. The examples of a command are in the file of that command.
+
+use std::collections::BTreeMap;
 
 use clap::{Arg, ArgAction, Command};
 
+use super::style;
+use super::table::{Examples, Group, Table};
 use crate::client::Exit;
 
 /// A thing and what it is for.
 pub type Row = (&'static str, &'static str);
 
-/// Examples of commands: the command by its path, then command lines and what they do.
-pub type Examples = &'static [(&'static str, &'static [Row])];
-
-/// Finds the examples of a command by its path.
-pub type FindExamples = fn(&str) -> &'static [Row];
+/// Examples of the program as a whole.
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum demo",
+        "See the whole story on real repositories in a temporary folder.",
+    ),
+    (
+        "git quorum join --as bob --key ../keys/bob",
+        "Take part in the ledger of the remote `origin`.",
+    ),
+    (
+        "git quorum next",
+        "See what waits for you, with the command for each.",
+    ),
+    (
+        "git quorum propose -m 'Say hello'",
+        "Propose HEAD as the next value of the protected branch.",
+    ),
+    (
+        "git quorum review 1f3a --approve -m 'It says hello.'",
+        "Approve a proposal; votes follow by themselves.",
+    ),
+    (
+        "git quorum sync",
+        "Fetch, cast the votes that are due, push. Run it first and last.",
+    ),
+    (
+        "git quorum land",
+        "Move protected refs to what was decided.",
+    ),
+    (
+        "git quorum verify",
+        "Check, offline, that the refs hold what was decided.",
+    ),
+];
 
 /// Variables that are read.
 pub const ENVIRONMENT: &[Row] = &[
@@ -85,11 +119,11 @@ pub const FILES: &[Row] = &[
     ),
 ];
 
-/// Adds the text below the options to the help of every command.
-pub fn complete(root: Command, examples: FindExamples) -> Command {
+/// Groups the commands in the help, and adds the text below the options of every command.
+pub fn complete(root: Command, table: Table) -> Command {
     let more = format!(
         "{}\n\n{}\n\n{}\n\nMore: git quorum help COMMAND\nMan pages, for `git quorum --help`: git quorum man --install",
-        example_lines(examples("")),
+        example_lines(EXAMPLES),
         section(
             "Exit status",
             &statuses()
@@ -99,26 +133,55 @@ pub fn complete(root: Command, examples: FindExamples) -> Command {
         ),
         section("Environment", ENVIRONMENT),
     );
-    with_examples(root, "", examples).after_long_help(more)
+    let template = format!(
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{}{}\n{{options}}{{after-help}}",
+        grouped_commands(&root, table),
+        heading("Options of every command"),
+    );
+    with_examples(root, "", table)
+        .help_template(template)
+        .after_long_help(more)
 }
 
-fn with_examples(command: Command, path: &str, examples: FindExamples) -> Command {
-    let names: Vec<_> = command
-        .get_subcommands()
-        .map(|sub| sub.get_name().to_owned())
-        .collect();
-    let command = command.disable_help_flag(true).arg(help_flag(path));
-    names.into_iter().fold(command, |command, name| {
-        let path = format!("{path} {name}").trim_start().to_owned();
-        command.mut_subcommand(name, |sub| {
-            let sub = with_examples(sub, &path, examples);
-            if examples(&path).is_empty() {
-                sub
-            } else {
-                sub.after_long_help(example_lines(examples(&path)))
+/// Lists the commands under the headings of their groups.
+fn grouped_commands(root: &Command, table: Table) -> String {
+    let mut groups: BTreeMap<Group, Vec<Command>> = BTreeMap::new();
+    for row in table {
+        if let (Some(group), Some(command)) = (row.group, root.find_subcommand(row.name)) {
+            groups.entry(group).or_default().push(command.clone());
+        }
+    }
+    let mut text = String::new();
+    for (group, commands) in groups {
+        // clap has no groups of commands, so it lays out each group as a program of its own.
+        let list = Command::new("group")
+            .styles(style::HELP)
+            .subcommands(commands)
+            .disable_help_subcommand(group != Group::Tools)
+            .help_template(heading(group.heading()) + "\n{subcommands}")
+            .render_help();
+        text.push_str(&format!("{}\n", list.ansi()));
+    }
+    text
+}
+
+fn heading(title: &str) -> String {
+    let colour = *style::HELP.get_header();
+    format!("{colour}{title}:{colour:#}")
+}
+
+/// Adds the help flag to a command, and the flag and the examples to its subcommands in `table`.
+fn with_examples(mut command: Command, path: &str, table: Table) -> Command {
+    for row in table {
+        let sub_path = format!("{path} {}", row.name);
+        command = command.mut_subcommand(row.name, |mut sub| {
+            if !row.examples.is_empty() {
+                sub = sub.after_long_help(example_lines(row.examples));
             }
-        })
-    })
+            with_examples(sub, sub_path.trim_start(), row.subcommands())
+        });
+    }
+    command.disable_help_flag(true).arg(help_flag(path))
 }
 
 /// The options `-h` and `--help`. The summary names `git quorum help` for more, because Git itself

@@ -167,11 +167,11 @@ impl Failure {
     }
 }
 
-/// What a command answers.
-pub type Answer = Result<Reply, Failure>;
+/// The result of a command, ready to print.
+pub type CommandResult = Result<Reply, Failure>;
 
 /// Prints an answer and returns the exit status.
-pub fn render(command: &str, answer: Answer, as_json: bool) -> ExitCode {
+pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
     let code = match &answer {
         Ok(_) => ExitCode::SUCCESS,
         Err(failure) => ExitCode::from(failure.exit.number()),
@@ -288,13 +288,10 @@ fn print_reply(reply: &Reply) -> std::io::Result<()> {
 }
 
 fn print_notes(notes: &[String]) -> std::io::Result<()> {
-    let mut stderr = anstream::stderr().lock();
-    let mut print = |note: &String| {
-        let note = quote::continued(note);
-        let text = Text::of(Role::Hint, "note:").with(Role::Plain, format!(" {note}"));
-        writeln!(stderr, "{}", text.coloured())
-    };
-    notes.iter().try_for_each(&mut print)
+    for note in notes {
+        print_labelled(Role::Hint, "note:", &quote::continued(note))?;
+    }
+    Ok(())
 }
 
 fn print_failure(failure: &Failure) -> std::io::Result<()> {
@@ -305,30 +302,31 @@ fn print_failure(failure: &Failure) -> std::io::Result<()> {
     if failure.message.is_empty() {
         return Ok(());
     }
-    let mut stderr = anstream::stderr().lock();
-    let mut print = |role: Role, label: &str, text: &str| {
-        let line = Text::of(role, label).with(Role::Plain, format!(" {text}"));
-        writeln!(stderr, "{}", line.coloured())
-    };
     let message = if failure.has_own_lines {
         failure.message.clone()
     } else {
         quote::continued(&failure.message)
     };
-    print(
+    print_labelled(
         Role::Error,
         "error:",
         &format!("{message} [{}]", failure.code),
     )?;
     let Hint { text, command } = &*failure.hint;
-    // As git does, each line for itself: hooks speak among git's own words.
+    // Each line gets its own label, because a hook's output is mixed with Git's.
     if command.as_ref() != Some(text) {
         for line in text.lines() {
-            print(Role::Hint, "hint:", line)?;
+            print_labelled(Role::Hint, "hint:", line)?;
         }
     }
     match command {
-        Some(command) => print(Role::Hint, "next:", &quote::line(command)),
+        Some(command) => print_labelled(Role::Hint, "next:", &quote::line(command)),
         None => Ok(()),
     }
+}
+
+/// Prints a line such as `hint: text` to standard error.
+fn print_labelled(role: Role, label: &str, text: &str) -> std::io::Result<()> {
+    let line = Text::of(role, label).with(Role::Plain, format!(" {text}"));
+    writeln!(anstream::stderr().lock(), "{}", line.coloured())
 }

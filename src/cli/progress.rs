@@ -110,8 +110,11 @@ impl Line {
         let waited = self
             .delay
             .is_some_and(|delay| now.duration_since(began) >= delay);
-        let is_stale = |drawn: Instant| self.what != what || now.duration_since(drawn) >= PAUSE;
-        waited && self.drawn.is_none_or(is_stale)
+        let is_stale = match self.drawn {
+            Some(drawn) => self.what != what || now.duration_since(drawn) >= PAUSE,
+            None => true,
+        };
+        waited && is_stale
     }
 
     fn show(&mut self, what: &str, text: &str, now: Instant) {

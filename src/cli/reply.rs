@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::style::Text;
-use super::{Failure, Reply, hints, notes};
+use super::{CommandResult, Failure, Reply, hints, notes};
 use crate::client::{Answer, Code, Error, Outcome};
 use crate::repo::{RefError, RepoError};
 use crate::signer::SignerError;
@@ -14,7 +14,7 @@ pub fn reply<V: Serialize>(
     answer: Answer<V>,
     text: impl FnOnce(&V) -> Text,
     refusal: impl FnOnce(&V) -> String,
-) -> super::Answer {
+) -> CommandResult {
     let next = answer.next.as_ref().map(hints::step);
     let notes = answer.notes.iter().map(notes::describe);
     let text = text(&answer.view);
@@ -23,8 +23,9 @@ pub fn reply<V: Serialize>(
             .with_notes(notes)
             .with_next(next)),
         Outcome::No(code) => {
-            let failure = Failure::of_code(code, refusal(&answer.view)).in_own_lines();
-            let failure = failure.data(&answer.view);
+            let failure = Failure::of_code(code, refusal(&answer.view))
+                .in_own_lines()
+                .data(&answer.view);
             Err(failure.with_text(text).with_notes(notes).with_next(next))
         }
     }

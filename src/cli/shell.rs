@@ -99,8 +99,8 @@ pub fn printer() -> Printer {
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working
 /// directory, which `-C` has set already.
 pub fn open_repo() -> Result<Repo, Failure> {
-    let repo = Repo::of_user(Path::new("."), Environment::of_process())?;
-    let repo = repo.watched(progress::watcher());
+    let repo =
+        Repo::of_user(Path::new("."), Environment::of_process())?.watched(progress::watcher());
     style::heed_settings(&repo)?;
     Ok(repo)
 }

@@ -139,14 +139,14 @@ impl Text {
 
     /// The text for a terminal: each piece is cleaned, then coloured.
     pub fn coloured(&self) -> String {
-        let piece = |(role, text): &(Role, String)| {
-            if text.is_empty() {
-                return String::new();
+        let mut coloured = String::new();
+        for (role, text) in &self.0 {
+            if !text.is_empty() {
+                let style = role.style();
+                coloured.push_str(&format!("{style}{}{style:#}", clean(text)));
             }
-            let style = role.style();
-            format!("{style}{}{style:#}", clean(text))
-        };
-        self.0.iter().map(piece).collect()
+        }
+        coloured
     }
 }
 
@@ -213,10 +213,9 @@ pub fn heed_settings(repo: &Repo) -> Result<(), RepoError> {
 
 /// Whether the environment decides about colours, regardless of the terminal.
 fn environment_decides(value: impl Fn(&str) -> Option<OsString>) -> bool {
-    let is = |name, test: fn(&str) -> bool| value(name).is_some_and(|v| test(&v.to_string_lossy()));
-    is("NO_COLOR", |v| !v.is_empty())
-        || is("CLICOLOR_FORCE", |v| v != "0")
-        || is("CLICOLOR", |v| v == "0")
+    value("NO_COLOR").is_some_and(|v| !v.is_empty())
+        || value("CLICOLOR_FORCE").is_some_and(|v| v != "0")
+        || value("CLICOLOR").is_some_and(|v| v == "0")
 }
 
 /// Reads a setting as Git does: false means never, and true means on a terminal.

@@ -18,12 +18,9 @@ const INPUT_BYTES: usize = 1 << 20;
 /// characters. Tabs and line ends stay. Output of tests can be a text for an entry then.
 fn plain_text(text: &str) -> String {
     let lines = text.replace("\r\n", "\n").replace('\r', "\n");
-    let is_kept = |c: &char| !c.is_control() || matches!(c, '\n' | '\t');
-    strip_str(&lines)
-        .to_string()
-        .chars()
-        .filter(is_kept)
-        .collect()
+    let mut plain = strip_str(&lines).to_string();
+    plain.retain(|c| !c.is_control() || matches!(c, '\n' | '\t'));
+    plain
 }
 
 /// Returns a text of one line, in the form that an entry can hold: tabs become blanks.

@@ -25,8 +25,9 @@ pub fn with_short_help(text: &str) -> String {
 
 /// Quotes the arguments that an error repeats.
 fn quoted(mut error: clap::Error) -> clap::Error {
-    let facts = error.context();
-    let facts = facts.filter_map(|(kind, value)| Some((kind, quoted_value(value)?)));
+    let facts = error
+        .context()
+        .filter_map(|(kind, value)| Some((kind, quoted_value(value)?)));
     for (kind, value) in facts.collect::<Vec<_>>() {
         error.insert(kind, value);
     }

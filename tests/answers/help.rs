@@ -17,10 +17,12 @@ fn help(path: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// The names in the list of commands of a help text.
+/// The names in the lists of commands of a help text.
 fn commands(help: &str) -> Vec<String> {
-    let list = help.split("Commands:\n").nth(1).unwrap_or_default();
-    let lines = list.lines().take_while(|line| !line.is_empty());
+    let (_, list) = help.split_once("Usage:").unwrap();
+    let lines = list
+        .lines()
+        .take_while(|line| !line.starts_with("Options") && *line != "Arguments:");
     lines
         .filter(|line| line.starts_with("  ") && !line.starts_with("   "))
         .filter_map(|line| line.split_whitespace().next())

@@ -42,9 +42,9 @@ const ROWS: &[&[&str]] = &[
     &["why", NAME],
     &["why", "x\n:1"],
     &["why", ID],
-    &["decisions"],
-    &["decisions", "--format", "md"],
-    &["decisions", NAME],
+    &["questions"],
+    &["questions", "--format", "md"],
+    &["questions", NAME],
     &["audit", "--sample", "9", "--seed", NAME],
     &["audit", "--format", "md", "--sample", "9", "--seed", NAME],
     &["audit", "--format", "html", "--sample", "9", "--seed", NAME],
@@ -107,7 +107,7 @@ const ROWS: &[&[&str]] = &[
         NAME,
     ],
     &["join", "--genesis", NAME],
-    &["succeed", NAME],
+    &["switch-ledger", NAME],
     &["keygen", "erin", "--dir", NAME],
     &["install", "--remote", NAME],
     &["uninstall", NAME],
@@ -224,8 +224,8 @@ fn no_setting_and_no_hook_begins_a_line_of_an_answer() {
 fn every_command_has_a_row() {
     let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_git-quorum"));
     let help = String::from_utf8(program.arg("-h").output().unwrap().stdout).unwrap();
-    let list = help.split("Commands:\n").nth(1).unwrap_or_default();
-    let lines = list.lines().take_while(|line| !line.is_empty());
+    let list = help.split("Usage:").nth(1).unwrap_or_default();
+    let lines = list.lines().take_while(|line| !line.starts_with("Options"));
     let lines = lines.filter(|line| line.starts_with("  ") && !line.starts_with("   "));
     let named = lines.filter_map(|line| line.split_whitespace().next());
     let covered: BTreeSet<_> = ROWS.iter().map(|row| row[0]).chain(["help"]).collect();

@@ -1,0 +1,33 @@
+//! `git quorum allowed-signers`: prints the members' keys for stock Git.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::charter::{AllowedSigners, allowed_signers};
+
+/// Print an allowed-signers file, with which stock Git verifies entries.
+///
+/// It lists the key of every present and former member, for the lanes under refs/quorum/.
+#[derive(Debug, clap::Args)]
+pub struct AllowedSignersArgs {}
+
+pub const EXAMPLES: Examples = &[
+    ("git quorum allowed-signers > signers", "Write the file."),
+    (
+        "git -c gpg.ssh.allowedSignersFile=signers verify-commit refs/quorum/LEDGER/lane/alice",
+        "Verify an entry with stock Git alone.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<AllowedSigners>();
+
+pub fn run(_args: AllowedSignersArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    reply(allowed_signers(&session)?, text, never)
+}
+
+fn text(view: &AllowedSigners) -> Text {
+    Text::from(view.allowed_signers.join("\n"))
+}

@@ -1,0 +1,85 @@
+//! `git quorum attest`: an auditor's signature under the value of a protected ref.
+
+use std::path::PathBuf;
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::attest::{Attest, Attested, attest};
+use crate::quote;
+
+/// Attest that a protected ref holds what was decided.
+///
+/// Verifies the present value of the ref, as `git quorum verify --backed` does. Then the auditor's
+/// key signs a Source Verification Summary Attestation of SLSA v1.2: an in-toto statement in a DSSE
+/// envelope. Build systems can check it without the ledger.
+///
+/// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
+///
+/// The key must not belong to a member. An attestation says what an auditor has seen. It is no
+/// vote.
+#[derive(Debug, clap::Args)]
+pub struct AttestArgs {
+    /// The protected ref, in full or as a branch.
+    #[arg(value_name = "REF")]
+    name: String,
+    /// The auditor's private key file: an ed25519 key in OpenSSH form.
+    #[arg(long, value_name = "FILE")]
+    key: PathBuf,
+    /// The file for the attestation. It must not exist yet.
+    #[arg(short = 'o', long, value_name = "FILE")]
+    output: PathBuf,
+    /// The SLSA source level that you claim, from 1 to 4. Levels 2 and 3 also depend on how the
+    /// server is run, which no clone shows. Level 4 needs two persons for each decision; the
+    /// charter says who is one.
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=4))]
+    level: u8,
+    /// The URI of the repository [default: the address of the remote].
+    #[arg(long, value_name = "URI")]
+    resource_uri: Option<String>,
+    /// The URI by which readers know you [default: one that names your key].
+    #[arg(long, value_name = "URI")]
+    verifier: Option<String>,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum attest main --key ../keys/auditor -o main.vsa.json",
+        "Sign that main holds what was decided.",
+    ),
+    (
+        "git quorum attest main --key ../keys/auditor -o main.vsa.json --level 3 --verifier https://example.org/audit",
+        "The same by an auditor who has examined the server too.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Attested>();
+
+pub fn run(args: AttestArgs) -> CommandResult {
+    let request = Attest {
+        name: args.name,
+        key: args.key,
+        file: args.output,
+        level: args.level,
+        resource: args.resource_uri,
+        verifier: args.verifier,
+    };
+    let repo = shell::open_repo()?;
+    let answer = attest(repo, &shell::context(), &request)?;
+    reply(answer, attested_text, never)
+}
+
+fn attested_text(attested: &Attested) -> Text {
+    Text::from(format!(
+        "{}: {} is {}, as decided in {}\n    levels: {}\n    repository: {}\n    verifier: {}\n    key: {}",
+        quote::path(&attested.file),
+        attested.name,
+        attested.commit.short(),
+        attested.decision.short(),
+        attested.levels.join(", "),
+        quote::line(&attested.resource),
+        quote::line(&attested.verifier),
+        attested.keyid
+    ))
+}

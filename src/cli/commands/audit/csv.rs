@@ -1,0 +1,148 @@
+//! The decisions as a table with commas (RFC 4180), one row for each.
+
+use crate::cli::texts::dossier::signers;
+use crate::client::views::audit::report::{DecisionRow, Question, Report};
+use crate::client::views::dossier::Signer;
+use crate::ledger::Verdict;
+use crate::quote;
+use crate::wording::kind_name;
+
+/// The names of the columns.
+const COLUMNS: [&str; 26] = [
+    "number",
+    "decision",
+    "subject",
+    "title",
+    "author",
+    "author_kind",
+    "author_domain",
+    "proposed",
+    "decided",
+    "seconds",
+    "from",
+    "to",
+    "commits",
+    "landed",
+    "charter",
+    "quorum",
+    "voters",
+    "round",
+    "approved_by",
+    "rejected_by",
+    "voted_by",
+    "checks_passed",
+    "problem",
+    "exceptions",
+    "batch",
+    "taken_back_by",
+];
+
+/// The first characters that make a spreadsheet compute a cell, also in their wide forms.
+const FORMULA: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
+
+/// A cell: a number of this program, or a text that others may have written.
+enum Cell {
+    Number(i128),
+    Text(String),
+}
+
+/// The table, with a head. Lines end as RFC 4180 has them.
+pub fn table(report: &Report) -> String {
+    let head = COLUMNS.map(|name| Cell::Text(name.to_owned()));
+    let rows = report.decisions.iter().map(|row| line(&cells(row)));
+    std::iter::once(line(&head)).chain(rows).collect()
+}
+
+fn line(cells: &[Cell]) -> String {
+    let cells: Vec<_> = cells.iter().map(written).collect();
+    cells.join(",") + "\r\n"
+}
+
+/// A cell in quotation marks. An apostrophe keeps a spreadsheet from computing it.
+fn written(cell: &Cell) -> String {
+    let text = match cell {
+        Cell::Number(number) => return number.to_string(),
+        Cell::Text(text) => quote::line(text),
+    };
+    // Some spreadsheets also compute what follows a tab or a line break. No cell has line breaks.
+    let is_formula = text.starts_with('\t') || text.trim_start().starts_with(FORMULA);
+    let guard = if is_formula { "'" } else { "" };
+    format!("\"{guard}{}\"", text.replace('"', "\"\""))
+}
+
+fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
+    let dossier = &row.dossier;
+    let decision = dossier.decision.as_ref();
+    let Signer { name, kind, domain } = &dossier.proposer;
+    let rejecting = dossier
+        .reviews
+        .iter()
+        .filter(|review| review.verdict == Verdict::Reject);
+    let passed: Vec<_> = dossier
+        .checks
+        .iter()
+        .filter(|check| check.passed)
+        .map(|check| format!("{} by {}", check.name, check.member.name))
+        .collect();
+    let exceptions: Vec<_> = row.exceptions.iter().map(|q| Question::code(*q)).collect();
+    [
+        number(row.number),
+        text(&dossier.proposal),
+        text(&dossier.subject),
+        text(&dossier.title),
+        text(name),
+        optional(kind.map(kind_name)),
+        optional(domain.as_ref()),
+        text(&dossier.proposed),
+        optional(decision.map(|d| &d.time)),
+        Cell::Number(decision.map_or(0, |d| i128::from(d.seconds))),
+        optional(dossier.from),
+        optional(dossier.to),
+        number(row.commits),
+        optional(row.landed),
+        optional(decision.map(|d| d.charter)),
+        number(decision.map_or(0, |d| d.quorum)),
+        number(decision.map_or(0, |d| d.voters)),
+        Cell::Number(decision.map_or(0, |d| i128::from(d.round.number()))),
+        Cell::Text(signers(row.approvals())),
+        Cell::Text(signers(rejecting.map(|review| &review.member))),
+        Cell::Text(decision.map_or(String::new(), |d| {
+            signers(d.votes.iter().map(|vote| &vote.member))
+        })),
+        Cell::Text(passed.join(", ")),
+        Cell::Text(row.problem.clone().unwrap_or_default()),
+        Cell::Text(exceptions.join(", ")),
+        optional(row.batch()),
+        Cell::Text(signers(dossier.taken_back_by())),
+    ]
+}
+
+fn text(text: &impl ToString) -> Cell {
+    Cell::Text(text.to_string())
+}
+
+fn number(number: usize) -> Cell {
+    Cell::Number(number as i128)
+}
+
+/// A text cell, which is empty for `None`.
+fn optional(value: Option<impl ToString>) -> Cell {
+    Cell::Text(value.map_or(String::new(), |value| value.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_spreadsheet_shows_each_cell_as_text_and_computes_none() {
+        let shown = |text: &str| written(&Cell::Text(text.to_owned()));
+        for text in ["=1+1", "+1", "-1", "@SUM(A1)", " =1", "\t=1", "\t1", "＝1"] {
+            assert_eq!(shown(text), format!("\"'{text}\""));
+        }
+        assert_eq!(shown("a \"b\", c\nd"), "\"a \"\"b\"\", c\\nd\"");
+        assert_eq!(shown("\r=1"), "\"\\u{d}=1\"");
+        assert_eq!(written(&Cell::Number(-3)), "-3");
+        assert_eq!(line(&[Cell::Number(1), Cell::Number(2)]), "1,2\r\n");
+    }
+}

@@ -1,0 +1,251 @@
+//! The decisions, each on its own anchor with its dossier.
+
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+
+use super::parts::{Index, day, minute, said, value};
+use crate::cli::commands::audit::text::duration;
+use crate::cli::texts::dossier::signers;
+use crate::client::views::audit::report::{DecisionRow, Report};
+use crate::client::views::dossier::{CheckFact, DecisionFact, Dossier, ReviewFact};
+use crate::consensus::{ConditionKind, ConditionReport, Subject};
+use crate::ledger::Verdict;
+use crate::quote;
+
+/// How many bytes the certificates of a report may have together. They are about half of a small
+/// report, and would make a large one too large for a browser.
+const CERTIFICATE_BYTES: usize = 2_000_000;
+
+/// The list, with a field that filters it.
+pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
+    let rows = &report.decisions;
+    let certificates = rows.iter().filter_map(|row| row.certificate.as_ref());
+    let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
+    html! {
+        section aria-labelledby="decisions" {
+            h2 id="decisions" { "Decisions" }
+            @if rows.is_empty() {
+                p { "Nothing was decided in the period." }
+            } @else {
+                p {
+                    "Open a decision to see who judged it. "
+                    code { "git quorum certificate ID -o FILE" }
+                    " writes the signatures of a quorum to a file that anybody can check."
+                }
+                (filter(report))
+                @for row in rows { (decision(row, index, with_certificates)) }
+            }
+        }
+    }
+}
+
+/// The field for words, which only the script shows. It proposes exceptions, refs and authors.
+fn filter(report: &Report) -> Markup {
+    let rows = &report.decisions;
+    let questions: BTreeSet<_> = rows
+        .iter()
+        .flat_map(|row| &row.exceptions)
+        .map(|question| question.code())
+        .collect();
+    let members: BTreeSet<_> = rows.iter().map(|row| &row.dossier.proposer.name).collect();
+    html! {
+        div class="filter script" role="search" hidden {
+            label for="q" { "Filter" }
+            input id="q" type="search" list="words" autocomplete="off" spellcheck="false";
+            datalist id="words" {
+                @for question in questions { option value=(question) {} }
+                @for count in &report.population.subjects {
+                    @if !matches!(count.subject, Subject::Question(_)) {
+                        option value=(quote::line(&count.subject.to_string())) {}
+                    }
+                }
+                @for member in members { option value=(member) {} }
+            }
+            button id="open" type="button" { "Open all" }
+            output id="count" for="q" {}
+        }
+    }
+}
+
+/// A decision. Its anchor is inside the collapsed part, because browsers open that part for a link.
+fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Markup {
+    let dossier = &row.dossier;
+    let decision = dossier.decision.as_ref();
+    let time = decision.map_or("", |decision| &decision.time);
+    html! {
+        details {
+            summary {
+                b { (row.number) }
+                span {
+                    (said(&dossier.title))
+                    @for question in &row.exceptions {
+                        " "
+                        i class=[index.is_rare(*question).then_some("look")] { (question.code()) }
+                    }
+                }
+                (said(&format!("{:#}", dossier.subject)))
+                span { (dossier.proposer.name) }
+                span { (day(time)) }
+            }
+            div id={ "d" (row.number) } {
+                @if let Some(problem) = &row.problem { p class="bad" { (said(problem)) } }
+                (events(row, index))
+                dl {
+                    dt { "Decision" } dd { code { (dossier.proposal) } }
+                    @if let Some(batch) = row.batch() {
+                        dt { "Part of" } dd { (index.decision(batch)) ", a batch" }
+                    }
+                    @if dossier.subject.ref_name().is_some() {
+                        dt { "Change" }
+                        dd {
+                            (value(dossier.from)) " to " (value(dossier.to)) ", " (row.commits)
+                            @if row.commits == 1 { " commit" } @else { " commits" }
+                            @if dossier.rewrite { ", " strong class="bad" { "replaces history" } }
+                            @if row.landed == Some(false) { ", not landed yet" }
+                        }
+                    }
+                    @for report in &dossier.conditions { (condition(report)) }
+                    @if with_certificate && let Some(text) = &row.certificate {
+                        dt class="file" { "Certificate" }
+                        dd class="file" {
+                            a download={ (dossier.proposal.short()) ".cert" } href=(as_link(text)) {
+                                "Save as a file"
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Something that a member did, and the time that the member claims.
+struct Event<'a> {
+    time: &'a str,
+    what: Markup,
+}
+
+/// What members did, in the order of time.
+fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
+    let dossier = &row.dossier;
+    let reviews = dossier.reviews.iter();
+    let (own, reviews): (Vec<_>, Vec<_>) = reviews.partition(|fact| comes_along(dossier, fact));
+    let proposal = html! {
+        b { (dossier.proposer.name) }
+        @if own.is_empty() { " proposed this" } @else { " proposed and approved this" }
+        (words(&dossier.text, &[]))
+    };
+    let mut events = vec![Event {
+        time: &dossier.proposed,
+        what: proposal,
+    }];
+    events.extend(reviews.into_iter().map(|fact| review(dossier, fact)));
+    events.extend(dossier.checks.iter().map(check_event));
+    let decision = dossier.decision.iter();
+    events.extend(decision.map(|decision| agreement(decision, index)));
+    events.sort_by_key(|event| event.time);
+    html! {
+        ol {
+            @for event in events { li { time { (minute(event.time)) } div { (event.what) } } }
+        }
+    }
+}
+
+/// Whether a review is the approval that an author gives together with the proposal.
+fn comes_along(dossier: &Dossier, fact: &ReviewFact) -> bool {
+    fact.verdict == Verdict::Approve
+        && fact.member.name == dossier.proposer.name
+        && fact.time == dossier.proposed
+        && fact.is_silent()
+}
+
+fn review<'a>(dossier: &Dossier, fact: &'a ReviewFact) -> Event<'a> {
+    let what = html! {
+        b { (fact.member.name) } " "
+        @match fact.verdict {
+            Verdict::Approve => "approved",
+            Verdict::Reject => strong class="bad" { "rejected" },
+            Verdict::Abstain => "abstained",
+        }
+        @if fact.is_silent() { " without a word" }
+        @if dossier.is_taken_back(fact) { ", and " strong class="bad" { "took it back" } " later" }
+        (words(&fact.text, &fact.evidence))
+    };
+    Event {
+        time: &fact.time,
+        what,
+    }
+}
+
+fn check_event(fact: &CheckFact) -> Event<'_> {
+    let what = html! {
+        b { (fact.member.name) } " reported that the check " (fact.name) " "
+        @if fact.passed { "passed" } @else { strong class="bad" { "failed" } }
+        (words(&fact.text, &fact.evidence))
+    };
+    Event {
+        time: &fact.time,
+        what,
+    }
+}
+
+fn agreement<'a>(decision: &'a DecisionFact, index: &Index<'_>) -> Event<'a> {
+    let what = html! {
+        b { (signers(decision.votes.iter().map(|vote| &vote.member))) }
+        " decided it in round " (decision.round) ", " (duration(decision.seconds))
+        " after the proposal. " (decision.quorum) " of " (decision.voters)
+        " had to agree under " (index.charter(decision.charter)) "."
+    };
+    Event {
+        time: &decision.time,
+        what,
+    }
+}
+
+/// The reasons and the evidence of a member.
+fn words(text: &str, evidence: &[String]) -> Markup {
+    html! {
+        @if !text.trim().is_empty() {
+            blockquote dir="auto" {
+                @for (number, line) in text.lines().enumerate() {
+                    // Whoever reads the source sees that the lines belong together.
+                    @if number > 0 { br; }
+                    (quote::line(line))
+                }
+            }
+        }
+        @for item in evidence { blockquote class="evidence" dir="auto" { (quote::line(item)) } }
+    }
+}
+
+/// A requirement or a check that the change touched. The votes show the quorum already.
+fn condition(report: &ConditionReport) -> Markup {
+    let kind = match report.kind {
+        ConditionKind::Quorum => return html! {},
+        ConditionKind::Requirement => "Requirement",
+        ConditionKind::Check => "Check",
+    };
+    let by: Vec<_> = report.by.iter().map(ToString::to_string).collect();
+    html! {
+        dt { (kind) }
+        dd {
+            @if let Some(name) = &report.name { (name) ": " }
+            @if report.satisfied { "satisfied by " } @else { "not satisfied, only by " }
+            (by.join(", "))
+        }
+    }
+}
+
+/// A text as an address that holds the text itself. No request follows from it.
+fn as_link(text: &str) -> String {
+    let mut link = "data:application/json,".to_owned();
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"{}[]:,+/=._-".contains(&byte) {
+            link.push(char::from(byte));
+        } else {
+            link.push_str(&format!("%{byte:02X}"));
+        }
+    }
+    link
+}

@@ -1,0 +1,105 @@
+//! What the parts of the page share: links inside of the page, times, and text that others wrote.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use maud::{Markup, html};
+
+use crate::client::views::audit::report::{DecisionRow, Question, Report};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+
+/// Finds the decisions and charters of a report by their ids.
+pub struct Index<'a> {
+    decisions: BTreeMap<EntryId, &'a DecisionRow>,
+    charters: BTreeMap<EntryId, usize>,
+    /// Questions that find at least half of the decisions. They describe the team, and no single
+    /// decision stands out by them.
+    common: BTreeSet<Question>,
+}
+
+impl<'a> Index<'a> {
+    pub fn new(report: &'a Report) -> Self {
+        let rows = report
+            .decisions
+            .iter()
+            .map(|row| (row.dossier.proposal, row));
+        let charters = report
+            .charters
+            .iter()
+            .zip(1..)
+            .map(|(period, place)| (period.charter, place));
+        let common = report
+            .exceptions
+            .iter()
+            .filter(|found| found.decisions.len() * 2 >= report.decisions.len());
+        Self {
+            decisions: rows.collect(),
+            charters: charters.collect(),
+            common: common.map(|found| found.question).collect(),
+        }
+    }
+
+    /// Returns a listed decision.
+    pub fn row(&self, id: EntryId) -> Option<&'a DecisionRow> {
+        self.decisions.get(&id).copied()
+    }
+
+    /// Links to a decision by its number. Names the id if the report does not list the decision.
+    pub fn decision(&self, id: EntryId) -> Markup {
+        html! {
+            "decision "
+            @match self.row(id) {
+                Some(row) => a href={ "#d" (row.number) } { (row.number) },
+                None => code { (id.short()) },
+            }
+        }
+    }
+
+    /// Links to a charter by its number.
+    pub fn charter(&self, id: EntryId) -> Markup {
+        html! {
+            "charter "
+            @match self.charters.get(&id) {
+                Some(place) => a href={ "#c" (place) } { (place) },
+                None => code { (id.short()) },
+            }
+        }
+    }
+
+    /// Whether a question finds only a minority of the decisions.
+    pub fn is_rare(&self, question: Question) -> bool {
+        !self.common.contains(&question)
+    }
+}
+
+/// Links to a decision by its number and its title.
+pub fn titled(row: &DecisionRow) -> Markup {
+    html! { a href={ "#d" (row.number) } { (row.number) ". " (said(&row.dossier.title)) } }
+}
+
+/// A table that scrolls by itself where the page is too narrow for it.
+pub fn scrolling(label: &str, table: Markup) -> Markup {
+    html! { div class="wide" tabindex="0" role="region" aria-label=(label) { (table) } }
+}
+
+/// Shows a text by a member in one line. The text cannot change the writing direction of the text
+/// beside it.
+pub fn said(text: &str) -> Markup {
+    html! { bdi { (quote::line(text)) } }
+}
+
+/// A value of a ref.
+pub fn value(oid: Option<Oid>) -> Markup {
+    html! { @match oid { Some(oid) => code { (oid) }, None => "nothing" } }
+}
+
+/// The day of a time in RFC 3339.
+pub fn day(time: &str) -> &str {
+    time.split_once('T').map_or(time, |(day, _)| day)
+}
+
+/// A time in RFC 3339 without its seconds, as people write it.
+pub fn minute(time: &str) -> String {
+    let clock = time.split_once('T').map_or("", |(_, clock)| clock);
+    format!("{} {}", day(time), clock.get(..5).unwrap_or(clock))
+}

@@ -1,0 +1,138 @@
+//! The first part of the page: whether the report contradicts itself or the repository, and the
+//! counts that show that no decision is missing.
+
+use maud::{Markup, html};
+
+use super::parts::{Index, said, value};
+use crate::cli::commands::audit::text::counts_by_subject;
+use crate::cli::commands::verify;
+use crate::client::views::audit::report::{Population, Report};
+
+/// One side of the whole ledger and its refs.
+struct Aspect {
+    /// Whether it is as it should be.
+    is_good: bool,
+    text: &'static str,
+    details: Vec<Markup>,
+}
+
+/// The aspects, and the counts.
+pub fn result(report: &Report, index: &Index<'_>) -> Markup {
+    let aspects = aspects(report, index);
+    let findings = aspects.iter().filter(|aspect| !aspect.is_good).count();
+    html! {
+        section aria-labelledby="result" {
+            h2 id="result" {
+                "Result: "
+                @match findings {
+                    0 => span class="good" { "no findings" },
+                    1 => span class="bad" { "1 finding" },
+                    _ => span class="bad" { (findings) " findings" },
+                }
+            }
+            (sum(&report.population))
+            ul class="aspects" {
+                @for aspect in &aspects {
+                    li {
+                        @if aspect.is_good { b class="good" { "OK" } }
+                        @else { b class="bad" { "FINDING" } }
+                        div {
+                            (aspect.text)
+                            @if !aspect.details.is_empty() {
+                                ul { @for detail in &aspect.details { li { (detail) } } }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// The counts as a sum that a reader can check.
+fn sum(population: &Population) -> Markup {
+    let Population {
+        decided,
+        listed,
+        outside_period,
+        other_refs,
+        ..
+    } = population;
+    html! {
+        p class="sum" {
+            span { b { (decided) } " decided in the ledger" } " "
+            span { "= " b { (listed) } " listed here" } " "
+            span { "+ " b { (outside_period) } " outside of the period" } " "
+            span { "+ " b { (other_refs) } " about other refs" }
+        }
+    }
+}
+
+fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
+    let population = &report.population;
+    let counts =
+        counts_by_subject(&population.subjects)
+            .into_iter()
+            .map(|(subject, decided, listed)| {
+                html! { (said(&subject)) ": " (listed) " of " (decided) }
+            });
+    let values = population
+        .values
+        .iter()
+        .map(|value| said(&verify::ref_line(value)));
+    let violations = report.violations.iter().map(|found| said(&found.text));
+    let moves = population.unexplained.iter().map(|moved| {
+        html! {
+            (said(moved.name.as_str())) " had " (value(moved.found)) " instead of "
+            (value(moved.decided)) " before " (index.decision(moved.before))
+        }
+    });
+    let faults = report.faults.iter().map(|fault| said(&fault.text));
+    [
+        Aspect {
+            is_good: population.is_complete,
+            text: if population.is_complete {
+                "The counts add up: no decision is missing from the list."
+            } else {
+                "The counts do not add up."
+            },
+            details: counts.collect(),
+        },
+        Aspect {
+            is_good: report.violations.is_empty(),
+            text: if report.violations.is_empty() {
+                "Protected refs hold what was decided, as far as this clone knows them."
+            } else {
+                "The repository does not hold what was decided."
+            },
+            details: violations.chain(values).collect(),
+        },
+        Aspect {
+            is_good: population.unexplained.is_empty(),
+            text: if population.unexplained.is_empty() {
+                "Every decision starts where the one before it ended."
+            } else {
+                "A protected ref was moved without a decision."
+            },
+            details: moves.collect(),
+        },
+        Aspect {
+            is_good: report.faults.is_empty(),
+            text: if report.faults.is_empty() {
+                "No member is convicted of breaking the rules."
+            } else {
+                "Members broke the rules."
+            },
+            details: faults.collect(),
+        },
+        Aspect {
+            is_good: report.pinned,
+            text: if report.pinned {
+                "This is the ledger whose id the clone was told to trust."
+            } else {
+                "Nothing says that this is the right ledger. Ask its founder for the id."
+            },
+            details: Vec::new(),
+        },
+    ]
+}

@@ -1,0 +1,190 @@
+//! Writes the audit report as Markdown, for issues, wikis and pull requests.
+
+use super::text::{approved_by, count_words, delay_words};
+use crate::cli::clean::clean;
+use crate::cli::commands::verify;
+use crate::cli::texts;
+use crate::client::views::audit::report::{DecisionRow, Report};
+
+/// The characters that have a meaning in Markdown or HTML.
+const SPECIAL: [char; 14] = [
+    '\\', '`', '*', '_', '[', ']', '<', '>', '|', '~', '&', '#', '!', '@',
+];
+
+/// Returns the report as a Markdown page.
+pub fn page(report: &Report) -> String {
+    let mut page = Page::default();
+    page.line("# Audit report");
+    page.line(&format!("Ledger `{}`.", report.ledger));
+    page.heading("Population");
+    page.line(&escaped(&count_words(&report.population)));
+    page.items(report.population.values.iter().map(verify::ref_line));
+    page.items(report.population.unexplained.iter().map(|moved| {
+        format!(
+            "{} was moved without a decision before decision {}",
+            moved.name, moved.before
+        )
+    }));
+    if !report.violations.is_empty() {
+        page.heading("Violations");
+        page.items(report.violations.iter().map(|found| found.text.clone()));
+    }
+    if !report.faults.is_empty() {
+        page.heading("Faults of members");
+        page.items(report.faults.iter().map(|fault| fault.text.clone()));
+    }
+    page.heading("Exceptions");
+    let exceptions = report.exceptions.iter().map(|exception| {
+        let ids: Vec<_> = exception.decisions.iter().map(|id| id.short()).collect();
+        let count = exception.decisions.len().to_string();
+        [exception.text.to_owned(), count, ids.join(" ")]
+    });
+    page.table(["Decisions that were", "Count", "Which"], exceptions);
+    page.heading("Not decided");
+    let undecided = report.undecided.iter().map(|proposal| {
+        [
+            proposal.proposal.short(),
+            proposal.state.to_string(),
+            proposal.subject.to_string(),
+            proposal.title.clone(),
+            proposal.proposer.to_string(),
+        ]
+    });
+    page.table(["Id", "State", "About", "Title", "Author"], undecided);
+    page.heading("Who approved whom");
+    let matrix = report.matrix.iter().map(|pair| {
+        [
+            pair.approver.to_string(),
+            pair.author.to_string(),
+            pair.approved.to_string(),
+            pair.silent.to_string(),
+        ]
+    });
+    page.table(["Approver", "Author", "Approved", "Without a word"], matrix);
+    page.heading("Charters");
+    let charters = report.charters.iter().map(|period| {
+        let members: Vec<_> = period.members.iter().map(|m| m.name.to_string()).collect();
+        [
+            period.charter.short(),
+            period.since.clone(),
+            format!("{} of {}", period.quorum, period.voters),
+            members.join(", "),
+            period.changes.join("; "),
+        ]
+    });
+    page.table(["Id", "Since", "Quorum", "Members", "Changes"], charters);
+    page.heading("Decisions");
+    page.table(
+        [
+            "No.",
+            "Id",
+            "Decided",
+            "About",
+            "Title",
+            "Author",
+            "Approved by",
+        ],
+        report.decisions.iter().map(decision),
+    );
+    if let Some(delays) = &report.delays {
+        page.line(&escaped(&delay_words(delays)));
+    }
+    if let Some(sample) = &report.sample {
+        page.heading("Sample");
+        let (count, of) = (sample.drawn.len(), sample.of);
+        let seed = escaped(&sample.seed);
+        page.line(&format!(
+            "{count} of {of} decisions, drawn with the seed {seed}."
+        ));
+        let rows = report.decisions.iter();
+        for row in rows.filter(|row| sample.drawn.contains(&row.dossier.proposal)) {
+            let text = texts::dossier::lines(&row.dossier).plain();
+            // Lines with four spaces in front are plain text. No text in them can end the block.
+            let lines = text.lines().map(|line| format!("    {}\n", clean(line)));
+            page.line(lines.collect::<String>().trim_end_matches('\n'));
+        }
+    }
+    page.heading("What this report cannot show");
+    page.items(report.not_shown.iter().map(|limit| (*limit).to_owned()));
+    page.0
+}
+
+fn decision(row: &DecisionRow) -> [String; 7] {
+    let dossier = &row.dossier;
+    let decision = dossier.decision.as_ref();
+    [
+        row.number.to_string(),
+        dossier.proposal.short(),
+        decision.map_or(String::new(), |decision| decision.time.clone()),
+        dossier.subject.to_string(),
+        dossier.title.clone(),
+        dossier.proposer.name.to_string(),
+        approved_by(row),
+    ]
+}
+
+/// The text of the page so far. An empty line follows each part.
+#[derive(Default)]
+struct Page(String);
+
+impl Page {
+    /// Adds Markdown as it is.
+    fn line(&mut self, markdown: &str) {
+        self.0.push_str(markdown);
+        self.0.push_str("\n\n");
+    }
+
+    fn heading(&mut self, text: &str) {
+        self.line(&format!("## {text}"));
+    }
+
+    /// Adds a list of texts. Adds nothing if there are none.
+    fn items(&mut self, texts: impl Iterator<Item = String>) {
+        let items: String = texts
+            .map(|text| format!("- {}\n", escaped(&text)))
+            .collect();
+        if !items.is_empty() {
+            self.line(items.trim_end());
+        }
+    }
+
+    /// Adds a table of texts.
+    fn table<const N: usize>(&mut self, head: [&str; N], rows: impl Iterator<Item = [String; N]>) {
+        let rows: String = rows
+            .map(|row| format!("| {} |\n", row.map(|cell| escaped(&cell)).join(" | ")))
+            .collect();
+        if rows.is_empty() {
+            self.line("None.");
+            return;
+        }
+        let rule = head.map(|_| "---").join(" | ");
+        let head = head.join(" | ");
+        self.line(&format!("| {head} |\n| {rule} |\n{}", rows.trim_end()));
+    }
+}
+
+/// Escapes a text, so that Markdown shows it unchanged and in one line.
+fn escaped(text: &str) -> String {
+    let mut safe = String::with_capacity(text.len());
+    for c in clean(text).chars() {
+        match c {
+            '\n' | '\t' => safe.push(' '),
+            c if SPECIAL.contains(&c) => safe.extend(['\\', c]),
+            c => safe.push(c),
+        }
+    }
+    safe
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn text_by_members_cannot_leave_its_cell_or_become_markup() {
+        let hostile = "a|b\n# c <script>[x](y) `d` \u{202e}";
+        let safe = escaped(hostile);
+        let expected = r"a\|b \# c \<script\>\[x\](y) \`d\` \\u{202e}";
+        assert_eq!(safe, expected);
+    }
+}

@@ -1,0 +1,153 @@
+//! `git quorum audit`: the report for auditors, in several formats. Each format is made from the
+//! same data.
+
+mod csv;
+mod html;
+mod markdown;
+mod text;
+
+pub use html::page as html_page;
+pub use text::period_text;
+
+use serde::Serialize;
+
+use crate::cli::clean::clean_json;
+use crate::cli::reply::{never, reply};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::audit::report::Report;
+use crate::client::views::audit::{Audit, audit};
+use crate::client::views::export::{Document, Evidence};
+use crate::client::{Code, Error};
+
+/// The format of the report.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    /// For reading in a terminal. Long lists are cut.
+    #[default]
+    Text,
+    /// The report as one JSON object.
+    Json,
+    /// One row for each decision (RFC 4180).
+    Csv,
+    /// Markdown.
+    Md,
+    /// One HTML file that needs neither a network nor a script.
+    Html,
+}
+
+/// Report every decision of a period, and what is unusual about it.
+///
+/// The report counts the decisions of the ledger and shows that it left none out. It lists
+/// exceptions first, then who approves whose proposals, the charters, and the decisions. The end
+/// says what the report cannot show.
+///
+/// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
+/// and does not change the exit status.
+///
+/// A date begins and ends in UTC, by the times that members claim. An id means the place in the
+/// history of entries, which nobody can claim.
+#[derive(Debug, clap::Args)]
+pub struct AuditArgs {
+    /// The start of the period: a date such as 2026-01-31, or the id of an entry.
+    #[arg(long, value_name = "DATE|ID")]
+    from: Option<String>,
+    /// The end of the period, which belongs to it.
+    #[arg(long, value_name = "DATE|ID")]
+    to: Option<String>,
+    /// Only decisions about this protected ref.
+    #[arg(long = "ref", value_name = "REF")]
+    name: Option<String>,
+    /// The format: text for a terminal, json, csv with a row for each decision, md, or html as one
+    /// file that needs neither a network nor a script.
+    #[arg(
+        long,
+        value_name = "FORMAT",
+        default_value = "text",
+        hide_possible_values = true
+    )]
+    format: Format,
+    /// Draw this many decisions by lot, and show each with its reviews and votes.
+    #[arg(long, value_name = "N", requires = "seed")]
+    sample: Option<usize>,
+    /// What the lot depends on. The same seed draws the same decisions.
+    #[arg(long, value_name = "S", requires = "sample")]
+    seed: Option<String>,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum audit --from 2026-01-01 --to 2026-03-31",
+        "What was decided in a quarter, the exceptions first.",
+    ),
+    (
+        "git quorum audit --format html > audit.html",
+        "Everything as one file for a browser or a printer.",
+    ),
+    (
+        "git quorum audit --sample 25 --seed 4711",
+        "25 decisions that nobody chose, each with its reviews and votes.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Report>();
+
+pub fn run(args: AuditArgs) -> CommandResult {
+    let request = Audit {
+        from: args.from,
+        to: args.to,
+        name: args.name,
+        sample: args.sample.zip(args.seed),
+        certificates: args.format == Format::Html,
+    };
+    let context = shell::context();
+    let repo = shell::open_repo()?;
+    let answer = audit(repo, &context, &request)?;
+    let document = document(args.format, &answer.view)?;
+    let reply = reply(answer, text::report_text, never)?;
+    Ok(match document {
+        Some(document) => reply.with_document(document),
+        None => reply,
+    })
+}
+
+/// The report as files for people who do not have git-quorum.
+pub fn documents(evidence: &Evidence) -> Result<Vec<Document>, Error> {
+    let report = &evidence.report;
+    let mut documents = vec![
+        named("report.html", html::page(report)),
+        named("decisions.csv", csv::table(report)),
+        named("charters.json", json_text(&evidence.charters)?),
+    ];
+    for row in &report.decisions {
+        let name = format!("decisions/{}.json", row.dossier.proposal);
+        documents.push(named(&name, json_text(row)?));
+    }
+    Ok(documents)
+}
+
+fn named(name: &str, text: String) -> Document {
+    Document {
+        name: name.to_owned(),
+        text,
+    }
+}
+
+/// The report as a file. `None` for text, which the terminal shows.
+fn document(format: Format, report: &Report) -> Result<Option<String>, Error> {
+    Ok(match format {
+        Format::Text => None,
+        Format::Json => Some(json_text(report)?),
+        Format::Csv => Some(csv::table(report)),
+        Format::Md => Some(markdown::page(report)),
+        Format::Html => Some(html::page(report)),
+    })
+}
+
+/// Returns JSON in several lines, clean for a terminal. Its texts contain no line ends.
+fn json_text(data: &impl Serialize) -> Result<String, Error> {
+    let json = serde_json::to_string_pretty(data)
+        .map_err(|error| Error::new(Code::Internal, error.to_string()))?;
+    let lines = json.lines().map(|line| clean_json(line) + "\n");
+    Ok(lines.collect())
+}

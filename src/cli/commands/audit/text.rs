@@ -1,0 +1,304 @@
+//! The report for a terminal. Long lists are cut, and say how to see the rest.
+
+use crate::audit::RefAudit;
+use crate::cli::commands::verify;
+use crate::cli::style::{Role, Text};
+use crate::cli::texts;
+use crate::cli::texts::dossier::signers;
+use crate::client::SHOWN;
+use crate::client::views::audit::report::{
+    ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
+    Undecided,
+};
+use crate::consensus::Subject;
+use crate::id::EntryId;
+use crate::quote;
+
+/// How many ids a line names.
+const IDS_SHOWN: usize = 6;
+
+pub fn report_text(report: &Report) -> Text {
+    let mut lines = population(report);
+    lines.extend(report.violations.iter().map(|found| {
+        Text::of(Role::Bad, "VIOLATION ").with(Role::Plain, quote::line(&found.text))
+    }));
+    lines.extend(report.faults.iter().take(SHOWN).map(texts::fault::line));
+    section(&mut lines, "Exceptions", &report.exceptions, exception);
+    section(&mut lines, "Not decided", &report.undecided, undecided);
+    section(&mut lines, "Who approved whom", &report.matrix, approvals);
+    section(&mut lines, "Charters", &report.charters, period_text);
+    section(&mut lines, "Decisions", &report.decisions, decision);
+    if let Some(delays) = &report.delays {
+        lines.push(Text::from(format!("  {}", delay_words(delays))));
+    }
+    if let Some(sample) = &report.sample {
+        let drawn = format!(
+            "Sample: {} of {} decisions, drawn with the seed {}",
+            sample.drawn.len(),
+            sample.of,
+            quote::line(&sample.seed)
+        );
+        lines.push(Text::of(Role::Hint, drawn));
+        let rows = report
+            .decisions
+            .iter()
+            .filter(|row| sample.drawn.contains(&row.dossier.proposal));
+        lines.extend(rows.map(|row| texts::dossier::lines(&row.dossier)));
+    }
+    let limits: Vec<_> = report
+        .not_shown
+        .iter()
+        .map(|limit| (*limit).to_owned())
+        .collect();
+    section(
+        &mut lines,
+        "What this report cannot show",
+        &limits,
+        |limit| Text::from(limit.as_str()),
+    );
+    Text::lines(lines)
+}
+
+/// Adds a heading and the first items of a list. Adds nothing for an empty list.
+fn section<T>(lines: &mut Vec<Text>, heading: &str, items: &[T], line: impl Fn(&T) -> Text) {
+    if items.is_empty() {
+        return;
+    }
+    lines.push(Text::of(Role::Hint, heading));
+    for item in items.iter().take(SHOWN) {
+        let mut text = Text::from("  ");
+        text.append(line(item));
+        lines.push(text);
+    }
+    if items.len() > SHOWN {
+        let hidden = items.len() - SHOWN;
+        let more = format!("  … and {hidden} more: git quorum audit --format html");
+        lines.push(Text::of(Role::Faint, more));
+    }
+}
+
+fn population(report: &Report) -> Vec<Text> {
+    let Population {
+        entries,
+        subjects,
+        values,
+        unexplained,
+        ..
+    } = &report.population;
+    let mut lines = vec![
+        Text::from(format!(
+            "ledger {}: {entries} entries, every signature checked",
+            report.ledger
+        )),
+        Text::from(count_words(&report.population)),
+    ];
+    let parts = report
+        .decisions
+        .iter()
+        .filter(|row| row.batch().is_some())
+        .count();
+    if parts > 0 {
+        lines.push(Text::from(format!("  {parts} listed as parts of batches")));
+    }
+    let counts = counts_by_subject(subjects).into_iter().take(SHOWN);
+    lines.extend(counts.map(|(subject, decided, listed)| {
+        Text::from(format!("  {subject}: {decided} decided, {listed} listed"))
+    }));
+    lines.extend(values.iter().take(SHOWN).map(value));
+    lines.extend(unexplained.iter().take(SHOWN).map(|moved| {
+        let text = format!(
+            "{} had another value than the decided one before decision {}",
+            moved.name,
+            moved.before.short()
+        );
+        Text::of(Role::Bad, "  MOVED WITHOUT A DECISION ").with(Role::Plain, text)
+    }));
+    lines
+}
+
+/// The counts as a sum that a reader can check.
+pub fn count_words(population: &Population) -> String {
+    let Population {
+        decided,
+        listed,
+        outside_period,
+        other_refs,
+        is_complete,
+        ..
+    } = population;
+    let verdict = if *is_complete {
+        ""
+    } else {
+        "  THE COUNTS DO NOT ADD UP"
+    };
+    let decisions = if *decided == 1 {
+        "decision"
+    } else {
+        "decisions"
+    };
+    format!(
+        "{decided} {decisions} in the ledger = {listed} listed + {outside_period} outside of the \
+         period + {other_refs} about other refs{verdict}"
+    )
+}
+
+fn value(value: &RefAudit) -> Text {
+    Text::from(format!("  {}", verify::ref_line(value)))
+}
+
+fn exception(exception: &Exception) -> Text {
+    let count = exception.decisions.len();
+    let role = if count == 0 { Role::Faint } else { Role::Bad };
+    let mut text = Text::of(role, format!("{count:>4}  {}", exception.text));
+    if count > 0 {
+        text.push_str(&format!(": {}", ids(&exception.decisions)));
+    }
+    text
+}
+
+fn ids(ids: &[EntryId]) -> String {
+    let shown: Vec<_> = ids.iter().take(IDS_SHOWN).map(EntryId::short).collect();
+    let more = match ids.len().saturating_sub(IDS_SHOWN) {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    shown.join(" ") + &more
+}
+
+fn undecided(proposal: &Undecided) -> Text {
+    let state = proposal.state.as_str();
+    let rest = format!(
+        "  {:#}  {} (by {}, {})",
+        proposal.subject, proposal.title, proposal.proposer, proposal.proposed
+    );
+    Text::of(Role::Id, proposal.proposal.short())
+        .with(Role::Plain, "  ")
+        .with(Role::of_state(state), format!("{state:<10}"))
+        .with(Role::Plain, rest)
+}
+
+fn approvals(pair: &ApprovalPair) -> Text {
+    let silent = match pair.silent {
+        0 => String::new(),
+        silent => format!(", {silent} without a word"),
+    };
+    Text::from(format!(
+        "{} approved {} by {}{silent}",
+        pair.approver, pair.approved, pair.author
+    ))
+}
+
+pub fn period_text(period: &CharterPeriod) -> Text {
+    let members: Vec<_> = period.members.iter().map(|m| m.name.to_string()).collect();
+    let title = period.title.as_deref().unwrap_or("the first charter");
+    let mut text = Text::of(Role::Id, period.charter.short()).with(
+        Role::Plain,
+        format!(
+            "  since {}: {title}; {} of {} decide: {}",
+            period.since,
+            period.quorum,
+            period.voters,
+            members.join(", ")
+        ),
+    );
+    for change in &period.changes {
+        text.push_str(&format!("\n      {change}"));
+    }
+    text
+}
+
+fn decision(row: &DecisionRow) -> Text {
+    let dossier = &row.dossier;
+    let time = dossier.decision.as_ref().map_or("", |d| d.time.as_str());
+    let mut text =
+        Text::from(format!("{:>4}  ", row.number)).with(Role::Id, dossier.proposal.short());
+    text.push_str(&format!(
+        "  {time}  {:#}  {} (by {}, approved by {})",
+        dossier.subject,
+        dossier.title,
+        dossier.proposer.name,
+        approved_by(row)
+    ));
+    if let Some(batch) = row.batch() {
+        text.push_str(&format!(", in batch {}", batch.short()));
+    }
+    text
+}
+
+/// The members whose approvals counted, and those that took theirs back.
+pub fn approved_by(row: &DecisionRow) -> String {
+    let approved = signers(row.approvals());
+    let taken_back = row.dossier.taken_back_by();
+    if taken_back.is_empty() {
+        return approved;
+    }
+    format!("{approved}; taken back by {}", signers(taken_back))
+}
+
+/// The time from proposals to decisions, in words.
+pub fn delay_words(delays: &Delays) -> String {
+    format!(
+        "from proposal to decision: {} at least, {} for half of them, {} at most",
+        duration(delays.shortest),
+        duration(delays.median),
+        duration(delays.longest)
+    )
+}
+
+/// A number of seconds in the largest unit that fits.
+pub fn duration(seconds: i64) -> String {
+    match seconds.unsigned_abs() {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// Returns how many decisions there are about each subject, and how many of them the report lists.
+/// Counts all questions together, because a ledger can have hundreds.
+pub fn counts_by_subject(subjects: &[SubjectCount]) -> Vec<(String, usize, usize)> {
+    let mut counts = Vec::new();
+    let (mut decided, mut listed) = (0, 0);
+    for count in subjects {
+        if matches!(count.subject, Subject::Question(_)) {
+            decided += count.decided;
+            listed += count.listed;
+        } else {
+            counts.push((count.subject.to_string(), count.decided, count.listed));
+        }
+    }
+    if decided > 0 {
+        counts.push(("questions".to_owned(), decided, listed));
+    }
+    counts
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::id::EntryId;
+
+    #[test]
+    fn questions_are_counted_together_after_everything_else() {
+        let main = Subject::Ref("refs/heads/main".parse().unwrap());
+        let question = |byte| Subject::Question(EntryId::new([byte; 32]));
+        let subjects =
+            [Subject::Charter, question(1), question(2), main].map(|subject| SubjectCount {
+                subject,
+                decided: 2,
+                listed: 1,
+            });
+        let counts = counts_by_subject(&subjects);
+        let expected = [
+            ("charter", 2, 1),
+            ("refs/heads/main", 2, 1),
+            ("questions", 4, 2),
+        ];
+        let counts: Vec<_> = counts
+            .iter()
+            .map(|(name, d, l)| (name.as_str(), *d, *l))
+            .collect();
+        assert_eq!(counts, expected);
+    }
+}

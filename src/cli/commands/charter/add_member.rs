@@ -1,0 +1,62 @@
+//! `git quorum charter add-member`: proposes a new member.
+
+use super::change::{EditArgs, key_of, kind_of, propose};
+use crate::charter::Member;
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::parse_name;
+
+/// Propose to add a member.
+#[derive(Debug, clap::Args)]
+pub struct AddMemberArgs {
+    /// The name: at most 32 letters a to z, digits and hyphens.
+    name: String,
+    /// The public key: a file, or the line that the file holds.
+    #[arg(value_name = "KEY")]
+    public: String,
+    /// What the member is: human, agent or ci.
+    #[arg(long, value_name = "KIND", default_value = "agent", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
+    kind: String,
+    /// The member does not vote.
+    #[arg(long)]
+    no_vote: bool,
+    /// A role. Repeat for each.
+    #[arg(long, value_name = "ROLE")]
+    role: Vec<String>,
+    /// The fault domain, which members share that can fail together [default: the name].
+    #[arg(long, value_name = "NAME")]
+    domain: Option<String>,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter add-member erin erin.pub",
+        "Let erin take part and vote.",
+    ),
+    (
+        "git quorum charter add-member robot robot.pub --kind ci --no-vote --dry-run",
+        "What would change if a member joined that only reports checks.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: AddMemberArgs) -> CommandResult {
+    let name = parse_name(&args.name)?;
+    let roles: Result<_, _> = args.role.iter().map(|role| parse_name(role)).collect();
+    let domain = args.domain.as_deref().map(parse_name).transpose()?;
+    let member = Member {
+        domain: domain.unwrap_or_else(|| name.clone()),
+        key: key_of(&args.public)?,
+        kind: kind_of(&args.kind),
+        name,
+        roles: roles?,
+        vote: !args.no_vote,
+    };
+    propose(CharterEdit::AddMember(member), args.edit)
+}

@@ -1,0 +1,106 @@
+//! Shared arguments and steps of the commands that change one thing in the charter.
+
+use std::path::Path;
+
+use super::propose::{DraftArgs, propose_next};
+use crate::charter::{Condition, Holders, MemberKind, PublicKey};
+use crate::cli::commands::init::parse_kind;
+use crate::cli::text_input::parse_line;
+use crate::cli::{CommandResult, Failure};
+use crate::client::actions::charter::NextCharter;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::charter_file::ConditionTable;
+use crate::client::{Code, parse_key, parse_name, public_key};
+
+/// How to propose a change of the charter.
+#[derive(Debug, clap::Args)]
+pub struct EditArgs {
+    /// The quorum afterwards [default: the smallest safe one, or the present one if it is larger].
+    #[arg(long, value_name = "Q")]
+    quorum: Option<usize>,
+    /// A title for reviewers: one line, at most 200 bytes [default: what changes].
+    #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
+    title: Option<String>,
+    #[command(flatten)]
+    draft: DraftArgs,
+}
+
+/// Who satisfies a requirement or check, and for which changes.
+#[derive(Debug, clap::Args)]
+pub struct ConditionArgs {
+    /// A name for it.
+    name: String,
+    /// The members with this role.
+    #[arg(long = "role", value_name = "ROLE", conflicts_with_all = ["of_kind", "of_member"])]
+    of_role: Option<String>,
+    /// The members of this kind: human, agent or ci.
+    #[arg(long = "kind", value_name = "KIND", conflicts_with = "of_member", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
+    of_kind: Option<String>,
+    /// This member.
+    #[arg(long = "member", value_name = "NAME")]
+    of_member: Option<String>,
+    /// From how many fault domains.
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    count: usize,
+    /// Only for changes of these paths, as in .gitignore. Repeat for each.
+    #[arg(long, value_name = "PATTERN")]
+    path: Vec<String>,
+    /// Only for this branch or ref. Repeat for each.
+    #[arg(long, value_name = "REF")]
+    on: Vec<String>,
+    /// Members of the author's fault domain do not count.
+    #[arg(long)]
+    not_author: bool,
+}
+
+pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
+    let title = args.title.unwrap_or_else(|| edit.title());
+    let quorum = args.quorum;
+    propose_next(NextCharter::Edited { edit, quorum }, title, args.draft)
+}
+
+/// A public key from a file, or from its text.
+pub fn key_of(text: &str) -> Result<PublicKey, Failure> {
+    let is_key = text.starts_with("ssh-");
+    let key = if is_key {
+        parse_key(text)
+    } else {
+        public_key(Path::new(text))
+    };
+    Ok(key?)
+}
+
+/// The kind of this name. The parser of the command line has checked it.
+pub fn kind_of(text: &str) -> MemberKind {
+    parse_kind(text).unwrap_or(MemberKind::Agent)
+}
+
+impl ConditionArgs {
+    fn holders(&self) -> Result<Holders, Failure> {
+        if let Some(role) = &self.of_role {
+            return Ok(Holders::Role(parse_name(role)?));
+        }
+        if let Some(member) = &self.of_member {
+            return Ok(Holders::Member(parse_name(member)?));
+        }
+        if let Some(kind) = &self.of_kind {
+            return Ok(Holders::Kind(kind_of(kind)));
+        }
+        let message = "Nobody is named who could satisfy it.";
+        Err(Failure::of_code(Code::Usage, message).hint("name a --role, a --kind or a --member"))
+    }
+
+    pub fn condition(self) -> Result<Condition, Failure> {
+        let by = self.holders()?;
+        let table = ConditionTable {
+            name: self.name,
+            by,
+            count: Some(self.count),
+            not_author: self.not_author,
+            charter: false,
+            paths: self.path,
+            refs: self.on,
+        };
+        Ok(table.condition()?)
+    }
+}

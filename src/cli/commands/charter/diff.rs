@@ -1,0 +1,38 @@
+//! `git quorum charter diff`: compares two charters.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::charter::{CharterDiff, charter_diff};
+
+/// Say in words what one charter changes against another.
+#[derive(Debug, clap::Args)]
+pub struct DiffArgs {
+    /// The id of a charter or of a charter proposal.
+    id: String,
+    /// The charter to compare with [default: the one that it follows].
+    #[arg(long, value_name = "ID")]
+    from: Option<String>,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter diff 1f3a",
+    "What the charter proposal 1f3a would change.",
+)];
+
+pub const DATA: Data = Data::of::<CharterDiff>();
+
+pub fn run(args: DiffArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let answer = charter_diff(&session, &args.id, args.from.as_deref())?;
+    reply(answer, text, never)
+}
+
+fn text(view: &CharterDiff) -> Text {
+    let (to, from) = (view.to.short(), view.from.short());
+    let first = format!("{to} against {from}:");
+    let changes = view.changes.iter().map(|change| format!("    {change}"));
+    Text::lines(std::iter::once(first).chain(changes).map(Text::from))
+}

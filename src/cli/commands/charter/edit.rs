@@ -1,0 +1,153 @@
+//! `git quorum charter edit`: opens the charter in force in the user's editor, and proposes the
+//! result.
+
+use std::io::IsTerminal as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use tempfile::TempPath;
+
+use super::propose::{DraftArgs, propose_next};
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::parse_line;
+use crate::cli::{CommandResult, Failure, environment, progress, shell};
+use crate::client::actions::charter::{CharterPlan, NextCharter};
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_file::{CharterFile, FILE_BYTES, to_toml};
+use crate::client::{Code, Error};
+use crate::interrupt;
+use crate::quote::shell_path;
+use crate::reader::read_text;
+use crate::repo::Repo;
+
+/// Edit the charter in force in your editor, and propose the result.
+///
+/// The editor is the one that git starts for a commit message. Members that you delete are removed.
+/// An unchanged file proposes nothing. If the charter cannot be proposed, your file is kept in this
+/// folder, and the answer names it.
+#[derive(Debug, clap::Args)]
+pub struct EditCharterArgs {
+    /// A title for reviewers: one line, at most 200 bytes.
+    #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
+    title: String,
+    #[command(flatten)]
+    draft: DraftArgs,
+}
+
+/// A temporary file for the editor. `before` is the charter as the program wrote it.
+struct EditedFile {
+    path: TempPath,
+    before: String,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter edit -m 'Ask for tests'",
+        "Change several things in one decision.",
+    ),
+    (
+        "git quorum charter edit -m 'Ask for tests' --dry-run",
+        "See what would change. The edited file is kept.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: EditCharterArgs) -> CommandResult {
+    if !environment::has_terminal() || !std::io::stdout().is_terminal() {
+        let message = "An editor needs a terminal, and this command has none.";
+        return Err(Failure::of_code(Code::NoEditor, message).hint(
+            "`git quorum charter show --toml > next.toml` writes the charter to a file; edit it, \
+             then: git quorum charter propose --file next.toml -m TITLE",
+        ));
+    }
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let (base, charter) = session.charter()?;
+    let file = EditedFile::create(to_toml(base, charter))?;
+    let opened = open_editor(&session.repo, &file.path);
+    if file.is_unchanged() {
+        opened?;
+        let message = "The file is unchanged, so there is nothing to propose.";
+        let failure = Failure::of_code(Code::NothingToPropose, message);
+        return Err(failure.hint("change something in the editor, and save the file"));
+    }
+    let is_dry_run = args.draft.dry_run;
+    let answer = opened
+        .and_then(|()| file.next_charter())
+        .and_then(|next| propose_next(next, args.title, args.draft));
+    if answer.is_ok() && !is_dry_run {
+        return answer;
+    }
+    let kept = file.keep()?;
+    let note = format!(
+        "Your file is kept. To go on with it: git quorum charter propose --file {} -m TITLE",
+        shell_path(&kept)
+    );
+    match answer {
+        Ok(reply) => Ok(reply.with_notes([note])),
+        Err(failure) => Err(failure.with_notes([note])),
+    }
+}
+
+impl EditedFile {
+    /// Writes the file into the working directory. A relative `key_file` in it then means the same
+    /// now and when the file is proposed later.
+    fn create(before: String) -> Result<Self, Failure> {
+        let folder = shell::absolute(Path::new("."))?;
+        let mut builder = tempfile::Builder::new();
+        builder.prefix("charter-").suffix(".toml");
+        let file = builder
+            .tempfile_in(&folder)
+            .map_err(|error| Error::file(&folder, error))?;
+        let path = file.into_temp_path();
+        std::fs::write(&path, &before).map_err(|error| Error::file(&path, error))?;
+        Ok(Self { path, before })
+    }
+
+    fn is_unchanged(&self) -> bool {
+        // An editor can save the same text with other line ends.
+        read_text(&self.path, FILE_BYTES).is_ok_and(|text| text == self.before)
+    }
+
+    fn next_charter(&self) -> Result<NextCharter, Failure> {
+        Ok(NextCharter::File {
+            file: CharterFile::read(&self.path)?,
+            folder: self.path.parent().unwrap_or(Path::new(".")).to_owned(),
+        })
+    }
+
+    /// Keeps the file when the process ends. Returns its path.
+    fn keep(self) -> Result<PathBuf, Failure> {
+        let path = self.path.to_path_buf();
+        let kept = self.path.keep();
+        Ok(kept.map_err(|error| Error::file(&path, error.error))?)
+    }
+}
+
+/// Opens a file in the editor, and waits until the editor ends.
+fn open_editor(repo: &Repo, file: &Path) -> Result<(), Failure> {
+    let Some(editor) = repo.editor()? else {
+        return Err(no_editor("Git knows no editor.".to_owned()));
+    };
+    progress::clear();
+    let mut shell = Command::new("sh");
+    // The setting can contain options and quotation marks, so the shell reads it, as Git does.
+    let script = format!("{editor} \"$@\"");
+    shell.args(["-c", &script, &editor]).arg(file);
+    let status = interrupt::check().and_then(|()| shell.status());
+    match status {
+        Ok(status) if status.success() => Ok(()),
+        Ok(status) => Err(no_editor(format!(
+            "The editor `{editor}` failed ({status})."
+        ))),
+        Err(error) => Err(no_editor(format!(
+            "The editor `{editor}` was not started: {error}."
+        ))),
+    }
+}
+
+fn no_editor(message: String) -> Failure {
+    let hint = "choose another editor: git config core.editor PROGRAM";
+    Failure::of_code(Code::NoEditor, message).hint(hint)
+}

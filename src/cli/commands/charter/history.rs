@@ -1,0 +1,29 @@
+//! `git quorum charter history`: lists the charters that were in force.
+
+use crate::cli::commands::audit::period_text;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::charter::{CharterHistory, charter_history};
+
+/// List all charters that were in force, and what each changed.
+#[derive(Debug, clap::Args)]
+pub struct HistoryArgs {}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter history",
+    "Who could decide at which time.",
+)];
+
+pub const DATA: Data = Data::of::<CharterHistory>();
+
+pub fn run(_args: HistoryArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    reply(charter_history(&session)?, text, never)
+}
+
+fn text(view: &CharterHistory) -> Text {
+    Text::lines(view.charters.iter().map(period_text))
+}

@@ -1,0 +1,91 @@
+//! `git quorum charter propose`: proposes the next charter.
+
+use std::path::{Path, PathBuf};
+
+use crate::cli::CommandResult;
+use crate::cli::commands::propose::proposed_text;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::{parse_line, parse_text};
+use crate::client::Writer;
+use crate::client::actions::charter::{
+    CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
+};
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_file::CharterFile;
+
+/// Propose the next charter. Members that the file leaves out are removed.
+#[derive(Debug, clap::Args)]
+pub struct ProposeCharterArgs {
+    /// The charter, in TOML: protect, [rules], [[members]].
+    #[arg(long, value_name = "FILE.toml")]
+    file: PathBuf,
+    /// A title for reviewers: one line, at most 200 bytes.
+    #[arg(short = 'm', long, value_name = "TITLE", value_parser = parse_line)]
+    title: String,
+    #[command(flatten)]
+    draft: DraftArgs,
+}
+
+/// What to do with the next charter.
+#[derive(Debug, clap::Args)]
+pub struct DraftArgs {
+    /// Show what would change, and sign nothing.
+    #[arg(long)]
+    pub(super) dry_run: bool,
+    /// A description for reviewers, at most 16384 bytes.
+    #[arg(long, value_name = "TEXT", default_value = "", value_parser = parse_text)]
+    description: String,
+    /// Do not approve the proposal at once.
+    #[arg(long)]
+    no_approve: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter show --toml > next.toml",
+        "Start from the charter in force, and edit it.",
+    ),
+    (
+        "git quorum charter propose --file next.toml -m 'Add frank'",
+        "Propose it. The members decide it like any other change.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: ProposeCharterArgs) -> CommandResult {
+    let next = NextCharter::File {
+        file: CharterFile::read(&args.file)?,
+        folder: args.file.parent().unwrap_or(Path::new(".")).to_owned(),
+    };
+    propose_next(next, args.title, args.draft)
+}
+
+/// Proposes a charter, or only shows what it would change.
+pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    if args.dry_run {
+        return reply(plan_charter(&session, &next)?, plan_text, never);
+    }
+    let request = ProposeCharter {
+        next,
+        title,
+        text: args.description,
+        approve: !args.no_approve,
+    };
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let answer = propose_charter(&mut writer, &request)?;
+    reply(answer, proposed_text, never)
+}
+
+fn plan_text(plan: &CharterPlan) -> Text {
+    let lines = plan.changes.iter().map(|change| format!("    {change}"));
+    let first = "nothing was signed. The charter would change as follows:".to_owned();
+    Text::lines(std::iter::once(first).chain(lines).map(Text::from))
+}

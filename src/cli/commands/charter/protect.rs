@@ -1,0 +1,30 @@
+//! `git quorum charter protect`: proposes to protect a ref.
+
+use super::change::{EditArgs, propose};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::charter_file::parse_pattern;
+
+/// Propose to protect a ref.
+#[derive(Debug, clap::Args)]
+pub struct ProtectArgs {
+    /// A branch, a full ref name, or a prefix that ends in a star, as refs/heads/release/*.
+    #[arg(value_name = "REF")]
+    name: String,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter protect 'refs/heads/release/*'",
+    "Protect all release branches.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: ProtectArgs) -> CommandResult {
+    propose(CharterEdit::Protect(parse_pattern(&args.name)?), args.edit)
+}

@@ -1,0 +1,32 @@
+//! `git quorum charter remove-member`: proposes to remove a member.
+
+use super::change::{EditArgs, propose};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::parse_name;
+
+/// Propose to remove a member. Its name and key never come back.
+#[derive(Debug, clap::Args)]
+pub struct RemoveMemberArgs {
+    /// The member.
+    name: String,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter remove-member dave",
+    "End dave's membership.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: RemoveMemberArgs) -> CommandResult {
+    propose(
+        CharterEdit::RemoveMember(parse_name(&args.name)?),
+        args.edit,
+    )
+}

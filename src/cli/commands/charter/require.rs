@@ -1,0 +1,36 @@
+//! `git quorum charter require`: proposes a requirement for approvals.
+
+use super::change::{ConditionArgs, EditArgs, propose};
+use crate::charter::Condition;
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+
+/// Propose to require approvals in addition to the quorum.
+#[derive(Debug, clap::Args)]
+pub struct RequireArgs {
+    #[command(flatten)]
+    condition: ConditionArgs,
+    /// Only for changes of the charter.
+    #[arg(long = "charter", conflicts_with_all = ["path", "on"])]
+    is_for_charter: bool,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter require crypto --role security --path src/crypto/ --not-author",
+    "Ask somebody with the role security about each change of src/crypto.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: RequireArgs) -> CommandResult {
+    let condition = Condition {
+        charter: args.is_for_charter,
+        ..args.condition.condition()?
+    };
+    propose(CharterEdit::Require(condition), args.edit)
+}

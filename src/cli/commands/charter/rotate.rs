@@ -1,0 +1,66 @@
+//! `git quorum charter rotate`: proposes another key for a member.
+
+use super::change::{EditArgs, key_of, propose};
+use crate::charter::MemberName;
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::parse_name;
+
+/// Propose another key for a member, as after a loss or a theft.
+///
+/// A name belongs to one key for ever, so the member gets a new name too. Everything else stays:
+/// vote, roles, kind, domain, and the rules that name the member.
+#[derive(Debug, clap::Args)]
+pub struct RotateArgs {
+    /// The member.
+    name: String,
+    /// The new public key: a file, or the line that the file holds.
+    #[arg(value_name = "KEY")]
+    public: String,
+    /// The new name [default: the old name with the next number, as alice-2].
+    #[arg(long, value_name = "NAME")]
+    new_name: Option<String>,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter rotate dave new.pub",
+    "Replace dave's lost key. He goes on as dave-2.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: RotateArgs) -> CommandResult {
+    let member = parse_name(&args.name)?;
+    let name = match &args.new_name {
+        Some(name) => parse_name(name)?,
+        None => parse_name(&next_name(&args.name))?,
+    };
+    let key = key_of(&args.public)?;
+    propose(CharterEdit::Rotate { member, name, key }, args.edit)
+}
+
+/// The name with the next number: dave, dave-2, dave-3.
+fn next_name(name: &str) -> String {
+    let (stem, number) = MemberName::split_number(name);
+    match number.and_then(|number| number.checked_add(1)) {
+        Some(next) => format!("{stem}-{next}"),
+        None => format!("{name}-2"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_name_has_the_next_number() {
+        assert_eq!(next_name("dave"), "dave-2");
+        assert_eq!(next_name("dave-2"), "dave-3");
+        assert_eq!(next_name("team-a"), "team-a-2");
+    }
+}

@@ -1,0 +1,45 @@
+//! `git quorum charter set`: proposes other rules.
+
+use super::change::{EditArgs, propose};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+
+/// Propose to change rules.
+#[derive(Debug, clap::Args)]
+#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum"])]
+pub struct SetArgs {
+    /// Whether approvals from the author's own fault domain count.
+    #[arg(long, value_name = "true|false", hide_possible_values = true)]
+    own_approval: Option<bool>,
+    /// Whether approvals stay valid when another proposal is decided first.
+    #[arg(long, value_name = "true|false", hide_possible_values = true)]
+    carry_over: Option<bool>,
+    /// Whether one fault domain may hold more votes than may fail together.
+    #[arg(long, value_name = "true|false", hide_possible_values = true)]
+    concentrated_domains: Option<bool>,
+    /// How long tools wait for others in the first round of votes, in seconds.
+    #[arg(long, value_name = "S")]
+    patience: Option<u64>,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter set --own-approval false --patience 30",
+    "Change two rules at once.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: SetArgs) -> CommandResult {
+    let edit = CharterEdit::Set {
+        own_approval_counts: args.own_approval,
+        carry_over: args.carry_over,
+        allow_concentrated_domains: args.concentrated_domains,
+        patience_seconds: args.patience,
+    };
+    propose(edit, args.edit)
+}

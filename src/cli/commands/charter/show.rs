@@ -1,0 +1,90 @@
+//! `git quorum charter show`: prints a charter.
+
+use crate::charter::Member;
+use crate::cli::reply::{never, reply};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::charter_file::to_toml;
+use crate::client::views::charter::{CharterView, show_charter};
+use crate::wording::{describe_condition, kind_name};
+
+/// Show the charter in force, or another one.
+#[derive(Debug, clap::Args)]
+pub struct ShowCharterArgs {
+    /// The id of a charter or of a charter proposal [default: the charter in force].
+    id: Option<String>,
+    /// Print TOML, as `charter propose` reads it.
+    #[arg(long)]
+    toml: bool,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter show --toml",
+    "In the form that `charter propose` reads.",
+)];
+
+pub const DATA: Data = Data::of::<CharterView>();
+
+pub fn run(args: ShowCharterArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let answer = show_charter(&session, args.id.as_deref())?;
+    if args.toml {
+        reply(answer, |view| to_toml(view.id, &view.charter).into(), never)
+    } else {
+        reply(answer, |view| describe(view).into(), never)
+    }
+}
+
+fn describe(view: &CharterView) -> String {
+    let (id, charter, in_force) = (view.id, &view.charter, view.in_force);
+    let mut lines = vec![
+        format!(
+            "charter {id}{}",
+            if in_force { "" } else { "  (not in force)" }
+        ),
+        format!(
+            "{} voting members, {} may be faulty, {} make a quorum",
+            view.n, view.f, view.q
+        ),
+        format!("digest {}, for certificates", view.digest),
+    ];
+    lines.extend(charter.protected().iter().map(|p| format!("protects {p}")));
+    if !charter.rules().own_approval_counts {
+        lines.push("approvals from the proposer's own fault domain do not count".to_owned());
+    }
+    if !charter.rules().carry_over {
+        lines
+            .push("each decision ends the approvals of all other proposals for its ref".to_owned());
+    }
+    for Member {
+        domain,
+        key,
+        kind,
+        name,
+        roles,
+        vote,
+    } in charter.members()
+    {
+        let roles: String = roles.iter().map(|r| format!(" role {r}")).collect();
+        let vote = if *vote { "" } else { " (no vote)" };
+        let kind = kind_name(*kind);
+        lines.push(format!(
+            "  {name:<16} {key}  {kind}, domain {domain}{roles}{vote}"
+        ));
+    }
+    let rules = charter.rules();
+    for requirement in &rules.requirements {
+        lines.push(format!("requirement {}", describe_condition(requirement)));
+    }
+    for check in &rules.checks {
+        lines.push(format!("check {}", describe_condition(check)));
+    }
+    lines.extend(
+        charter
+            .removed()
+            .iter()
+            .map(|r| format!("  {:<16} removed", r.name)),
+    );
+    lines.join("\n")
+}

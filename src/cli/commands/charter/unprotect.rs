@@ -1,0 +1,33 @@
+//! `git quorum charter unprotect`: proposes to end the protection of a ref.
+
+use super::change::{EditArgs, propose};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::charter_file::parse_pattern;
+
+/// Propose to end the protection of a ref.
+#[derive(Debug, clap::Args)]
+pub struct UnprotectArgs {
+    /// The branch, ref name or prefix, as the charter lists it.
+    #[arg(value_name = "REF")]
+    name: String,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter unprotect release/1.0",
+    "Let the branch move without decisions.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: UnprotectArgs) -> CommandResult {
+    propose(
+        CharterEdit::Unprotect(parse_pattern(&args.name)?),
+        args.edit,
+    )
+}

@@ -1,0 +1,29 @@
+//! `git quorum charter unrequire`: proposes to remove a requirement or a check.
+
+use super::change::{EditArgs, propose};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::charter::CharterPlan;
+use crate::client::actions::propose::Proposed;
+use crate::client::charter_edit::CharterEdit;
+use crate::client::parse_name;
+
+/// Propose to remove a requirement or a check.
+#[derive(Debug, clap::Args)]
+pub struct UnrequireArgs {
+    /// Its name.
+    name: String,
+    #[command(flatten)]
+    edit: EditArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum charter unrequire tests",
+    "No longer ask for it.",
+)];
+
+pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
+
+pub fn run(args: UnrequireArgs) -> CommandResult {
+    propose(CharterEdit::Drop(parse_name(&args.name)?), args.edit)
+}

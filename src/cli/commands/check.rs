@@ -1,0 +1,281 @@
+//! `git quorum check`: reports the result of a check, or runs it and reports.
+
+use std::ffi::{OsStr, OsString};
+use std::fs::File;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use sha2::{Digest as _, Sha256};
+
+use crate::charter::MemberName;
+use crate::cli::output::note;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::{parse_line, parse_text, text_input};
+use crate::cli::{CommandResult, Failure, texts};
+use crate::client::actions::ProposalAnswer;
+use crate::client::actions::check::{
+    check, check_anyway, check_may_report, check_may_report_anyway, check_whole, prepare_check,
+    run_prepared,
+};
+use crate::client::actions::review::note_on_renewal;
+use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
+use crate::consensus::ConditionKind;
+use crate::id::Digest;
+use crate::ledger::{CheckReport, limits};
+use crate::repo::IsolatedCommand;
+
+/// Report whether a proposal passed a check, and push.
+///
+/// The charter says which checks there are, and who may report on them. With a command after `--`,
+/// this runs the command on the proposed files and reports a pass if its exit status is 0. The
+/// command runs in a temporary folder that is in no repository. It gets an empty home, and neither
+/// the key nor the ssh-agent. It runs as the same user, so use a user or a container of its own for
+/// code that you do not trust.
+///
+/// The folder has the files of submodules and of Git LFS too, if this clone has them. Nothing is
+/// downloaded. If some are missing, the command does not run, and nothing is reported.
+///
+/// If the command is interrupted or cannot be started, nothing is reported. If the check fails,
+/// that is reported, and the exit status is 6. If the author has withdrawn or replaced the
+/// proposal, nothing is reported, and the exit status is 6 too.
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("result").required(true).args(["pass", "fail", "command"]))]
+pub struct CheckArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+    /// The name of the check in the charter.
+    #[arg(long, value_name = "NAME")]
+    name: String,
+    /// The check passed.
+    #[arg(long)]
+    pass: bool,
+    /// The check failed.
+    #[arg(long)]
+    fail: bool,
+    /// What happened, at most 16384 bytes.
+    #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
+    text: Option<String>,
+    /// Read what happened from a file, or from standard input if it is -.
+    #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "text")]
+    file: Option<PathBuf>,
+    /// A link or a digest that the report rests on. Repeat for each: at most 16, of at most 1024
+    /// bytes each.
+    #[arg(long, value_name = "LINE", value_parser = parse_line)]
+    evidence: Vec<String>,
+    /// The log of the check. Its SHA-256 is part of the report. With a command, its output is
+    /// written to this file.
+    #[arg(long, value_name = "FILE")]
+    log: Option<PathBuf>,
+    /// How many seconds the command may run.
+    #[arg(
+        long,
+        value_name = "SECONDS",
+        default_value_t = 3600,
+        requires = "command"
+    )]
+    timeout: u64,
+    /// An environment variable that the command gets: NAME for its present value, or NAME=VALUE.
+    /// Repeat for each. PATH, LANG, TERM and TZ are given anyway.
+    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "command")]
+    environment: Vec<OsString>,
+    /// Run the command even if submodules or files of Git LFS are missing. The report names them.
+    #[arg(long, requires = "command")]
+    incomplete: bool,
+    /// Report even if the author has withdrawn or replaced the proposal.
+    #[arg(long)]
+    anyway: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+    /// The command to run on the proposed files.
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<OsString>,
+}
+
+/// Variables that a command gets without being asked for. None of them leads to a secret.
+const HARMLESS: [&str; 6] = ["PATH", "LANG", "LC_ALL", "TERM", "TZ", "RUSTUP_HOME"];
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum check 1f3a --name unit -- cargo test",
+        "Run the tests on the proposed files, and report how they ended.",
+    ),
+    (
+        "git quorum check 1f3a --name unit --pass -m '212 tests' --log test.log",
+        "Report what a CI job found.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<ProposalAnswer>();
+
+pub fn run(args: CheckArgs) -> CommandResult {
+    let text = text_input(args.text.clone(), args.file.as_deref())?;
+    let context = shell::context();
+    let options = args.write.clone().into();
+    let mut writer = Writer::open(shell::open_session(&context)?, &context, &options)?;
+    let renewal = note_on_renewal(writer.session(), &args.id)?;
+    let mut report = CheckReport {
+        evidence: args.evidence.clone(),
+        log: None,
+        name: parse_name(&args.name)?,
+        passed: args.pass,
+        proposal: writer.session().current_proposal(&args.id)?,
+        text,
+    };
+    if args.command.is_empty() {
+        report.log = args.log.as_deref().map(digest_of).transpose()?;
+        let answer = add_report(&mut writer, report, args.anyway)?;
+        return reply(answer.notes(renewal), text_of, never);
+    }
+    if args.anyway {
+        check_may_report_anyway(&writer, &report)?;
+    } else {
+        check_may_report(&writer, &report)?;
+    }
+    // The writer holds the lock of the key, which others need while the command runs.
+    drop(writer);
+    let session = shell::open_session(&context)?;
+    run_command(&args, &session, &mut report)?;
+    let (passed, name) = (report.passed, report.name.clone());
+    // Fetches again: the author may have withdrawn the proposal while the command ran.
+    let mut writer = Writer::open(session, &context, &options)?;
+    let answer = add_report(&mut writer, report, args.anyway)?.notes(renewal);
+    if passed {
+        return reply(answer, text_of, never);
+    }
+    let Answer {
+        view, notes, next, ..
+    } = answer;
+    reply(
+        Answer::no(Code::CheckFailed, view).next(next).notes(notes),
+        text_of,
+        |answer| failure(answer, &name),
+    )
+}
+
+/// What a failed check means for the proposal.
+fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
+    let mut conditions = answer.proposal.conditions.iter();
+    let condition = conditions.find(|condition| {
+        condition.kind == ConditionKind::Check && condition.name.as_ref() == Some(name)
+    });
+    let consequence = match condition {
+        Some(condition) if condition.satisfied => ", but another member reported that it passed",
+        Some(_) => ", and the proposal cannot be accepted without it",
+        None => "",
+    };
+    format!("The check failed{consequence}.")
+}
+
+/// Signs a report. With `anyway`, also about a withdrawn proposal.
+fn add_report(
+    writer: &mut Writer,
+    report: CheckReport,
+    anyway: bool,
+) -> Result<Answer<ProposalAnswer>, Failure> {
+    Ok(if anyway {
+        check_anyway(writer, report)?
+    } else {
+        check(writer, report)?
+    })
+}
+
+/// Runs the command on the files of the proposal, and puts the result into the report.
+fn run_command(
+    args: &CheckArgs,
+    session: &Session,
+    report: &mut CheckReport,
+) -> Result<(), Failure> {
+    let request = IsolatedCommand {
+        command: args.command.clone(),
+        environment: environment(&args.environment),
+        time_limit: Duration::from_secs(args.timeout),
+        scratch: std::env::temp_dir(),
+    };
+    let prepared = prepare_check(session, report.proposal, &request.scratch)?;
+    if !args.incomplete {
+        check_whole(session, report.proposal, &prepared)?;
+    }
+    let lacking = match &prepared.lacking {
+        lacking if lacking.is_empty() => String::new(),
+        lacking => format!("The check ran without {lacking}."),
+    };
+    if !lacking.is_empty() {
+        let _ = note(lacking.clone());
+        // Better now than after a long run.
+        let longest = limits::TEXT_BYTES.saturating_sub(lacking.len() + 1);
+        if report.text.len() > longest {
+            let message = format!("Beside what is missing, the text can have {longest} bytes.");
+            return Err(Error::new(Code::BadInput, message).into());
+        }
+    }
+    let mut log = args.log.as_deref().map(create).transpose()?;
+    let mut failed = None;
+    let outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
+        // A closed standard error must not prevent the report.
+        let _ = std::io::stderr().write_all(piece);
+        if let Some(file) = &mut log
+            && let Err(error) = file.write_all(piece)
+        {
+            failed.get_or_insert(error);
+        }
+    })?;
+    if let (Some(error), Some(path)) = (failed, &args.log) {
+        return Err(Error::file(path, error).into());
+    }
+    report.passed = outcome.passed;
+    report.log = Some(outcome.log);
+    if report.text.is_empty() {
+        report.text = outcome.text;
+    }
+    if !lacking.is_empty() {
+        report.text = format!("{lacking}\n{}", report.text);
+    }
+    Ok(())
+}
+
+fn text_of(answer: &ProposalAnswer) -> Text {
+    texts::proposal::lines(&answer.proposal)
+}
+
+fn create(path: &Path) -> Result<File, Failure> {
+    Ok(File::create(path).map_err(|error| Error::file(path, error))?)
+}
+
+/// Reads the file in pieces, because a log can be larger than the memory.
+fn digest_of(path: &Path) -> Result<Digest, Failure> {
+    let mut file = File::open(path).map_err(|error| Error::file(path, error))?;
+    let mut hash = Sha256::new();
+    std::io::copy(&mut file, &mut hash).map_err(|error| Error::file(path, error))?;
+    Ok(Digest::new(hash.finalize().into()))
+}
+
+/// The variables that the command gets.
+fn environment(asked: &[OsString]) -> Vec<(OsString, OsString)> {
+    let mut variables: Vec<_> = HARMLESS
+        .iter()
+        .filter_map(|name| inherited(OsStr::new(name)))
+        .collect();
+    // The toolchains of rustup are in the home, which the command does not get.
+    let toolchains = std::env::home_dir().map(|home| home.join(".rustup"));
+    if let Some(folder) = toolchains.filter(|folder| folder.is_dir())
+        && std::env::var_os("RUSTUP_HOME").is_none()
+    {
+        variables.push(("RUSTUP_HOME".into(), folder.into()));
+    }
+    for text in asked {
+        match text.to_str().and_then(|text| text.split_once('=')) {
+            Some((name, value)) => variables.push((name.into(), value.into())),
+            None => variables.extend(inherited(text)),
+        }
+    }
+    variables
+}
+
+/// A variable of this process with its value. `None` if it is not set.
+fn inherited(name: &OsStr) -> Option<(OsString, OsString)> {
+    Some((name.to_owned(), std::env::var_os(name)?))
+}

@@ -1,0 +1,73 @@
+//! `git quorum check-certificate`: verifies a certificate without the ledger.
+
+use std::path::PathBuf;
+
+use crate::cli::reply::reply;
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, texts};
+use crate::client::views::certificate::{CheckCertificate, CheckedCertificate, check_certificate};
+
+/// Check the certificate of a decision.
+///
+/// Needs no repository and no network. Without --charter the answer is UNPINNED: anybody can make a
+/// charter of their own keys. Exit status 7: too few members signed, or UNPINNED.
+#[derive(Debug, clap::Args)]
+pub struct CheckCertificateArgs {
+    /// The file, as `git quorum certificate ID -o FILE` writes it.
+    file: PathBuf,
+    /// The whole digest of the charter, as you know it from elsewhere.
+    #[arg(long, value_name = "DIGEST")]
+    charter: Option<String>,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum check-certificate release.cert --charter DIGEST",
+    "Check that a quorum of that charter decided it.",
+)];
+
+pub const DATA: Data = Data::of::<CheckedCertificate>();
+
+pub fn run(args: CheckCertificateArgs) -> CommandResult {
+    let request = CheckCertificate {
+        file: args.file,
+        charter: args.charter,
+    };
+    reply(check_certificate(&request)?, checked_text, refusal)
+}
+
+fn checked_text(checked: &CheckedCertificate) -> Text {
+    let agreed = &checked.agreed;
+    let what = match (&agreed.name, &agreed.answer) {
+        (Some(name), _) => format!(
+            "{name} moves from {} to {}",
+            texts::proposal::ref_value(agreed.from),
+            texts::proposal::ref_value(agreed.to)
+        ),
+        (None, Some(answer)) => format!("the answer {answer:?}"),
+        (None, None) => "a charter".to_owned(),
+    };
+    let signers: Vec<_> = agreed.signers.iter().map(ToString::to_string).collect();
+    let pin = if checked.pinned {
+        "as asked for"
+    } else {
+        "UNPINNED"
+    };
+    Text::from(format!(
+        "decided: {what}\n    proposal {} in round {}, ledger {}\n    signed by {}; {} make a quorum\n    charter {} ({pin})",
+        agreed.proposal,
+        agreed.round,
+        agreed.ledger,
+        signers.join(", "),
+        agreed.quorum,
+        agreed.charter
+    ))
+}
+
+/// Why the answer is no.
+fn refusal(checked: &CheckedCertificate) -> String {
+    format!(
+        "A quorum of charter {} signed this, but nothing says that this is the right charter.",
+        checked.agreed.charter
+    )
+}

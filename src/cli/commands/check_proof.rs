@@ -1,0 +1,84 @@
+//! `git quorum check-proof`: checks a proof of a fault, without a repository or a network.
+
+use std::path::PathBuf;
+
+use crate::audit::proof::CHECK_MEMORY;
+use crate::cli::reply::reply;
+use crate::cli::style::{Role, Text};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, texts};
+use crate::client::SHOWN;
+use crate::client::views::proof::{CheckProof, CheckedProof, check_proof};
+
+/// Check a proof that a member broke the rules.
+///
+/// Needs no repository and no network. The file has the entries that convict the member, and
+/// everything that they build on. The command checks every signature and computes every verdict.
+///
+/// Without --ledger the answer is UNPINNED, because anybody can create a ledger that gives a
+/// member's name another key. Exit status 0: the member is convicted. 7: nothing is proved, the
+/// file is about another ledger, or UNPINNED.
+#[derive(Debug, clap::Args)]
+pub struct CheckProofArgs {
+    /// The file, as `git quorum faults --prove ID -o FILE` writes it.
+    file: PathBuf,
+    /// The full id of the ledger, as you know it from elsewhere.
+    #[arg(long, value_name = "ID")]
+    ledger: Option<String>,
+    /// The memory limit for the check, in bytes. Entries that join many forks need much memory.
+    #[arg(long, value_name = "BYTES", default_value_t = CHECK_MEMORY)]
+    memory: usize,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum check-proof dave.proof --ledger ID",
+    "Check what the file proves about a member of that ledger.",
+)];
+
+pub const DATA: Data = Data::of::<CheckedProof>();
+
+pub fn run(args: CheckProofArgs) -> CommandResult {
+    let request = CheckProof {
+        file: args.file,
+        ledger: args.ledger,
+        memory: args.memory,
+        limit: SHOWN,
+    };
+    reply(check_proof(&request)?, checked_text, refusal)
+}
+
+/// Why the answer is no.
+fn refusal(checked: &CheckedProof) -> String {
+    format!(
+        "The proof is valid for ledger {}, but you have not said which ledger you trust.",
+        checked.ledger
+    )
+}
+
+fn checked_text(checked: &CheckedProof) -> Text {
+    let pin = if checked.pinned {
+        "as asked for"
+    } else {
+        "UNPINNED"
+    };
+    let convicted = texts::proposal::names(&checked.convicted);
+    let mut lines = vec![
+        Text::from(format!(
+            "ledger {} ({pin}): {} entries, every signature checked",
+            checked.ledger, checked.entries
+        )),
+        Text::of(Role::Bad, format!("convicted: {convicted}")),
+    ];
+    for fault in &checked.faults.shown {
+        lines.push(texts::fault::line(fault));
+        let key = fault.key.as_ref();
+        lines.extend(key.map(|key| Text::from(format!("    key {key}"))));
+        lines.push(Text::from(format!("    charter {}", fault.fault.charter)));
+        lines.extend(texts::fault::votes(fault));
+    }
+    if checked.faults.more > 0 {
+        let more = format!("… and {} more faults", checked.faults.more);
+        lines.push(Text::of(Role::Faint, more));
+    }
+    Text::lines(lines)
+}

@@ -1,0 +1,58 @@
+//! `git quorum checkpoint`: a file with what this clone has seen of its ledger.
+
+use std::path::PathBuf;
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::actions::checkpoint::{Checkpointed, write_checkpoint};
+use crate::quote;
+
+/// Write down what this clone has seen of the ledger.
+///
+/// The file names the last entries of every lane, and the protected refs with their last decisions.
+/// Keep it, or give it to somebody else. `git quorum compare FILE` later finds out, in any clone,
+/// whether a server hides entries or has moved a ref back.
+///
+/// If the clone has a member, the member's key signs the file. This signature is neither an
+/// approval nor a vote. Nobody can check the time in the file.
+#[derive(Debug, clap::Args)]
+pub struct CheckpointArgs {
+    /// The file. It must not exist yet.
+    #[arg(short = 'o', long, value_name = "FILE")]
+    output: PathBuf,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum checkpoint -o seen.json",
+        "Write down what this clone has seen.",
+    ),
+    (
+        "git quorum compare seen.json",
+        "Compare a clone with the file later.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Checkpointed>();
+
+pub fn run(args: CheckpointArgs) -> CommandResult {
+    let repo = shell::open_repo()?;
+    let answer = write_checkpoint(repo, &shell::context(), &args.output)?;
+    reply(answer, written_text, never)
+}
+
+fn written_text(written: &Checkpointed) -> Text {
+    let signed = match &written.signed_by {
+        Some(member) => format!("signed by {member}"),
+        None => "not signed, because this clone has no member".to_owned(),
+    };
+    Text::from(format!(
+        "{}: ledger {}, lanes: {}, protected refs: {}, {signed}",
+        quote::path(&written.file),
+        written.ledger.short(),
+        written.lanes,
+        written.refs
+    ))
+}

@@ -1,0 +1,169 @@
+//! Plays a liar: somebody with a member's key who signs entries that the member's tool would
+//! refuse. The liar writes entries with the public functions of `ledger`, and pushes with plain
+//! Git. It does not have the member's sign state, so nothing on its machine stops it.
+
+use serde_json::Value;
+
+use super::cue::Cue;
+use super::play::Play;
+use crate::charter::{FORMAT_VERSION, MemberName, PublicKey};
+use crate::cli::{Failure, shell};
+use crate::client::parse_name;
+use crate::id::{EntryId, Oid};
+use crate::ledger::{
+    LedgerRefs, Payload, Prevote, Review, Round, Statement, Verdict, encode, parse,
+};
+use crate::signer::{PassphraseSource, Signer};
+
+/// The name of the liar.
+pub const LIAR: &str = "liar";
+
+/// Somebody who signs in a member's name.
+pub struct Liar {
+    signer: Signer,
+    key: PublicKey,
+    ledger: EntryId,
+    /// The names of the ledger's refs.
+    pub refs: LedgerRefs,
+}
+
+/// An entry that the liar read or made.
+#[derive(Debug, Clone)]
+pub struct Seen {
+    /// The id of the entry.
+    pub id: EntryId,
+    /// The commit that holds the entry.
+    pub oid: Oid,
+    /// The bytes of the commit.
+    pub raw: Vec<u8>,
+    seq: u64,
+}
+
+impl Liar {
+    /// Returns a liar with the key in this file.
+    pub fn with_key(play: &Play, file: &str, ledger: EntryId) -> Result<Liar, Failure> {
+        let signer = Signer::from_file(&play.stage.folder().join(file), &PassphraseSource::none())?;
+        let key = PublicKey::admit(signer.public()).map_err(|e| play.wrong(&e.to_string()))?;
+        Ok(Liar {
+            signer,
+            key,
+            ledger,
+            refs: LedgerRefs::of(ledger),
+        })
+    }
+
+    /// Returns the last entry of a lane on the server. Returns the genesis if the lane is empty.
+    pub fn look(&self, play: &Play, name: &str) -> Result<Seen, Failure> {
+        play.run(&Cue::git(
+            LIAR,
+            &["fetch", "--quiet", "origin", &format!("+{name}:refs/seen")],
+        ))?;
+        let ran = play.run(&Cue::git(LIAR, &["cat-file", "commit", "refs/seen"]))?;
+        self.store(play, ran.stdout)
+    }
+
+    /// Returns the last entry of a member.
+    pub fn look_at_lane(&self, play: &Play, member: &str) -> Result<Seen, Failure> {
+        let name = self.refs.lane(&parse_name(member)?);
+        self.look(play, &name)
+    }
+
+    /// Signs an entry with these statements in the member's name. The entry continues the lane of
+    /// its first parent if that is an entry of the member.
+    pub fn sign(
+        &self,
+        play: &Play,
+        member: &str,
+        parents: &[&Seen],
+        statements: Vec<Statement>,
+    ) -> Result<Seen, Failure> {
+        let member: MemberName = parse_name(member)?;
+        let payload = Payload {
+            charter: self.ledger,
+            ledger: self.ledger,
+            parents: parents.iter().map(|p| p.id).collect(),
+            seq: 1 + parents.first().map_or(0, |own| own.seq),
+            member,
+            statements,
+            v: FORMAT_VERSION,
+        };
+        let oids: Vec<_> = parents.iter().map(|p| p.oid).collect();
+        let unsigned = encode(&payload, &oids, shell::context().clock.entry_time())
+            .map_err(|e| unwritable(play, &e))?;
+        let signature = self.signer.sign_entry(&unsigned.signed_bytes)?;
+        self.store(
+            play,
+            unsigned
+                .with_signature(&self.key, &signature)
+                .map_err(|e| unwritable(play, &e))?,
+        )
+    }
+
+    /// Returns the entry with another first parent, and with the old signature.
+    pub fn transplant(&self, play: &Play, entry: &Seen, parent: Oid) -> Result<Seen, Failure> {
+        let text = String::from_utf8_lossy(&entry.raw).into_owned();
+        let old = text
+            .lines()
+            .find(|line| line.starts_with("parent "))
+            .unwrap_or_default()
+            .to_owned();
+        self.store(
+            play,
+            text.replacen(&old, &format!("parent {parent}"), 1)
+                .into_bytes(),
+        )
+    }
+
+    fn store(&self, play: &Play, raw: Vec<u8>) -> Result<Seen, Failure> {
+        let cue =
+            Cue::git(LIAR, &["hash-object", "-t", "commit", "-w", "--stdin"]).input(raw.clone());
+        let printed = String::from_utf8_lossy(&play.run(&cue)?.stdout)
+            .trim()
+            .to_owned();
+        let oid: Oid = printed
+            .parse()
+            .map_err(|e: crate::id::IdError| play.wrong(&e.to_string()))?;
+        let id = parse(&raw).map_err(|e| play.wrong(&e.to_string()))?.id;
+        Ok(Seen {
+            id,
+            oid,
+            seq: sequence(&raw),
+            raw,
+        })
+    }
+}
+
+fn unwritable(play: &Play, e: &crate::ledger::Reject) -> Failure {
+    play.wrong(&format!("the lie cannot be written down: {e}"))
+}
+
+/// Returns the sequence number in the payload, the last line of an entry. Returns `None` for a
+/// genesis.
+fn sequence(raw: &[u8]) -> u64 {
+    let text = String::from_utf8_lossy(raw);
+    let payload: Option<Value> = text
+        .lines()
+        .last()
+        .and_then(|line| serde_json::from_str(line).ok());
+    payload
+        .and_then(|p| p.get("seq").and_then(Value::as_u64))
+        .unwrap_or(0)
+}
+
+/// Returns an approval.
+pub fn approval(proposal: EntryId) -> Statement {
+    Statement::Review(Review {
+        evidence: Vec::new(),
+        proposal,
+        text: String::new(),
+        verdict: Verdict::Approve,
+    })
+}
+
+/// Returns a prevote in round 0.
+pub fn prevote(proposal: EntryId) -> Statement {
+    Statement::Prevote(Prevote {
+        proposal,
+        round: Round::FIRST,
+    })
+}

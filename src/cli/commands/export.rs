@@ -1,0 +1,70 @@
+//! `git quorum export`: a folder of evidence for somebody who does not have git-quorum.
+
+use std::path::PathBuf;
+
+use super::audit;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::{Role, Text};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::export::{Export, Exported, export};
+use crate::quote;
+
+/// Write a folder of evidence for somebody who does not have git-quorum.
+///
+/// The folder has the report as HTML and CSV, everything that is known about each decision, a
+/// certificate for each decision, all charters, and a Git bundle with the signed entries and the
+/// protected refs. Its script verify.sh checks all that with git, OpenSSL and Python alone.
+///
+/// The same clone makes the same folder, byte for byte, with the same versions of git and
+/// git-quorum. Give the reader the printed digest of manifest.json in another way than the folder:
+/// whoever changes the folder can change the manifest too.
+///
+/// A violation is a part of the evidence, and does not change the exit status.
+#[derive(Debug, clap::Args)]
+pub struct ExportArgs {
+    /// The folder. It must not exist yet, or be empty.
+    #[arg(value_name = "DIR")]
+    folder: PathBuf,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum export ../evidence",
+        "Write down who decided what, with all signatures.",
+    ),
+    (
+        "sh ../evidence/verify.sh LEDGER-ID",
+        "Check the folder, on any machine.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Exported>();
+
+pub fn run(args: ExportArgs) -> CommandResult {
+    let request = Export {
+        folder: args.folder,
+        documents: &audit::documents,
+    };
+    let repo = shell::open_repo()?;
+    let answer = export(repo, &shell::context(), &request)?;
+    reply(answer, exported_text, never)
+}
+
+fn exported_text(exported: &Exported) -> Text {
+    let decisions = match exported.decisions {
+        1 => "1 decision".to_owned(),
+        count => format!("{count} decisions"),
+    };
+    let mut lines = vec![Text::from(format!(
+        "{}: {} files about {decisions}\nSHA-256 of manifest.json: {}",
+        quote::path(&exported.folder),
+        exported.files,
+        exported.manifest
+    ))];
+    if exported.violations > 0 {
+        let line = format!("{} VIOLATIONS: see report.html", exported.violations);
+        lines.push(Text::of(Role::Bad, line));
+    }
+    Text::lines(lines)
+}

@@ -1,0 +1,86 @@
+//! The hooks of a clone: reads what Git sends, and answers with a ruling.
+
+use std::path::Path;
+
+use crate::cli::{CommandResult, Failure, Reply};
+use crate::client::Code;
+use crate::gate::clone::{
+    PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, pushes, updates,
+};
+use crate::gate::{NextCommand, Refusal};
+use crate::repo::Repo;
+use crate::store::despite_damage;
+
+pub fn reference_transaction() -> CommandResult {
+    let updates = updates(&input()?).map_err(strange)?;
+    let reflog_action = std::env::var("GIT_REFLOG_ACTION").ok();
+    answer(|repo| judge_transaction(repo, &updates, reflog_action.as_deref()))
+}
+
+pub fn pre_merge_commit() -> CommandResult {
+    answer(judge_merge)
+}
+
+pub fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
+    let mut words = args.iter().map(|arg| arg.to_string_lossy().into_owned());
+    let target = PushTarget {
+        remote: words.next().unwrap_or_default(),
+        url: words.next().unwrap_or_default(),
+    };
+    let pushed = pushes(&input()?).map_err(strange)?;
+    answer(|repo| judge_push(repo, &target, &pushed))
+}
+
+/// Opens the repository that Git runs the hook for. Git names it, unless it is in the folder in
+/// which the hook runs.
+///
+/// Git asks who owns a repository only if nobody names it. Here Git has opened the repository
+/// already, perhaps by a `safe.directory` that hooks do not heed.
+fn repo() -> Result<Repo, Failure> {
+    if let Some(git_dir) = std::env::var_os("GIT_DIR") {
+        return Ok(Repo::open(Path::new(&git_dir))?);
+    }
+    let beside = Path::new(".git");
+    if beside.exists() {
+        return Ok(Repo::open(beside)?);
+    }
+    Ok(Repo::discover(Path::new("."))?)
+}
+
+/// Reads what Git sends on standard input.
+fn input() -> Result<Vec<u8>, Failure> {
+    let mut bytes = Vec::new();
+    let read = std::io::Read::read_to_end(&mut std::io::stdin().lock(), &mut bytes);
+    read.map_err(|error| {
+        Failure::of_code(Code::Io, format!("cannot read what Git says: {error}"))
+    })?;
+    Ok(bytes)
+}
+
+fn strange(line: StrangeLine) -> Failure {
+    Failure::of_code(Code::UnknownForm, line.to_string())
+        .hint("install a newer git-quorum; `git quorum uninstall` takes the hooks away")
+}
+
+/// Judges what Git is about to do, and answers. Input must be read before: the judgement may be
+/// repeated.
+fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
+    let repo = repo()?;
+    let Err(refusal) = despite_damage(|| judge(&repo)) else {
+        return Reply::new((), "");
+    };
+    let next = match refusal.next {
+        Some(NextCommand::Here(command)) => command,
+        Some(next @ NextCommand::OnServer(_)) => next.to_string(),
+        None => String::new(),
+    };
+    let hints: Vec<_> = [refusal.help, next]
+        .into_iter()
+        .filter(|text| !text.is_empty())
+        .collect();
+    Err(Failure::refusal(
+        refusal.code.code(),
+        refusal.reason,
+        hints.join("\n"),
+    ))
+}

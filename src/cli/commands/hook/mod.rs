@@ -1,0 +1,93 @@
+//! `git quorum hook NAME`: what the scripts in `hooks/` call.
+
+mod clone;
+mod server;
+
+use std::ffi::OsString;
+
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, Failure};
+use crate::client::Code;
+
+/// Called by Git's hooks; not for people.
+#[derive(Debug, clap::Args)]
+pub struct HookArgs {
+    /// The hook that Git is running.
+    #[arg(value_name = "NAME")]
+    name: String,
+    /// The arguments that Git gave it.
+    #[arg(
+        value_name = "ARG",
+        trailing_var_arg = true,
+        allow_hyphen_values = true
+    )]
+    args: Vec<OsString>,
+}
+
+impl HookArgs {
+    /// Reads the arguments in the form in which the scripts of `hooks/` give them. Returns `None`
+    /// for any other form.
+    pub fn of_script(args: &[OsString]) -> Option<Self> {
+        let (_, [hook, name, args @ ..]) = args.split_first()? else {
+            return None;
+        };
+        let name = name.to_str()?;
+        if hook != "hook" || name.starts_with('-') {
+            return None;
+        }
+        Some(Self {
+            name: name.to_owned(),
+            args: args.to_vec(),
+        })
+    }
+}
+
+pub const EXAMPLES: Examples = &[];
+
+pub const DATA: Data = Data::Unspecified;
+
+pub fn run(args: HookArgs) -> CommandResult {
+    match args.name.as_str() {
+        "pre-receive" => server::pre_receive(&args.args),
+        "proc-receive" => server::proc_receive(),
+        // The script calls this program only in the state in which updates can be refused.
+        "reference-transaction" => clone::reference_transaction(),
+        "pre-merge-commit" => clone::pre_merge_commit(),
+        "pre-push" => clone::pre_push(&args.args),
+        name => Err(Failure::of_code(
+            Code::UnknownHook,
+            format!("{name} is no hook of git-quorum"),
+        )),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+    use crate::cli::{Cli, Command};
+
+    #[test]
+    fn the_arguments_of_scripts_mean_what_they_mean_on_the_command_line() {
+        for line in [
+            "hook proc-receive",
+            "hook pre-receive 71",
+            "hook pre-push origin ../server.git",
+            "hook pre-push origin -C --json",
+        ] {
+            let args = ["git-quorum"].into_iter().chain(line.split(' '));
+            let args: Vec<_> = args.map(OsString::from).collect();
+            let read = HookArgs::of_script(&args).unwrap();
+            let Command::Hook(expected) = Cli::try_parse_from(&args).unwrap().command else {
+                panic!("{line} is no hook");
+            };
+            assert_eq!((read.name, read.args), (expected.name, expected.args));
+        }
+        for line in ["hook", "hook --help", "status hook x"] {
+            let args = ["git-quorum"].into_iter().chain(line.split(' '));
+            let args: Vec<_> = args.map(OsString::from).collect();
+            assert!(HookArgs::of_script(&args).is_none(), "{line}");
+        }
+    }
+}

@@ -1,0 +1,247 @@
+//! `git quorum init`: founds a ledger with its first charter.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use crate::charter::{Charter, Member, MemberKind};
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::parse_text;
+use crate::cli::{CommandResult, Failure, people, shell};
+use crate::client::actions::init::{Founded, Init, init};
+use crate::client::actions::succeed::found_successor;
+use crate::client::charter_file::{CharterFile, RulesInput, assemble, parse_pattern};
+use crate::client::{Code, Result, parse_name, public_key};
+use crate::quote;
+
+/// Create a ledger in this repository and push it.
+///
+/// With n voting members, f = floor((n-1)/3) may be faulty, and q = floor((n+f)/2)+1 make a quorum.
+#[derive(Debug, clap::Args)]
+pub struct InitArgs {
+    /// A member: NAME=KEY.pub[,kind=human|agent|ci][,vote=no][,role=ROLE]...[,domain=DOMAIN].
+    /// Repeat for each. Names match [a-z0-9][a-z0-9-]{0,31}.
+    #[arg(
+        long = "member",
+        value_name = "NAME=KEY.pub[,...]",
+        required_unless_present = "charter",
+        conflicts_with = "charter"
+    )]
+    members: Vec<String>,
+    /// What members are for which --member names no kind: human, agent or ci [default: a terminal
+    /// asks who is human, and the others are agents].
+    #[arg(long, value_name = "KIND", conflicts_with = "charter", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
+    kind: Option<String>,
+    /// A ref to protect: refs/heads/main, or a prefix that ends in a star, as refs/heads/release/*.
+    /// Repeat for each.
+    #[arg(
+        long,
+        value_name = "REF",
+        required_unless_present = "charter",
+        conflicts_with = "charter"
+    )]
+    protect: Vec<String>,
+    /// A quorum that is larger than the smallest safe one.
+    #[arg(long, value_name = "Q", conflicts_with = "charter")]
+    quorum: Option<usize>,
+    /// Do not count a proposer's approval of its own proposal.
+    #[arg(long, conflicts_with = "charter")]
+    no_own_approval: bool,
+    /// Ask for new approvals of a proposal after each other decision about its ref.
+    #[arg(long, conflicts_with = "charter")]
+    no_carry_over: bool,
+    /// Allow one fault domain more votes than may fail together.
+    #[arg(long, conflicts_with = "charter")]
+    allow_concentrated_domains: bool,
+    /// Read the first charter from a TOML file, instead of the options above.
+    #[arg(long, value_name = "FILE.toml")]
+    charter: Option<PathBuf>,
+    /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
+    /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`.
+    #[arg(long, value_name = "WHY", value_parser = parse_text)]
+    succeeds: Option<String>,
+    /// The member that founds the ledger.
+    #[arg(long = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    founder: String,
+    /// Its private key file, or with --agent its public key file.
+    #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
+    key: PathBuf,
+    /// Sign with the ssh-agent at SSH_AUTH_SOCK.
+    #[arg(long)]
+    agent: bool,
+    /// The remote to push the genesis entry to [default: quorum.remote, or origin, or the only
+    /// one].
+    #[arg(long, value_name = "NAME", conflicts_with = "local")]
+    remote: Option<String>,
+    /// Do not push.
+    #[arg(long)]
+    local: bool,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum init --as alice --key alice --protect main --kind human \\\n    --member alice=alice.pub --member bob=bob.pub \\\n    --member carol=carol.pub --member dave=dave.pub",
+        "Four people, of whom one may be faulty, protect main.",
+    ),
+    (
+        "git quorum init --as alice --key alice --charter first.toml",
+        "The same from a file; `git quorum charter show --toml` shows the form.",
+    ),
+    (
+        "git quorum init ... --member ci=ci.pub,kind=ci,vote=no --member eve=eve.pub,role=security,domain=team-b",
+        "A member that does not vote, and one with a role and a fault domain.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Founded>();
+
+pub fn run(args: InitArgs) -> CommandResult {
+    let repo = shell::open_repo()?;
+    let request = Init {
+        charter: first_charter(&args)?,
+        founder: parse_name(&args.founder)?,
+        key: shell::absolute(&args.key)?,
+        agent: args.agent,
+        remote: args.remote,
+        local: args.local,
+        nonce: shell::new_nonce()?,
+    };
+    match &args.succeeds {
+        Some(why) => {
+            let founded = found_successor(&repo, &shell::context(), &request, why)?;
+            reply(founded, text, never)
+        }
+        None => {
+            let founded = init(&repo, &shell::context(), &request)?;
+            reply(founded, text_for_members, never)
+        }
+    }
+}
+
+fn first_charter(args: &InitArgs) -> std::result::Result<Charter, Failure> {
+    if let Some(path) = &args.charter {
+        let folder = path.parent().unwrap_or(Path::new("."));
+        let file = CharterFile::read(path)?;
+        if file.follows.is_some() {
+            let message = format!(
+                "{} follows another charter, but a new ledger begins with its first one.",
+                path.display()
+            );
+            return Err(Failure::of_code(Code::BadCharter, message)
+                .hint("delete the line `follows` in the file"));
+        }
+        return Ok(file.charter(folder, |_| Vec::new())?);
+    }
+    let protect = args
+        .protect
+        .iter()
+        .map(|p| parse_pattern(p))
+        .collect::<Result<Vec<_>>>()?;
+    let members = members(args)?;
+    let rules = RulesInput {
+        quorum: args.quorum,
+        own_approval_counts: !args.no_own_approval,
+        allow_concentrated_domains: args.allow_concentrated_domains,
+        carry_over: !args.no_carry_over,
+        ..RulesInput::default()
+    };
+    Ok(assemble(members, protect, Vec::new(), rules)?)
+}
+
+/// The members of the options. Those without a kind get the one of --kind, or a terminal asks.
+fn members(args: &InitArgs) -> std::result::Result<Vec<Member>, Failure> {
+    let mut members = Vec::new();
+    let mut of_no_kind = Vec::new();
+    for text in &args.members {
+        let member = parse_member(text)?;
+        if !text.contains(",kind=") {
+            of_no_kind.push(member.name.clone());
+        }
+        members.push(member);
+    }
+    let kind = args.kind.as_deref().and_then(parse_kind);
+    let people = match kind {
+        Some(_) => BTreeSet::new(),
+        None => people::ask(&of_no_kind),
+    };
+    for member in &mut members {
+        if people.contains(&member.name) {
+            member.kind = MemberKind::Human;
+        } else if let Some(kind) = kind
+            && of_no_kind.contains(&member.name)
+        {
+            member.kind = kind;
+        }
+    }
+    Ok(members)
+}
+
+const KINDS: &str = "a kind is human, agent or ci";
+
+pub(super) fn parse_kind(text: &str) -> Option<MemberKind> {
+    match text {
+        "human" => Some(MemberKind::Human),
+        "agent" => Some(MemberKind::Agent),
+        "ci" => Some(MemberKind::Ci),
+        _ => None,
+    }
+}
+
+/// Parses `NAME=KEY.pub[,kind=K][,vote=no][,role=R]...[,domain=D]`.
+fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
+    let bad = |why: &str| Failure::of_code(Code::BadMember, format!("--member {text:?}: {why}."));
+    let Some((name, rest)) = text.split_once('=') else {
+        return Err(bad("it must begin with NAME=KEY.pub"));
+    };
+    let name = parse_name(name)?;
+    let mut parts = rest.split(',');
+    let key = public_key(Path::new(parts.next().unwrap_or_default()))?;
+    let mut member = Member {
+        domain: name.clone(),
+        key,
+        kind: MemberKind::Agent,
+        name,
+        roles: Vec::new(),
+        vote: true,
+    };
+    for part in parts {
+        match part.split_once('=') {
+            Some(("vote", "no")) => member.vote = false,
+            Some(("vote", "yes")) => member.vote = true,
+            Some(("kind", kind)) => member.kind = parse_kind(kind).ok_or_else(|| bad(KINDS))?,
+            Some(("role", role)) => member.roles.push(parse_name(role)?),
+            Some(("domain", domain)) => member.domain = parse_name(domain)?,
+            _ => {
+                let why = format!("{part:?} is none of kind=K, vote=no, role=R and domain=D");
+                return Err(bad(&why));
+            }
+        }
+    }
+    Ok(member)
+}
+
+fn text(founded: &Founded) -> Text {
+    let protect: Vec<_> = founded.protect.iter().map(|p| p.as_str()).collect();
+    let pushed = match &founded.pushed_to {
+        Some(remote) => format!("pushed to {}", quote::line(remote)),
+        None => "not pushed".to_owned(),
+    };
+    Text::from(format!(
+        "ledger {}\n{} voting members: up to {} may be faulty, {} make a quorum\nprotects {}\n{pushed}",
+        founded.ledger,
+        founded.n,
+        founded.f,
+        founded.q,
+        protect.join(", "),
+    ))
+}
+
+/// The answer, and who runs the command that follows it.
+fn text_for_members(founded: &Founded) -> Text {
+    let who = match founded.pushed_to {
+        Some(_) => "each other member joins in a clone of its own:",
+        None => "`git quorum sync` pushes it; then each other member joins in a clone of its own:",
+    };
+    Text::lines([text(founded), Text::from(who.to_owned())])
+}

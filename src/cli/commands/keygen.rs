@@ -1,0 +1,65 @@
+//! `git quorum keygen`: makes a key pair for a member.
+
+use std::path::{Path, PathBuf};
+
+use super::man;
+use crate::cli::CommandResult;
+use crate::cli::hints::Hint;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::keygen::{NewKey, keygen};
+use crate::client::parse_name;
+use crate::quote;
+use crate::repo::Repo;
+
+/// Make a key pair for a member.
+///
+/// An ed25519 pair in OpenSSH form, NAME and NAME.pub; nothing is ever overwritten. The private key
+/// has no passphrase; `ssh-keygen -p -f FILE` adds one.
+#[derive(Debug, clap::Args)]
+pub struct KeygenArgs {
+    /// The member's name: lower-case letters, digits and hyphens, at most 32, no hyphen first.
+    name: String,
+    /// The folder to put the pair into.
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    dir: PathBuf,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum keygen alice --dir keys",
+    "Make keys/alice and keys/alice.pub.",
+)];
+
+pub const DATA: Data = Data::of::<NewKey>();
+
+pub fn run(args: KeygenArgs) -> CommandResult {
+    let name = parse_name(&args.name)?;
+    let answer = keygen(&args.dir, &name)?;
+    let exposed = exposure(&args.dir, &answer.view);
+    let next = "send the public key to the member that founds the ledger, or adds you to it; keep \
+                the private key to yourself";
+    // Most members begin with this command, so it also says how to read the help.
+    let made = reply(answer, text, never)?.with_next(Some(Hint::words(next)));
+    Ok(made.with_notes(exposed).with_notes(man::advice()))
+}
+
+/// Warns if Git would commit the private key with everything else.
+fn exposure(folder: &Path, key: &NewKey) -> Option<String> {
+    let repo = Repo::discover(folder).ok()?;
+    if repo.is_bare() {
+        return None;
+    }
+    Some(format!(
+        "{} is in a working tree, so `git add .` would publish the private key. Move it elsewhere.",
+        quote::path(&key.private)
+    ))
+}
+
+fn text(key: &NewKey) -> Text {
+    Text::from(format!(
+        "private key {}\npublic key  {}",
+        quote::path(&key.private),
+        quote::path(&key.public)
+    ))
+}

@@ -1,0 +1,87 @@
+//! `git quorum land`: moves protected refs to what was decided.
+
+use crate::cli::CommandResult;
+use crate::cli::reply::{incomplete, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::client::Participant;
+use crate::client::actions::land::{LandAnswer, Landed, Stuck, land};
+use crate::id::EntryId;
+
+/// Move protected refs to their decisions.
+///
+/// Moves refs on the remote, or in this repository with --local. Without an id, every ref moves as
+/// far as decisions lead.
+///
+/// Landing needs no signature. A clone without a member, such as that of a merge bot, can do it if
+/// the server lets it push. A member also casts the votes that are due.
+#[derive(Debug, clap::Args)]
+pub struct LandArgs {
+    /// The decided proposal to land; the first digits are enough.
+    id: Option<String>,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum land",
+        "Move every protected ref as far as decisions say.",
+    ),
+    (
+        "git quorum land 1f3a",
+        "Land this decision, and those before it.",
+    ),
+    (
+        "git quorum land --local",
+        "Move the refs of this repository, as on the server itself.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<LandAnswer>();
+
+pub fn run(args: LandArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut participant = Participant::open(session, &context, &args.write.into())?;
+    let answer = land(&mut participant, args.id.as_deref())?;
+    reply(answer, text, refusal)
+}
+
+fn text(answer: &LandAnswer) -> Text {
+    if answer.landed.is_empty() && answer.stuck.is_empty() {
+        return Text::from("nothing to land");
+    }
+    Text::lines(answer.landed.iter().map(line))
+}
+
+fn line(landed: &Landed) -> Text {
+    let value = landed.to.map_or("deleted".to_owned(), |oid| oid.short());
+    let decisions: Vec<_> = landed.decisions.iter().map(EntryId::short).collect();
+    Text::from(format!(
+        "{} is now {value}: {}",
+        landed.name,
+        decisions.join(", ")
+    ))
+}
+
+/// Why not everything that is decided could land.
+fn refusal(answer: &LandAnswer) -> String {
+    if answer.stuck.is_empty() {
+        return incomplete(answer);
+    }
+    let reasons: Vec<_> = answer.stuck.iter().map(why_stuck).collect();
+    reasons.join("\n")
+}
+
+fn why_stuck(stuck: &Stuck) -> String {
+    let name = &stuck.name;
+    if !stuck.rivals.is_empty() {
+        return format!("{name} has two decisions for one slot, so neither can land.");
+    }
+    let value = stuck
+        .value
+        .map_or("absent".to_owned(), |oid| format!("at {}", oid.short()));
+    format!("{name} is {value}, and no decision starts there. So none can move it.")
+}

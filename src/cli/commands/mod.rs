@@ -1,0 +1,200 @@
+//! The commands. Each has a file or a folder here, and a row in the table below.
+
+mod allowed_signers;
+mod answer;
+mod approve;
+mod ask;
+mod attest;
+mod audit;
+mod certificate;
+mod charter;
+mod check;
+mod check_certificate;
+mod check_proof;
+mod checkpoint;
+mod compare;
+mod completions;
+mod demo;
+mod doctor;
+mod export;
+mod faults;
+mod hook;
+mod init;
+mod install;
+mod join;
+mod keygen;
+mod land;
+mod log;
+mod man;
+mod next;
+mod propose;
+mod questions;
+mod queue;
+mod reject;
+mod review;
+mod schema;
+mod show;
+mod status;
+mod switch_ledger;
+mod sync;
+mod uninstall;
+mod verify;
+mod wait;
+mod watch;
+mod why;
+mod withdraw;
+
+use std::path::PathBuf;
+
+use clap::{CommandFactory as _, Parser};
+
+use super::table::{Commands as _, command_table};
+use super::{help, style};
+pub use audit::html_page;
+pub use hook::HookArgs;
+
+// The help lists the commands of a group in this order.
+command_table! {
+    pub enum Command;
+
+    Sync(sync::SyncArgs) "sync" in Start;
+    Next(next::NextArgs) "next" in Start;
+    Propose(propose::ProposeArgs) "propose" in Start;
+    Approve(approve::ApproveArgs) "approve" in Start;
+    Land(land::LandArgs) "land" in Start;
+
+    Review(review::ReviewArgs) "review" in Work;
+    Reject(reject::RejectArgs) "reject" in Work;
+    Check(check::CheckArgs) "check" in Work;
+    Withdraw(withdraw::WithdrawArgs) "withdraw" in Work;
+    Wait(wait::WaitArgs) "wait" in Work;
+    Watch(watch::WatchArgs) "watch" in Work;
+
+    Status(status::StatusArgs) "status" in Look;
+    Queue(queue::QueueArgs) "queue" in Look;
+    Show(show::ShowArgs) "show" in Look;
+    Log(log::LogArgs) "log" in Look;
+    Why(why::WhyArgs) "why" in Look;
+
+    Ask(ask::AskArgs) "ask" in Questions;
+    Answer(answer::AnswerArgs) "answer" in Questions;
+    Questions(questions::QuestionsArgs) "questions" was "decisions" in Questions;
+
+    Verify(verify::VerifyArgs) "verify" in Trust;
+    Compare(compare::CompareArgs) "compare" in Trust;
+    Checkpoint(checkpoint::CheckpointArgs) "checkpoint" in Trust;
+    Faults(faults::FaultsArgs) "faults" in Trust;
+    CheckProof(check_proof::CheckProofArgs) "check-proof" in Trust;
+
+    Audit(audit::AuditArgs) "audit" in Evidence;
+    Export(export::ExportArgs) "export" in Evidence;
+    Attest(attest::AttestArgs) "attest" in Evidence;
+    Certificate(certificate::CertificateArgs) "certificate" in Evidence;
+    CheckCertificate(check_certificate::CheckCertificateArgs) "check-certificate" in Evidence;
+    AllowedSigners(allowed_signers::AllowedSignersArgs) "allowed-signers" in Evidence;
+
+    Keygen(keygen::KeygenArgs) "keygen" in SetUp;
+    Init(init::InitArgs) "init" in SetUp;
+    Join(join::JoinArgs) "join" in SetUp;
+    Charter(charter::CharterArgs) "charter" in SetUp;
+    Install(install::InstallArgs) "install" in SetUp;
+    Doctor(doctor::DoctorArgs) "doctor" in SetUp;
+    Uninstall(uninstall::UninstallArgs) "uninstall" in SetUp;
+    SwitchLedger(switch_ledger::SwitchLedgerArgs) "switch-ledger" was "succeed" in SetUp;
+
+    Demo(demo::DemoArgs) "demo" in Tools;
+    Man(man::ManArgs) "man" in Tools, with(command_line(), Command::TABLE);
+    Completions(completions::CompletionsArgs) "completions" in Tools, with(&command_line());
+    Schema(schema::SchemaArgs) "schema" in Tools, with(Command::TABLE);
+
+    /// Run a hook. Only Git's hooks call this command.
+    #[command(hide = true)]
+    Hook(hook::HookArgs) "hook";
+}
+
+/// Byzantine-fault-tolerant agreement on what goes into a protected Git ref, kept inside Git.
+#[derive(Debug, Parser)]
+///
+/// Members append signed proposals, reviews and votes to lanes of their own, on refs under
+/// refs/quorum/. Anyone can compute from a clone, offline, what a quorum decided. A gate on the
+/// server refuses every update of a protected ref that no decision backs.
+#[command(name = "git-quorum", bin_name = "git quorum", version, propagate_version = true, styles = style::HELP)]
+pub struct Cli {
+    #[command(flatten)]
+    pub global: Global,
+    #[command(subcommand)]
+    pub command: Command,
+}
+
+/// Where `--help` lists the options of every command.
+const HEADING: &str = "Options of every command";
+
+/// Options of every command.
+#[derive(Debug, Default, clap::Args)]
+pub struct Global {
+    /// Print one JSON envelope to standard output.
+    #[arg(long, global = true, help_heading = HEADING)]
+    pub json: bool,
+    /// Run as if started in this folder.
+    #[arg(short = 'C', global = true, value_name = "DIR", help_heading = HEADING)]
+    pub directory: Option<PathBuf>,
+    /// When to colour: auto, always or never. JSON never is.
+    #[arg(
+        long,
+        global = true,
+        value_name = "WHEN",
+        default_value = "auto",
+        hide_possible_values = true,
+        hide_default_value = true,
+        help_heading = HEADING
+    )]
+    pub color: style::When,
+}
+
+/// The command line with its complete help.
+pub fn command_line() -> clap::Command {
+    help::complete(Cli::command(), Command::TABLE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::{command_lines, parse, table};
+
+    #[test]
+    fn the_help_shows_every_command_in_a_group() {
+        for row in Command::TABLE {
+            assert_eq!(row.group.is_none(), row.name == "hook", "{}", row.name);
+        }
+    }
+
+    #[test]
+    fn the_program_accepts_every_example() {
+        let all = table::walk(Command::TABLE);
+        let examples = all.iter().flat_map(|command| command.row.examples);
+        for (line, _) in examples.chain(help::EXAMPLES) {
+            if line.starts_with("git quorum") {
+                command_lines::assert_accepted(line);
+            }
+        }
+    }
+
+    fn parsed(line: &str) -> Command {
+        let words = ["git-quorum"].into_iter().chain(line.split(' '));
+        parse(&words.map(Into::into).collect::<Vec<_>>())
+            .unwrap()
+            .command
+    }
+
+    #[test]
+    fn an_old_name_runs_the_same_command_and_stays_its_name_in_json() {
+        for (old, new, in_json) in [
+            ("decisions --all", "questions --all", "decisions"),
+            ("succeed 1f3a", "switch-ledger 1f3a", "succeed"),
+            ("charter check ci", "charter require-check ci", "charter"),
+        ] {
+            assert_eq!(format!("{:?}", parsed(old)), format!("{:?}", parsed(new)));
+            assert_eq!(parsed(new).json_name(), in_json);
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! `git quorum propose`: proposes a value of a protected ref.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::{parse_line, parse_text, text_input};
+use crate::cli::{CommandResult, texts};
+use crate::client::Writer;
+use crate::client::actions::propose::{Propose, Proposed, Target, propose};
+use crate::quote;
+
+/// How many changed files the answer names.
+const FILES_NAMED: usize = 3;
+
+/// Propose that a protected ref move to a commit, approve it, and push.
+///
+/// The commit must contain the value that the ref was decided to have last. With --merge a merge
+/// commit is built if it does not; the working tree stays as it is. The same proposal again adds
+/// nothing.
+///
+/// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
+/// overtaken. One entry withdraws the old proposal and makes the new one.
+#[derive(Debug, clap::Args)]
+pub struct ProposeArgs {
+    /// The commit to propose.
+    #[arg(default_value = "HEAD")]
+    commit: String,
+    /// The protected ref [default: that of the replaced proposal, or the only protected branch].
+    #[arg(long, value_name = "REF")]
+    onto: Option<String>,
+    /// Withdraw this proposal of yours and propose the commit in its place; the first digits of
+    /// its id are enough.
+    #[arg(long, value_name = "ID")]
+    replaces: Option<String>,
+    /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title].
+    #[arg(
+        short = 'm',
+        long,
+        value_name = "TITLE",
+        value_parser = parse_line,
+        required_unless_present = "replaces"
+    )]
+    title: Option<String>,
+    /// A description for reviewers, at most 16384 bytes [default with --replaces: the old one].
+    #[arg(long, value_name = "TEXT", value_parser = parse_text)]
+    description: Option<String>,
+    /// Read the description from a file, or from standard input if it is -.
+    #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "description")]
+    file: Option<std::path::PathBuf>,
+    /// Merge the ref's value into the commit first. Fails on a conflict.
+    #[arg(long, conflicts_with_all = ["rewrite", "delete"])]
+    merge: bool,
+    /// Propose a commit that does not contain the ref's value.
+    #[arg(long, conflicts_with = "delete")]
+    rewrite: bool,
+    /// Propose to delete the ref.
+    #[arg(long)]
+    delete: bool,
+    /// A question whose decided answer the proposal rests on: its short name, or the first digits
+    /// of its id. Repeat for each.
+    #[arg(long, value_name = "QUESTION")]
+    because: Vec<String>,
+    /// Accept that the ref was moved without a decision. Reviewers see that move.
+    #[arg(long)]
+    ratify: bool,
+    /// Do not approve the proposal at once.
+    #[arg(long)]
+    no_approve: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum propose -m 'Say hello'",
+        "Propose HEAD for the only protected branch.",
+    ),
+    (
+        "git quorum propose topic --onto main --merge -m 'Take in topic'",
+        "Propose topic, merged with what main is.",
+    ),
+    (
+        "git quorum propose --replaces 1f3a",
+        "Propose HEAD in place of your proposal 1f3a, after a review.",
+    ),
+    (
+        "git quorum propose v1.0 --onto refs/tags/v1.0 -m 'Release 1.0' -F notes.md",
+        "Propose a protected tag, described in a file.",
+    ),
+    (
+        "git quorum propose --delete --onto old -m 'Drop old'",
+        "Propose that a protected branch be deleted.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Proposed>();
+
+pub fn run(args: ProposeArgs) -> CommandResult {
+    let has_text = args.description.is_some() || args.file.is_some();
+    let text = text_input(args.description, args.file.as_deref())?;
+    let target = if args.delete {
+        Target::Delete
+    } else if args.merge {
+        Target::Merge(args.commit)
+    } else if args.rewrite {
+        Target::Rewrite(args.commit)
+    } else {
+        Target::Commit(args.commit)
+    };
+    let request = Propose {
+        onto: args.onto,
+        target,
+        replaces: args.replaces,
+        title: args.title,
+        text: has_text.then_some(text),
+        because: args.because,
+        ratify: args.ratify,
+        approve: !args.no_approve,
+    };
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let answer = propose(&mut writer, &context, &request)?;
+    reply(answer, proposed_text, never)
+}
+
+/// The proposed commit and what it changes. So an author sees at once that another commit was
+/// checked out than the one that was meant.
+fn commit_text(proposed: &Proposed) -> String {
+    let Some(commit) = proposed.proposal.to else {
+        return String::new();
+    };
+    let files = &proposed.files;
+    let count = files.shown.len() + files.more;
+    let names = quote::paths(files.shown.iter().take(FILES_NAMED));
+    let (noun, more) = match count {
+        1 => ("file", ""),
+        2..=FILES_NAMED => ("files", ""),
+        _ => ("files", ", …"),
+    };
+    let names = match count {
+        0 => String::new(),
+        _ => format!(": {names}{more}"),
+    };
+    format!(
+        "\n    commit {} changes {count} {noun}{names}",
+        commit.short()
+    )
+}
+
+/// A proposal that was made, as text.
+pub fn proposed_text(proposed: &Proposed) -> Text {
+    let first = if proposed.existing {
+        "proposed before"
+    } else {
+        "proposed"
+    };
+    let old = proposed.replaces.as_ref();
+    let replaced = old.map_or(String::new(), |old| format!(" in place of {}", old.short()));
+    let changes: String = proposed
+        .changes
+        .iter()
+        .map(|change| format!("\n    {change}"))
+        .collect();
+    let mut proposal = texts::proposal::lines(&proposed.proposal);
+    proposal.push_str(&commit_text(proposed));
+    proposal.push_str(&changes);
+    Text::lines([Text::from(format!("{first}{replaced}")), proposal])
+}

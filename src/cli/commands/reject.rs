@@ -1,0 +1,27 @@
+//! `git quorum reject`: the short form of a rejecting review.
+
+use super::review::{JudgementArgs, judge};
+use crate::cli::CommandResult;
+use crate::cli::table::{Data, Examples};
+use crate::client::actions::ProposalAnswer;
+use crate::ledger::Verdict;
+
+/// Reject a proposal and push. Short for `git quorum review ID --reject`.
+#[derive(Debug, clap::Args)]
+// Only an approval of a charter reads this flag. A rejection takes it, and does not offer it.
+#[command(mut_arg("seen", |seen| seen.hide(true)))]
+pub struct RejectArgs {
+    #[command(flatten)]
+    judgement: JudgementArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum reject 1f3a -m 'It panics without arguments.'",
+    "Reject it, and say why.",
+)];
+
+pub const DATA: Data = Data::of::<ProposalAnswer>();
+
+pub fn run(args: RejectArgs) -> CommandResult {
+    judge(args.judgement, Verdict::Reject, false)
+}

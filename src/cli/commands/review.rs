@@ -1,0 +1,110 @@
+//! `git quorum review`: signs a judgement on a proposal.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::{parse_line, parse_text, text_input};
+use crate::cli::{CommandResult, texts};
+use crate::client::Writer;
+use crate::client::actions::ProposalAnswer;
+use crate::client::actions::review::{note_on_renewal, review, review_anyway};
+use crate::ledger::{Review, Verdict};
+
+/// Approve or reject a proposal, or abstain, and push.
+///
+/// Votes that become due are cast at once. An approval needs all commits of the proposal in this
+/// clone, and they must be what the proposal says. It is refused when another proposal was decided
+/// in its place, and when the author has withdrawn or replaced it. The same review again adds
+/// nothing.
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("verdict").required(true).args(["approve", "reject", "abstain"]))]
+pub struct ReviewArgs {
+    /// The change is good.
+    #[arg(long)]
+    approve: bool,
+    /// The change is not good.
+    #[arg(long)]
+    reject: bool,
+    /// No judgement.
+    #[arg(long)]
+    abstain: bool,
+    /// Approve the proposal even if its author has withdrawn or replaced it.
+    #[arg(long)]
+    anyway: bool,
+    #[command(flatten)]
+    judgement: JudgementArgs,
+}
+
+/// The proposal, the reasons, and who judges.
+#[derive(Debug, clap::Args)]
+pub struct JudgementArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+    /// The reasons, at most 16384 bytes.
+    #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
+    text: Option<String>,
+    /// Read the reasons from a file, or from standard input if it is -.
+    #[arg(short = 'F', long, value_name = "FILE", conflicts_with = "text")]
+    file: Option<std::path::PathBuf>,
+    /// Evidence for the judgement: a command that was run, a link, a digest. Repeat for each: at
+    /// most 16, of at most 1024 bytes each.
+    #[arg(long, value_name = "LINE", value_parser = parse_line)]
+    evidence: Vec<String>,
+    /// For a change of the charter: the digest that comes with the changes. Without it, an approval
+    /// only shows them.
+    #[arg(long, value_name = "DIGEST")]
+    seen: Option<String>,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum review 1f3a --approve -m 'It says hello.' --evidence 'cargo test: 12 passed'",
+        "Approve what you have checked, and say how.",
+    ),
+    (
+        "git quorum review 1f3a --reject -m 'It panics without arguments.'",
+        "Reject it, and say why.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<ProposalAnswer>();
+
+pub fn run(args: ReviewArgs) -> CommandResult {
+    let verdict = if args.approve {
+        Verdict::Approve
+    } else if args.reject {
+        Verdict::Reject
+    } else {
+        Verdict::Abstain
+    };
+    judge(args.judgement, verdict, args.anyway)
+}
+
+/// Signs a review. With `anyway`, also an approval of a withdrawn proposal.
+pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResult {
+    let text = text_input(args.text, args.file.as_deref())?;
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let renewal = note_on_renewal(writer.session(), &args.id)?;
+    let request = Review {
+        evidence: args.evidence,
+        proposal: writer.session().current_proposal(&args.id)?,
+        text,
+        verdict,
+    };
+    let seen = args.seen.as_deref();
+    let answer = if anyway {
+        review_anyway(&mut writer, request, seen)?
+    } else {
+        review(&mut writer, request, seen)?
+    };
+    reply(answer.notes(renewal), text_of, never)
+}
+
+pub fn text_of(answer: &ProposalAnswer) -> Text {
+    texts::proposal::lines(&answer.proposal)
+}

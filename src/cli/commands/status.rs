@@ -1,0 +1,134 @@
+//! `git quorum status`: the state of the ledger here, or of one proposal. Does no network.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::{Role, Text};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell, texts};
+use crate::client::SHOWN;
+use crate::client::views::status::{
+    Overview, ProposalStatus, SubjectView, overview, proposal_status,
+};
+
+/// Show protected refs and open proposals, or how far one proposal is.
+///
+/// Reads only this clone; `git quorum sync` fetches first. A proposal is in one of these states:
+/// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
+/// queued (it waits for its turn), rejected, withdrawn, stale (its ref has moved on), superseded (a
+/// rival was decided), contained (the ref has everything that it would bring).
+#[derive(Debug, clap::Args)]
+pub struct StatusArgs {
+    /// A proposal's id; the first digits are enough.
+    id: Option<String>,
+    /// List all open proposals, refs and statements that do not count, not only fifty of each.
+    #[arg(long, conflicts_with = "id")]
+    all: bool,
+    /// List only your own proposals: open ones, and those that lost.
+    #[arg(long, conflicts_with = "id")]
+    mine: bool,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum status",
+        "The ledger, its protected refs, and what is open.",
+    ),
+    (
+        "git quorum status 1f3a",
+        "How far one proposal is, and whom it waits for.",
+    ),
+    ("git quorum status --mine", "What became of your proposals."),
+    ("git quorum status --json", "The same for a program."),
+];
+
+pub const DATA: Data = Data::either::<Overview, ProposalStatus>();
+
+pub fn run(args: StatusArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session_to_read(&context)?;
+    match args.id {
+        Some(typed) => {
+            let id = session.change(&typed)?;
+            reply(
+                proposal_status(&session, id, SHOWN)?,
+                proposal_status_text,
+                never,
+            )
+        }
+        None => {
+            let limit = if args.all { usize::MAX } else { SHOWN };
+            let text = if args.mine {
+                proposals_text
+            } else {
+                overview_text
+            };
+            reply(overview(&session, limit, args.mine)?, text, never)
+        }
+    }
+}
+
+fn proposal_status_text(status: &ProposalStatus) -> Text {
+    let mut text = texts::proposal::lines(&status.proposal);
+    text.push_str(&texts::proposal::conditions(&status.proposal.conditions));
+    text.push_str(&texts::proposal::votes(status.id, &status.rounds));
+    text
+}
+
+/// Open proposals, and those of the reader that lost.
+fn proposals_text(view: &Overview) -> Text {
+    let mut lines = Vec::new();
+    if view.proposals.shown.is_empty() {
+        lines.push(Text::from("no open proposal"));
+    }
+    lines.extend(texts::proposal::open(&view.proposals));
+    lines.extend(texts::proposal::lost(&view.lost));
+    Text::lines(lines)
+}
+
+fn overview_text(view: &Overview) -> Text {
+    let pinned = if view.pinned { "" } else { "  UNPINNED" };
+    let charter = view.charter.short();
+    let mut lines = vec![
+        Text::from(format!("ledger {}", view.ledger)).with(Role::Bad, pinned),
+        Text::from(format!(
+            "charter {charter}: {} voting members, {} may be faulty, {} make a quorum",
+            view.n, view.f, view.q
+        )),
+        Text::from(format!("{} entries", view.entries)),
+    ];
+    let subjects = view.subjects.shown.iter();
+    lines.extend(subjects.map(|subject| Text::from(subject_line(subject))));
+    if view.subjects.more > 0 {
+        let more = format!(
+            "… and {} more refs: git quorum status --all",
+            view.subjects.more
+        );
+        lines.push(Text::of(Role::Faint, more));
+    }
+    lines.push(proposals_text(view));
+    match view.questions {
+        0 => {}
+        1 => lines.push(Text::from("1 question has no answer: git quorum questions")),
+        more => lines.push(Text::from(format!(
+            "{more} questions have no answer: git quorum questions"
+        ))),
+    }
+    lines.extend(texts::fault::lines(&view.faults));
+    for fork in &view.forks {
+        let line = format!("the lane of {} is forked: {} tips", fork.member, fork.tips);
+        lines.push(Text::of(Role::Bad, line));
+    }
+    Text::lines(lines)
+}
+
+fn subject_line(subject: &SubjectView) -> String {
+    let value = subject.value.map_or("absent".to_owned(), |oid| oid.short());
+    let decided = subject.decided.shown.len() + subject.decided.more;
+    let mut line = format!(
+        "{} is {value}: {} of {decided} decisions landed",
+        subject.name, subject.landed
+    );
+    if !subject.rivals.is_empty() {
+        line.push_str("; AGREEMENT IS BROKEN: two decisions for one slot");
+    }
+    line
+}

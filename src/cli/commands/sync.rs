@@ -1,0 +1,81 @@
+//! `git quorum sync`: fetches, casts every vote that is due, and pushes.
+
+use crate::cli::reply::{incomplete, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, texts};
+use crate::client::Participant;
+use crate::client::actions::sync::{Synced, WaitingView, sync};
+
+/// Fetch lanes, cast every vote that is due, and push.
+///
+/// It is cheap and safe at any time. Run it at the start and at the end of your work. A clone
+/// without a member only fetches.
+#[derive(Debug, clap::Args)]
+pub struct SyncArgs {
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum sync",
+        "Fetch, vote, push, with the remote `origin`.",
+    ),
+    (
+        "git quorum sync --remote backup",
+        "The same with another remote that holds part of the ledger.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Synced>();
+
+pub fn run(args: SyncArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut participant = Participant::open(session, &context, &args.write.into())?;
+    reply(sync(&mut participant)?, synced_text, incomplete)
+}
+
+fn synced_text(synced: &Synced) -> Text {
+    let head = format!(
+        "{} entries known, {} appended",
+        synced.known,
+        synced.entries.len()
+    );
+    let mut lines = vec![Text::from(head)];
+    for renewal in &synced.renewed {
+        let (id, title) = (renewal.id.short(), &renewal.title);
+        let line = if renewal.parts.is_empty() {
+            format!("renewed on the latest decision: {id} \"{title}\"")
+        } else {
+            format!("carried over together: {id} \"{title}\"")
+        };
+        lines.push(Text::from(line));
+    }
+    lines.extend(texts::proposal::open(&synced.proposals));
+    lines.extend(texts::proposal::lost(&synced.lost));
+    lines.extend(synced.waiting.iter().map(waiting_text).map(Text::from));
+    if synced.tasks > 1 {
+        let more = format!("{} things wait for you: git quorum next", synced.tasks);
+        lines.push(Text::from(more));
+    }
+    Text::lines(lines)
+}
+
+/// What a vote waits for, in a sentence.
+pub fn waiting_text(waiting: &WaitingView) -> String {
+    let seconds = waiting.left_ms.div_ceil(1000);
+    let what = match &waiting.guide {
+        Some(guide) => format!(
+            "the prevote of {guide}, the guide of round {}",
+            waiting.round
+        ),
+        None => format!("votes of others in round {}", waiting.round),
+    };
+    format!(
+        "{:#}: waits up to {seconds} s more for {what}; `git quorum sync` goes on then",
+        waiting.subject
+    )
+}

@@ -1,0 +1,50 @@
+//! `git quorum uninstall`: takes the hooks out of a repository again.
+
+use super::install::change_lines;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::actions::install::{Uninstall, uninstall};
+use crate::install::Uninstalled;
+use crate::quote;
+
+/// Remove the hooks from this repository, and put back what was there before.
+///
+/// The ledger, the keys, the pin and the sign state stay as they are. The command can be run again
+/// at any time.
+#[derive(Debug, clap::Args)]
+pub struct UninstallArgs {
+    /// Remove the server's gate. Protected refs then move like others.
+    #[arg(long)]
+    server: bool,
+    /// With --server: confirm the removal.
+    #[arg(long, requires = "server")]
+    yes: bool,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum uninstall",
+    "Take the hooks out of this clone; those before come back.",
+)];
+
+pub const DATA: Data = Data::of::<Uninstalled>();
+
+pub fn run(args: UninstallArgs) -> CommandResult {
+    let repo = shell::open_repo()?;
+    let (request, what) = if args.server {
+        let confirmed = args.yes;
+        (Uninstall::Server { confirmed }, "gate")
+    } else {
+        (Uninstall::Clone, "hooks")
+    };
+    reply(uninstall(&repo, request)?, |view| text(view, what), never)
+}
+
+fn text(uninstalled: &Uninstalled, what: &str) -> Text {
+    let head = format!(
+        "The {what} of git-quorum: out of {}.\n",
+        quote::path(&uninstalled.repository)
+    );
+    Text::from(head + &change_lines(&uninstalled.changes))
+}

@@ -1,0 +1,164 @@
+//! `git quorum verify`: checks, offline and from scratch, that protected refs hold what was
+//! decided.
+
+use crate::audit::{Backing, RefAudit};
+use crate::cli::reply::reply;
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell, texts};
+use crate::client::SHOWN;
+use crate::client::views::verify::{AuditedDecision, Verified, Verify, verify};
+use crate::id::EntryId;
+use crate::quote;
+
+/// Verify that protected refs hold what was decided.
+///
+/// Recomputes every decision from the entries. Uses no network and no cache.
+///
+/// A branch of this clone may be behind what the remote showed: that is no violation. It may have
+/// commits that have not landed. They are a violation only if you name the branch. origin/main means
+/// only the value that the remote has. A value that `git fetch` brought since the last
+/// `git quorum sync` is a violation if no known decision backs it.
+///
+/// Exit status 7: a value that no decision backs; a ref that was moved back; a broken agreement; a
+/// decision whose commits differ from the decided ones, or are missing although the ref has its
+/// value; a missing entry; or UNPINNED.
+#[derive(Debug, clap::Args)]
+pub struct VerifyArgs {
+    /// Protected refs, as main or origin/main [default: all that exist here, and all that the remotes
+    /// showed last].
+    refs: Vec<String>,
+    /// Verify this commit as the value of the one ref named.
+    #[arg(long, value_name = "COMMIT", requires = "refs")]
+    at: Option<String>,
+    /// Require a decision behind every value. Use it in a required check: a server that hides lanes
+    /// looks like a ledger without decisions.
+    #[arg(long)]
+    backed: bool,
+    /// The ledger id, if this clone has not pinned it.
+    #[arg(long, value_name = "ID")]
+    genesis: Option<String>,
+    /// List all values, decisions and faults, not only fifty of each.
+    #[arg(long)]
+    all: bool,
+}
+
+pub const EXAMPLES: Examples = &[
+    ("git quorum verify", "Everything that this clone knows."),
+    (
+        "git quorum verify --backed main --at HEAD --genesis ID",
+        "As a required check: HEAD must be what a decision says main is.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Verified>();
+
+pub fn run(args: VerifyArgs) -> CommandResult {
+    let request = Verify {
+        refs: args.refs,
+        at: args.at,
+        all_backed: args.backed,
+        genesis: args.genesis,
+        limit: if args.all { usize::MAX } else { SHOWN },
+    };
+    let context = shell::context();
+    let repo = shell::open_repo()?;
+    reply(verify(repo, &context, &request)?, verified_text, refusal)
+}
+
+/// Why the answer is no.
+fn refusal(found: &Verified) -> String {
+    let violations = &found.violations;
+    if violations.shown.is_empty() {
+        return format!(
+            "Everything is consistent with ledger {}, but no setting says that this is the right one.",
+            found.ledger
+        );
+    }
+    let mut lines: Vec<_> = violations
+        .shown
+        .iter()
+        .map(|v| quote::line(&v.text))
+        .collect();
+    if violations.more > 0 {
+        lines.push(format!("… and {} more violations", violations.more));
+    }
+    lines.join("\n")
+}
+
+fn verified_text(found: &Verified) -> Text {
+    let mut lines = Vec::new();
+    // The first line of a positive answer. A negative one must not look like it.
+    if found.violations.shown.is_empty() && found.pinned {
+        lines.push(format!(
+            "ledger {}: {} entries, every signature checked",
+            found.ledger, found.entries
+        ));
+    }
+    lines.extend(found.refs.shown.iter().map(ref_line));
+    if found.refs.more > 0 {
+        lines.push(format!(
+            "  {} more values, checked too: git quorum verify --all",
+            found.refs.more
+        ));
+    }
+    if found.decisions.more > 0 {
+        lines.push(format!(
+            "  {} more decisions, checked too: git quorum verify --all",
+            found.decisions.more
+        ));
+    }
+    lines.extend(found.decisions.shown.iter().map(decision_line));
+    let lines = lines.into_iter().map(Text::from);
+    Text::lines(lines.chain(texts::fault::lines(&found.faults)))
+}
+
+/// A value of a protected ref, and the decision behind it.
+pub(super) fn ref_line(audit: &RefAudit) -> String {
+    let value = audit.value.map_or("absent".to_owned(), |oid| oid.short());
+    let found = match audit.backing {
+        Backing::Backed => {
+            let by = audit
+                .decision
+                .map_or(String::new(), |id: EntryId| id.short());
+            format!(
+                "backed by decision {by} ({} of {})",
+                audit.landed, audit.decided
+            )
+        }
+        Backing::NothingDecided => {
+            "nothing decided about it yet, so nothing vouches for it".to_owned()
+        }
+        Backing::NothingLanded => format!("none of {} decisions has landed", audit.decided),
+        Backing::NotBacked => "NOT BACKED by any decision".to_owned(),
+        Backing::Older => "older than the decided value, which contains it".to_owned(),
+        Backing::AgreementBroken => "AGREEMENT BROKEN".to_owned(),
+    };
+    let set_back = audit.set_back_from.map_or(String::new(), |id| {
+        format!(", MOVED BACK from decision {}", id.short())
+    });
+    format!(
+        "{} ({}) is {value}: {found}{set_back}",
+        audit.name, audit.place
+    )
+}
+
+fn decision_line(decision: &AuditedDecision) -> String {
+    let members: Vec<_> = decision
+        .precommits
+        .keys()
+        .map(ToString::to_string)
+        .collect();
+    let unchecked = decision.unchecked.as_ref().map_or(String::new(), |why| {
+        format!("; not compared with its commits: {}", quote::line(why))
+    });
+    format!(
+        "  decision {} {:#}: {} (proposed by {}, round {}, agreed by {}){unchecked}",
+        decision.proposal.short(),
+        decision.subject,
+        decision.title,
+        decision.proposer,
+        decision.round,
+        members.join(", ")
+    )
+}

@@ -1,0 +1,87 @@
+//! `git quorum wait`: syncs until a proposal is settled.
+
+use std::time::Duration;
+
+use super::sync::waiting_text;
+use crate::cli::reply::reply;
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, progress, texts};
+use crate::client::actions::sync::{Wait, Waited, wait};
+
+/// Wait until a proposal is settled.
+///
+/// A proposal is settled when it is decided, contained, rejected, withdrawn, stale or superseded.
+/// Meanwhile the command casts the votes that are due; a clone without a member only watches. Exit
+/// status 0: it is decided, or its ref has everything that it would bring. 6: it will not be
+/// decided, or not in time.
+#[derive(Debug, clap::Args)]
+pub struct WaitArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+    /// Give up after this many seconds.
+    #[arg(long, value_name = "S")]
+    timeout: Option<u64>,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum wait 1f3a --timeout 600",
+    "Wait ten minutes at most, and vote meanwhile.",
+)];
+
+pub const DATA: Data = Data::of::<Waited>();
+
+pub fn run(args: WaitArgs) -> CommandResult {
+    let context = shell::context();
+    let request = Wait {
+        proposal: args.id,
+        timeout: args.timeout.map(Duration::from_secs),
+    };
+    let repo = shell::open_repo()?;
+    let answer = wait(&repo, &context, &args.write.into(), &request, show_progress)?;
+    reply(answer, waited_text, not_decided)
+}
+
+fn show_progress(waited: &Waited) {
+    progress::say(&waiting_line(waited));
+}
+
+fn waiting_line(waited: &Waited) -> String {
+    let proposal = &waited.proposal;
+    format!(
+        "Waiting for {}: {} from {}{}",
+        waited.id.short(),
+        proposal.needs,
+        texts::proposal::names(&proposal.missing),
+        objection(waited)
+    )
+}
+
+/// Who is against the proposal, and why, as the end of a line.
+fn objection(waited: &Waited) -> String {
+    if waited.objection.is_empty() {
+        return String::new();
+    }
+    format!(" (objection by {})", waited.objection)
+}
+
+fn waited_text(waited: &Waited) -> Text {
+    let waiting = waited.waiting.iter().map(waiting_text).map(Text::from);
+    Text::lines(std::iter::once(texts::proposal::lines(&waited.proposal)).chain(waiting))
+}
+
+fn not_decided(waited: &Waited) -> String {
+    let (id, proposal) = (waited.id.short(), &waited.proposal);
+    let objection = objection(waited);
+    if !proposal.state.is_open() {
+        return format!("Proposal {id} is {}{objection}.", proposal.state);
+    }
+    format!(
+        "Proposal {id} is not decided yet{objection}. It needs {} from {}.",
+        proposal.needs,
+        texts::proposal::names(&proposal.missing)
+    )
+}

@@ -1,0 +1,117 @@
+//! `git quorum watch`: does what `git quorum sync` does, again and again, and prints a line for
+//! each thing that happens.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use crate::cli::output::{Printer, note, print_one};
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, Reply, notes};
+use crate::client::actions::watch::{Event, EventKind, News, Watch, Watched, watch};
+use crate::{interrupt, quote};
+
+/// Exchange entries and vote again and again, and print what happens.
+///
+/// One line for each new proposal, review, decision and landing, and for each proposal of yours
+/// that lost. With --json, each line is an envelope. The command casts the votes that are due, and
+/// never judges a proposal. If the remote cannot be reached, it says so once and tries again.
+/// SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the background of a
+/// script. Under nohup, SIGHUP does not.
+#[derive(Debug, clap::Args)]
+pub struct WatchArgs {
+    /// The longest pause between two exchanges, in seconds. After news, pauses are shorter.
+    #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    interval: u64,
+    /// Move protected refs to their decisions.
+    #[arg(long)]
+    land: bool,
+    /// Exchange once, print what is new, and end.
+    #[arg(long)]
+    once: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum watch",
+        "Vote as soon as votes are due, and see what happens.",
+    ),
+    (
+        "git quorum watch --land --json",
+        "The same for a program, and land what is decided.",
+    ),
+    (
+        "git quorum watch --once",
+        "What is new since the last exchange.",
+    ),
+];
+
+pub const DATA: Data = Data::either::<Event, Watched>();
+
+pub fn run(args: WatchArgs) -> CommandResult {
+    let context = shell::context();
+    let request = Watch {
+        interval: Duration::from_secs(args.interval),
+        land: args.land,
+        once: args.once,
+    };
+    if !args.once && interrupt::expect_end() {
+        let text = "SIGHUP does not end this command, because it was started so. SIGTERM ends it.";
+        let _ = note(text.to_owned());
+    }
+    let repo = shell::open_repo()?;
+    let answer = watch(&repo, &context, &args.write.into(), request, print_news)?;
+    reply(answer, watched_text, never)
+}
+
+/// Prints an event or a note. Breaks when nobody reads any more.
+fn print_news(news: News) -> ControlFlow<()> {
+    // A signal makes git fail, which is no news.
+    interrupt::end_if_asked();
+    let as_json = shell::printer() == Printer::Silent;
+    let printed = match news {
+        News::Note(found) => note(notes::describe(&found)),
+        News::Event(event) => match Reply::new(&event, event_text(&event)) {
+            Ok(reply) => print_one("watch", &reply, as_json),
+            Err(_) => Ok(()),
+        },
+    };
+    match printed {
+        Ok(()) => ControlFlow::Continue(()),
+        Err(_) => ControlFlow::Break(()),
+    }
+}
+
+fn event_text(event: &Event) -> String {
+    let id = event.proposal.map_or(String::new(), |id| id.short());
+    let title = format!("{id} \"{}\"", event.title);
+    let by = match &event.member {
+        Some(member) => format!(" by {member}"),
+        None => String::new(),
+    };
+    let reason = &event.reason;
+    match event.kind {
+        EventKind::Proposed => format!("proposed{by}: {title}"),
+        EventKind::Approved => format!("approved{by}: {title}"),
+        EventKind::Rejected => format!("rejected{by}: {title}"),
+        EventKind::Decided => format!("decided: {title}"),
+        EventKind::Landed => format!("landed: {title}"),
+        EventKind::Contained => format!("contained in its ref already: {title}"),
+        EventKind::Lost => {
+            format!("your proposal is {reason}: {title}; `git quorum next` says more")
+        }
+        EventKind::Failed => format!("failed, and is tried again: {}", quote::continued(reason)),
+        EventKind::Recovered => "works again".to_owned(),
+    }
+}
+
+fn watched_text(watched: &Watched) -> Text {
+    match watched.events {
+        0 => Text::from("nothing new"),
+        _ => Text::default(),
+    }
+}

@@ -1,0 +1,163 @@
+//! `git quorum why`: who decided a line, a commit or a proposal. Reads; does no network.
+
+use crate::cli::reply::reply;
+use crate::cli::style::{Role, Text};
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell, texts};
+use crate::client::views::why::{LineRange, Origin, OriginState, Why, WhyView, why};
+use crate::id::EntryId;
+use crate::quote;
+
+/// How many decisions the text explains in full.
+const IN_FULL: usize = 1;
+
+/// Show who decided a line, a commit or a proposal, and why.
+///
+/// Finds the commit that wrote the line (`git blame -M -C`), and the decision that let this commit
+/// into the protected ref, also from within a branch or a merge.
+///
+/// Line numbers are those of the file that is checked out here. Without such a file they are those
+/// of the protected ref. Times are claims of whoever signed.
+///
+/// Exit status 6: no decision let a part of it in. It is older than the first decision, not in the
+/// protected ref, or came there without a decision.
+#[derive(Debug, clap::Args)]
+pub struct WhyArgs {
+    /// A file, lines of it, a commit, or the id of a proposal.
+    #[arg(value_name = "PATH[:LINE[,LINE]]|COMMIT|ID")]
+    asked: String,
+    /// The protected ref [default: the first one in the charter that exists].
+    #[arg(long = "ref", value_name = "REF")]
+    name: Option<String>,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum why src/main.rs:12",
+        "Who approved and decided what line 12 says.",
+    ),
+    (
+        "git quorum why src/main.rs --ref release/1.0",
+        "All decisions behind a file on another protected branch.",
+    ),
+    (
+        "git quorum why HEAD~3",
+        "The decision that let a commit in.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<WhyView>();
+
+pub fn run(args: WhyArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session_to_read(&context)?;
+    let request = Why {
+        asked: args.asked,
+        folder: shell::folder_in_tree(&session.repo),
+        name: args.name,
+    };
+    reply(why(&session, &request)?, why_text, refusal)
+}
+
+/// Why the answer is no.
+fn refusal(found: &WhyView) -> String {
+    let Some(name) = &found.name else {
+        return "The proposal is not decided.".to_owned();
+    };
+    let origins = &found.origins;
+    let states: Vec<_> = origins.shown.iter().map(|origin| origin.state).collect();
+    let part = if origins.shown.len() > 1 {
+        "A part of it"
+    } else {
+        "It"
+    };
+    if states.contains(&OriginState::Unexplained) || states.contains(&OriginState::NotDecided) {
+        format!("{part} came into {name} without a decision.")
+    } else if states.contains(&OriginState::NotInRef) {
+        format!("{part} is not in {name}: it is not committed, or not decided yet.")
+    } else {
+        format!("{part} is older than the first decision about {name}, so nobody decided it.")
+    }
+}
+
+fn why_text(found: &WhyView) -> Text {
+    let path = found.path.as_deref();
+    let mut lines: Vec<_> = found
+        .origins
+        .shown
+        .iter()
+        .flat_map(|origin| origin_lines(path, origin))
+        .collect();
+    if found.origins.more > 0 {
+        let more = format!("… and {} more commits", found.origins.more);
+        lines.push(Text::of(Role::Faint, more));
+    }
+    let decisions = &found.decisions.shown;
+    lines.extend(decisions.iter().take(IN_FULL).map(texts::dossier::lines));
+    lines.extend(decisions.iter().skip(IN_FULL).map(|dossier| {
+        let rest = format!("  {:#}  {}", dossier.subject, dossier.title);
+        Text::of(Role::Id, dossier.proposal.short()).with(Role::Plain, rest)
+    }));
+    if found.decisions.more > 0 {
+        let more = format!("… and {} more decisions", found.decisions.more);
+        lines.push(Text::of(Role::Faint, more));
+    }
+    Text::lines(lines)
+}
+
+/// The lines or the commit, and how they came in.
+fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
+    let mut lines = Vec::new();
+    if let Some(path) = path {
+        let numbers: Vec<_> = origin.lines.iter().map(range).collect();
+        let colon = if numbers.is_empty() { "" } else { ":" };
+        let mut head = Text::of(
+            Role::Id,
+            format!("{}{colon}{}", quote::path(path), numbers.join(" ")),
+        );
+        if let Some(text) = &origin.text {
+            head.push_str(&format!("  | {}", quote::line(text.trim())));
+        }
+        lines.push(head);
+    }
+    let came = how(origin.state, origin.decision);
+    let Some(commit) = origin.commit else {
+        lines.push(Text::of(Role::Bad, format!("    {came}")));
+        return lines;
+    };
+    let moved = match &origin.moved_from {
+        Some(path) => format!(", there in {}", quote::path(path)),
+        None => String::new(),
+    };
+    let role = match origin.state {
+        OriginState::Decided => Role::Plain,
+        _ => Role::Bad,
+    };
+    let written = format!(
+        "    commit {} by {}: {}{moved}; ",
+        commit.short(),
+        quote::line(&origin.author),
+        quote::line(&origin.title)
+    );
+    lines.push(Text::from(written).with(role, came));
+    lines
+}
+
+fn range(lines: &LineRange) -> String {
+    if lines.first == lines.last {
+        lines.first.to_string()
+    } else {
+        format!("{}-{}", lines.first, lines.last)
+    }
+}
+
+fn how(state: OriginState, decision: Option<EntryId>) -> String {
+    let id = decision.map_or("none yet".to_owned(), |id| id.short());
+    match state {
+        OriginState::Decided => format!("let in by decision {id}"),
+        OriginState::OlderThanDecisions => format!("older than the first decision ({id})"),
+        OriginState::Unexplained => format!("came in WITHOUT A DECISION, before decision {id}"),
+        OriginState::NotDecided => "in the ref WITHOUT A DECISION".to_owned(),
+        OriginState::NotInRef => "not in the protected ref".to_owned(),
+    }
+}

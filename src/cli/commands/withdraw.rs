@@ -1,0 +1,61 @@
+//! `git quorum withdraw`: takes back a proposal or a question.
+
+use super::review::text_of;
+use crate::cli::CommandResult;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::client::Writer;
+use crate::client::actions::ProposalAnswer;
+use crate::client::actions::question::withdraw_question;
+use crate::client::actions::review::withdraw;
+
+/// Withdraw a proposal or a question of yours.
+///
+/// Like a rejection, this is an opinion: other members may still decide the proposal, or answer the
+/// question. Nobody is asked to answer a withdrawn question.
+#[derive(Debug, clap::Args)]
+pub struct WithdrawArgs {
+    /// The id of the proposal or question; the first digits are enough. Or the short name of the
+    /// question.
+    id: String,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum withdraw 1f3a",
+        "Take back a proposal of your own.",
+    ),
+    (
+        "git quorum withdraw storage",
+        "Take back a question of your own.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<ProposalAnswer>();
+
+pub fn run(args: WithdrawArgs) -> CommandResult {
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let id = match writer.session().change(&args.id) {
+        Ok(id) => id,
+        Err(error) => {
+            // The name of a question is no id of a proposal.
+            let Ok(question) = writer.session().find_question(&args.id) else {
+                return Err(error.into());
+            };
+            let answer = withdraw_question(&mut writer, question)?;
+            return reply(answer, withdrawn_question_text, never);
+        }
+    };
+    reply(withdraw(&mut writer, id)?, text_of, never)
+}
+
+fn withdrawn_question_text(answer: &ProposalAnswer) -> Text {
+    let question = &answer.proposal.subject;
+    Text::from(format!("withdrawn: {question:#}"))
+}

@@ -1,0 +1,159 @@
+//! The hint after an error.
+
+use super::hint::Hint;
+use super::steps::step;
+use crate::client::{Code, Error};
+use crate::repo::remedy_of_failed_write;
+
+/// What to do after an error.
+pub fn after(error: &Error) -> Hint {
+    if let Some(next) = &error.next {
+        return step(next);
+    }
+    let is_about_files = matches!(
+        error.code,
+        Code::CannotWrite | Code::Io | Code::SignState | Code::WriteFailed
+    );
+    // A full disk and a missing permission need different advice, whatever the command did.
+    if is_about_files && let Some(remedy) = remedy_of_failed_write(&error.message) {
+        return Hint::words(remedy);
+    }
+    let usual = usual(error.code);
+    match &error.remedy {
+        // Only after the remedy can the command run again.
+        Some(remedy) if error.code == Code::Locked => Hint {
+            text: format!("{remedy}\n{}", usual.text),
+            ..usual
+        },
+        Some(remedy) => Hint::remedy(remedy),
+        None => usual,
+    }
+}
+
+/// What to do next where the place that fails knows nothing better.
+pub fn usual(code: Code) -> Hint {
+    match code {
+        Code::AccessDenied => Hint::both(
+            "give git a key or a password that the remote accepts, until this works: git fetch",
+            "git fetch",
+        ),
+        Code::BadCharter => Hint::words(
+            "`git quorum charter show --toml` shows the form; `git quorum init -h` lists the rules",
+        ),
+        Code::BadInput => {
+            Hint::words("`git quorum propose -h` and `git quorum review -h` list the limits")
+        }
+        Code::BadName => Hint::words(
+            "a name is such as alice or ci-bot-2; `git quorum charter show` lists the members",
+        ),
+        Code::BadPath => {
+            Hint::words("put the program, the key and the repository where the path is plain text")
+        }
+        Code::BadRef => Hint::words(
+            "name a branch, as main, or a full ref, as refs/heads/main or refs/heads/release/*",
+        ),
+        Code::BadLedger => Hint::both(
+            "repair the ledger first: git quorum verify",
+            "git quorum verify",
+        ),
+        Code::BadMember => Hint::words("--member alice=alice.pub,role=security,domain=team-a"),
+        Code::Refused => Hint::both(
+            "do what the remote asks for; what was signed is kept here, and `git quorum sync` pushes it",
+            "git quorum sync",
+        ),
+        Code::CannotWrite => Hint::words(
+            "make room there or correct the permissions, and run the command again; what was signed is kept and published then",
+        ),
+        Code::ForeignHook => Hint::words(
+            "there can be one proc-receive hook: move it away if it is not needed, or keep this ledger on another server",
+        ),
+        Code::HooksNotRun => Hint::words(
+            "nothing was changed; `git config --show-origin --get-all core.hooksPath` and `git config --show-origin --get-regexp '^hook[.]'` show what is in the way",
+        ),
+        Code::HooksPath => Hint::words(
+            "unset it for this repository, or set it to this repository's own hooks folder",
+        ),
+        Code::LinkedHooks => Hint::words(
+            "replace the link by a folder of this repository, with links to the hooks that are needed",
+        ),
+        Code::NotBare => Hint::words("run it in the bare repository that people push to"),
+        Code::NotExecutable => Hint::words("the file system must keep executable bits"),
+        Code::WriteFailed => Hint::words("run it as the user that owns the repository"),
+        Code::Git => Hint::words("do what git asks for, and run the command again"),
+        Code::Internal => Hint::words(
+            "this is a bug of git-quorum: please report it with the command that was run",
+        ),
+        Code::Io => Hint::words(
+            "check that the file can be read and that its folder can be written, then run the command again",
+        ),
+        Code::Key => Hint::words(
+            "--key FILE names another key, --agent signs with an ssh-agent; `git quorum keygen NAME` makes a key",
+        ),
+        Code::Locked => {
+            Hint::words("run the command again; what was signed is kept and published then")
+        }
+        Code::NoDecision => Hint::both(
+            "`git quorum status` lists open proposals, `git quorum verify` checks the refs",
+            "git quorum verify",
+        ),
+        Code::NothingToLand => Hint::both(
+            "`git quorum charter show` shows it",
+            "git quorum charter show",
+        ),
+        Code::NothingToPropose => Hint::words(
+            "commit a change first, or name another commit; `git quorum status` shows what is decided",
+        ),
+        Code::NoFolder => Hint::words("check the path after -C"),
+        Code::NotFound => Hint::words("check the spelling of the name, or run `git fetch` first"),
+        Code::NotProtected => Hint::both(
+            "`git quorum charter show` lists what is protected",
+            "git quorum charter show",
+        ),
+        Code::NoRemoteRepository => Hint::both(
+            "see its address, and correct it: git remote set-url NAME URL",
+            "git remote -v",
+        ),
+        Code::NoRepository => Hint::words("run it inside a clone, or with -C DIR"),
+        Code::ObjectFormat => {
+            Hint::words("use a newer git-quorum, or a repository in the format sha1 or sha256")
+        }
+        Code::OtherLedger => {
+            Hint::words("ask its founder which id is right; `git quorum status` shows the one here")
+        }
+        Code::RemoteNotTrusted => Hint::both(
+            "compare the key or the certificate with what the remote's operator says, and accept it: git fetch",
+            "git fetch",
+        ),
+        Code::RefMoved => Hint::words("something else moved the ref: run the command again"),
+        Code::RefRefused => Hint::words(
+            "a hook in this clone refused it: do what it asks for, then run the command again",
+        ),
+        Code::BadGenesis => Hint::words(
+            "the refs under refs/quorum/ were tampered with, or another ledger is pinned in quorum.ledger",
+        ),
+        Code::SignState => {
+            Hint::words("nothing was signed; GIT_QUORUM_STATE names the folder of the sign state")
+        }
+        Code::Stale => Hint::words(
+            "`git quorum verify` lists the decisions on the chain; propose again if it is still wanted",
+        ),
+        Code::Transport => Hint::both(
+            "do what git or the hook asks for; what was signed is kept here, and `git quorum sync` pushes it",
+            "git quorum sync",
+        ),
+        Code::Unreachable => Hint::both(
+            "`git remote -v` shows its address; try again when it can be reached, or work with --local and run `git quorum sync` later",
+            "git quorum sync",
+        ),
+        Code::UpgradeNeeded => Hint::words("install a newer git-quorum"),
+        Code::UnknownHook => Hint::words("this command is for hooks only"),
+        Code::Usage => Hint::words("git quorum -h"),
+        Code::WouldNotCount => {
+            Hint::words("`git quorum show ID` tells who proposed it and how far it is")
+        }
+        Code::WrongKey => Hint::words("give the right one with --key FILE"),
+        _ => Hint::words(
+            "`git quorum help` lists the commands, `git quorum status` tells what is known here",
+        ),
+    }
+}

@@ -1,0 +1,11 @@
+//! The next step as a hint for people, and as a command line for people and programs.
+
+mod errors;
+mod hint;
+mod steps;
+#[cfg(test)]
+mod tests;
+
+pub use errors::{after, usual};
+pub use hint::Hint;
+pub use steps::{repeat_advice, step, withdraw_command};

@@ -1,0 +1,444 @@
+//! The hint for each next step that the client names.
+
+use super::hint::Hint;
+use crate::charter::MemberName;
+use crate::client::{NextStep, Repeat, Replacement};
+use crate::id::{EntryId, Oid};
+use crate::quote::{shell_path, shell_word};
+
+/// A next step in words and as a command.
+pub fn step(next: &NextStep) -> Hint {
+    match next {
+        NextStep::Sync => Hint::command("git quorum sync"),
+        NextStep::SyncWithAnother => Hint::both(
+            "fetch from a remote that has the entry: git quorum sync --remote NAME\nif the server \
+             lost it, another member that has it runs `git quorum sync` first",
+            "git quorum sync --remote NAME",
+        ),
+        NextStep::SyncAndFetch => {
+            Hint::both("git quorum sync; git fetch", "git quorum sync; git fetch")
+        }
+        NextStep::FetchFrom(remote) => {
+            let command = format!("git quorum faults --remote {}", shell_word(remote));
+            Hint::both(
+                format!("to get the entries of that copy: {command}"),
+                command,
+            )
+        }
+        NextStep::Fetch => Hint::command("git fetch"),
+        NextStep::Unshallow => Hint::command("git fetch --unshallow"),
+        NextStep::CloneAgain => Hint::words("clone it again, without --filter"),
+        // Git 2.39 clones an empty repository in the default format, hence the variable.
+        NextStep::CloneInFormat(format) => {
+            let command = format!("GIT_DEFAULT_HASH={} git clone URL", format.name());
+            Hint::both(
+                format!("a ledger has one object format; to work with this remote: {command}"),
+                command,
+            )
+        }
+        NextStep::Fsck => Hint::both(
+            "git fsck shows what else is missing; clone again, or fetch it from where it still is",
+            "git fsck",
+        ),
+        NextStep::FetchAndVerify => Hint::both(
+            "the decision may have come since: fetch, run `git quorum sync`, and verify again",
+            "git fetch; git quorum sync; git quorum verify",
+        ),
+        NextStep::Status(id) => Hint::command(format!("git quorum status {}", id.short())),
+        NextStep::Overview => Hint::command("git quorum status"),
+        NextStep::Show(id) => Hint::command(format!("git quorum show {}", id.short())),
+        NextStep::Why(id) => Hint::command(format!("git quorum why {}", id.short())),
+        // Agents run the command that they are shown. So this is no approval.
+        NextStep::Review(id) => Hint::command(format!("git quorum show {}", id.short())),
+        // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
+        NextStep::ReadChange { from, to } => Hint::command(format!("git diff {from} {to}")),
+        NextStep::Approve(id) => {
+            let command = format!("git quorum approve {} -m TEXT", id.short());
+            Hint::both(format!("if you agree with it: {command}"), command)
+        }
+        NextStep::ApproveCharter { proposal, seen } => {
+            let command = format!(
+                "git quorum approve {} --seen {} -m TEXT",
+                proposal.short(),
+                seen.short()
+            );
+            Hint::both(format!("if you agree with all of it: {command}"), command)
+        }
+        NextStep::Check { proposal, name } => Hint::command(format!(
+            "git quorum check {} --name {name} -- COMMAND",
+            proposal.short()
+        )),
+        NextStep::Answer(id) => {
+            Hint::command(format!("git quorum answer {} ANSWER -m WHY", id.short()))
+        }
+        NextStep::ListQuestions => Hint::command("git quorum questions"),
+        NextStep::Ratify { decided, found } => match (decided, found) {
+            (Some(decided), Some(found)) => Hint::both(
+                format!("look at it: git diff {decided} {found}; to accept it, add --ratify"),
+                format!("git diff {decided} {found}"),
+            ),
+            _ => Hint::words("to accept it, add --ratify"),
+        },
+        NextStep::OthersReview(id) => Hint::both(
+            format!(
+                "other members look at it and judge it: git quorum show {}",
+                id.short()
+            ),
+            wait_for(id),
+        ),
+        NextStep::AuthorRevises { proposal, author } => {
+            let command = wait_for(proposal);
+            Hint::both(
+                format!("{author} has to revise it; to wait for that: {command}"),
+                command,
+            )
+        }
+        NextStep::RejectFalse { proposal, field } => Hint::command(format!(
+            "git quorum review {} --reject -m '{field} is false'",
+            proposal.short()
+        )),
+        NextStep::OthersSync(id) => Hint::both(
+            "the members that are missing run: git quorum sync",
+            wait_for(id),
+        ),
+        NextStep::Land(Some(id)) => Hint::command(format!("git quorum land {}", id.short())),
+        NextStep::Land(None) => Hint::command("git quorum land"),
+        NextStep::ProposeAgain(name) => Hint::both(
+            "propose again: the new proposal names the value that the ref has now",
+            format!("git quorum propose --onto {} -m TITLE", shell_word(name)),
+        ),
+        NextStep::Repeat(repeat) => {
+            let command = repeat_command(*repeat);
+            let withdraw = withdraw_command(repeat.proposal);
+            let advice = repeat_advice(*repeat);
+            Hint::both(format!("{advice}; or give it up: {withdraw}"), command)
+        }
+        NextStep::Withdraw(id) => Hint::command(withdraw_command(*id)),
+        NextStep::NameRef(name) => Hint::words(format!("name one: --onto {}", shell_word(name))),
+        NextStep::MergeOrRebase => Hint::words(
+            "--merge builds the merge; or rebase; or --rewrite if history is to be replaced",
+        ),
+        NextStep::ResolveConflict => Hint::words("merge or rebase by hand, then propose again"),
+        NextStep::MergeByHand { commit, onto } => {
+            let command = merge_command(*commit, *onto);
+            Hint::both(
+                format!(
+                    "{command}\nresolve the conflicts, commit, then: git quorum propose -m TITLE"
+                ),
+                command,
+            )
+        }
+        NextStep::FastForward(Some(to)) => {
+            // Git would take a short id for a tag of that name.
+            Hint::command(format!("git merge --ff-only {to}"))
+        }
+        NextStep::FastForward(None) => Hint::words("check out another branch first"),
+        // Somebody removed the working tree without telling Git, which keeps its branch for it.
+        NextStep::FastForwardIn(worktree, _) if matches!(worktree.try_exists(), Ok(false)) => {
+            Hint::command("git worktree prune")
+        }
+        NextStep::FastForwardIn(worktree, to) => {
+            let worktree = shell_path(worktree);
+            Hint::command(match to {
+                Some(to) => format!("git -C {worktree} merge --ff-only {to}"),
+                None => format!("git -C {worktree} switch --detach"),
+            })
+        }
+        NextStep::RemoveStrayFile(file) => {
+            let removal = format!("rm {}", shell_path(file));
+            let words = "another program put a file among the refs, and Git stops there; remove it";
+            Hint::both(words, removal)
+        }
+        // Git takes only whole ids here. It refuses a value that is no descendant.
+        NextStep::MoveBranch { branch, to } => {
+            Hint::command(format!("git fetch . {to}:{}", shell_word(branch.as_str())))
+        }
+        NextStep::ProposeOwnWork(branch) => {
+            let branch = shell_word(branch.as_str());
+            Hint::both(
+                "this clone's branch holds commits that are not decided yet; propose them",
+                format!("git quorum propose {branch} --onto {branch} -m TITLE"),
+            )
+        }
+        NextStep::ShowCharter => Hint::command("git quorum charter show"),
+        NextStep::ProposeCharter { file } => Hint::command(format!(
+            "git quorum charter propose --file {} -m TITLE",
+            shell_path(file)
+        )),
+        NextStep::FoundWith { file } => Hint::command(format!(
+            "git quorum init --charter {} --as NAME --key FILE",
+            shell_path(file)
+        )),
+        NextStep::Verify => Hint::command("git quorum verify"),
+        NextStep::VerifyGenesis(ledger) => Hint::both(
+            format!("ask its founder for the id, then: git quorum verify --genesis {ledger}"),
+            format!("git quorum verify --genesis {ledger}"),
+        ),
+        NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
+        NextStep::ProposeDecidedValue { name, to } => {
+            let command = format!(
+                "git quorum propose {} --onto {} --rewrite -m TITLE",
+                to.short(),
+                shell_word(name.as_str())
+            );
+            Hint::both(
+                format!(
+                    "find out who moved the ref past the gate; to give it the decided value \
+                     again: {command}"
+                ),
+                command,
+            )
+        }
+        NextStep::Convicted(members) => Hint::both(
+            format!("convicted by their own votes: {}", joined(members)),
+            "git quorum faults",
+        ),
+        NextStep::JoinGenesis(Some(ledger)) => {
+            Hint::command(format!("git quorum join --genesis {ledger}"))
+        }
+        NextStep::JoinGenesis(None) => Hint::command("git quorum join --genesis ID"),
+        NextStep::Join => Hint::command("git quorum join --as NAME --key FILE"),
+        NextStep::JoinAs(member) => Hint::both(
+            format!("git quorum join --as {member} --key FILE, or --agent"),
+            format!("git quorum join --as {member} --key FILE"),
+        ),
+        NextStep::FindKey(member) => Hint::both(
+            format!(
+                "if the file is elsewhere: git quorum join --as {member} --key FILE\nif the key is \
+                 lost, another member replaces it: git quorum charter rotate {member} NEW.pub"
+            ),
+            format!("git quorum join --as {member} --key FILE"),
+        ),
+        NextStep::JoinOrInit => Hint::both(
+            "`git quorum join --as NAME --key FILE` takes part in the remote's ledger; `git quorum init -h` says how to found one",
+            "git quorum join --as NAME --key FILE",
+        ),
+        NextStep::TellMembers(ledger) => Hint::both(
+            format!(
+                "give the ledger id to the other members; each runs\n  git quorum join --as NAME --key FILE --genesis {ledger}"
+            ),
+            format!("git quorum join --as NAME --key FILE --genesis {ledger}"),
+        ),
+        NextStep::Succeed { ledger, accept } => {
+            let accept = if *accept { " --accept" } else { "" };
+            Hint::command(format!(
+                "git quorum switch-ledger {}{accept}",
+                ledger.short()
+            ))
+        }
+        NextStep::AskFounder => {
+            Hint::words("ask the ledger's founder for its id, and whether this is the right remote")
+        }
+        NextStep::Unpin => Hint::both(
+            "git config --unset quorum.ledger, if that is really meant",
+            "git config --unset quorum.ledger",
+        ),
+        NextStep::GiveUpOwnLedger { genesis } => {
+            let commands = format!(
+                "git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join"
+            );
+            Hint::both(format!("to take part in it: {commands}"), commands)
+        }
+        NextStep::DeleteOnRemote { remote, name } => Hint::command(format!(
+            "git push {} --delete {}",
+            shell_word(remote),
+            shell_word(name)
+        )),
+        NextStep::Found => Hint::both(
+            "if there is one elsewhere, name that remote: git quorum join --remote NAME; else found one",
+            "git quorum init --as NAME --key FILE --protect main --member NAME=FILE.pub",
+        ),
+        NextStep::Observe => observe("git config --unset quorum.member".to_owned()),
+        // Without a value here, the member of the main working tree would count.
+        NextStep::ObserveHere(file) => observe(format!(
+            "git config --file {} quorum.member ''",
+            shell_path(file)
+        )),
+        NextStep::NameRemote => Hint::words("git remote add, or git config quorum.remote NAME"),
+        NextStep::PushWhereFetched(remote) => {
+            let key = shell_word(&format!("remote.{remote}.pushurl"));
+            let command = format!("git config --unset-all {key}");
+            Hint::both(
+                format!(
+                    "if the second is a copy of the first, run `git quorum sync` later; else push \
+                     where you fetch: {command}\n`git config --get-regexp pushinsteadof` shows \
+                     rules that also change where git pushes"
+                ),
+                command,
+            )
+        }
+        NextStep::ChooseRemote(name) => {
+            let command = format!("git config quorum.remote {}", shell_word(name));
+            Hint::both(
+                format!("choose one for good: {command}; or for this command: --remote NAME"),
+                command,
+            )
+        }
+        NextStep::RestoreRemote { address } => {
+            let address = address.as_deref().map_or("URL".to_owned(), shell_word);
+            let command = format!("git remote add origin {address}");
+            Hint::both(
+                format!("{command}; or work in this repository alone: --local"),
+                command,
+            )
+        }
+        NextStep::AddMember => Hint::words("add it with --member"),
+        NextStep::ChooseLedger => Hint::words(
+            "in a clone: git quorum join --genesis ID; on a server: git quorum install --server --genesis ID",
+        ),
+        NextStep::InstallServer => Hint::words(
+            "in a repository that people push to: git quorum install --server; otherwise run it in a working tree",
+        ),
+        NextStep::ConfirmUninstallServer => Hint::words(
+            "to remove the gate of a server: git quorum uninstall --server --yes; the hooks of a clone are removed in its working tree",
+        ),
+        NextStep::KeepOneHook { hook, original } => {
+            let (hook, original) = (shell_path(hook), shell_path(original));
+            Hint::words(format!(
+                "remove the one that is not needed, and run it again: rm {original} or mv {original} {hook}"
+            ))
+        }
+        NextStep::MoveHook { from, to } => {
+            let command = format!("mv {} {}", shell_path(from), shell_path(to));
+            Hint::both(
+                format!("move it where it belongs, and run it again: {command}"),
+                command,
+            )
+        }
+        NextStep::ListRemotes => {
+            Hint::both("git remote -v lists those that exist", "git remote -v")
+        }
+        NextStep::MoreDigits => Hint::words("give more digits"),
+        NextStep::SetPatience => Hint::both(
+            "git config quorum.patience 10     (seconds, or 500ms)",
+            "git config quorum.patience 10",
+        ),
+        NextStep::SpreadDomains => {
+            Hint::words("spread the votes over domains, or say --allow-concentrated-domains")
+        }
+        NextStep::UseExistingKey => Hint::words(
+            "`--key FILE` uses the key that exists; `ssh-keygen -y -f FILE > FILE.pub` makes a public key that is missing",
+        ),
+        NextStep::ListFaults => Hint::command("git quorum faults"),
+        NextStep::Prove(id) => Hint::both(
+            format!(
+                "to make a proof for others: git quorum faults --prove {} -o FILE",
+                id.short()
+            ),
+            format!("git quorum faults --prove {} -o FILE", id.short()),
+        ),
+        NextStep::CheckProof {
+            file,
+            ledger: Some(ledger),
+        } => Hint::command(format!(
+            "git quorum check-proof {} --ledger {ledger}",
+            shell_path(file)
+        )),
+        NextStep::CheckProof { file, ledger: None } => Hint::both(
+            "ask a founder or a clone for the id, then: git quorum check-proof FILE --ledger ID",
+            format!("git quorum check-proof {} --ledger ID", shell_path(file)),
+        ),
+        NextStep::AllowMoreMemory { file } => Hint::both(
+            format!(
+                "few ledgers have forks like that; to check it all the same: \
+                 git quorum check-proof {} --memory BYTES",
+                shell_path(file)
+            ),
+            format!("git quorum check-proof {} --memory BYTES", shell_path(file)),
+        ),
+        NextStep::CheckCertificate { file } => Hint::both(
+            format!(
+                "ask somebody you trust for the digest that `git quorum certificate ID --output FILE` prints, and run: \
+                 git quorum check-certificate {} --charter DIGEST",
+                shell_path(file)
+            ),
+            format!(
+                "git quorum check-certificate {} --charter DIGEST",
+                shell_path(file)
+            ),
+        ),
+        NextStep::CompareWith(file) => {
+            let command = format!("git quorum compare {}", shell_path(file));
+            Hint::both(
+                format!("at any later time, in any clone: {command}"),
+                command,
+            )
+        }
+        NextStep::CheckEvidence { folder, ledger } => {
+            let script = shell_path(&folder.join("verify.sh"));
+            Hint::command(format!("sh {script} {ledger}"))
+        }
+        NextStep::AskForProof => Hint::words(
+            "ask for the file again, as `git quorum faults --prove ID -o FILE` writes it",
+        ),
+        NextStep::DistrustFile => Hint::words("believe nothing that was said about this file"),
+        NextStep::DistrustLedger => {
+            Hint::words("it says nothing about members of your ledger, whatever their names are")
+        }
+        NextStep::AskOperator => {
+            Hint::words("ask whoever runs the remote; this clone keeps what it saw before")
+        }
+        NextStep::Do(text) => Hint::words(text),
+    }
+}
+
+/// What a removed member can do. The command makes it an observer.
+fn observe(command: String) -> Hint {
+    let words = format!(
+        "a new charter can add you under another name, with another key; to follow the ledger \
+         without signing: {command}"
+    );
+    Hint::both(words, command)
+}
+
+/// The same as [`repeat_command`], with what the author does before or after.
+pub fn repeat_advice(repeat: Repeat) -> String {
+    let command = repeat_command(repeat);
+    match repeat.with {
+        // Without a new commit, the command proposes whatever is checked out.
+        Replacement::Revised => format!("commit the revision, then: {command}"),
+        Replacement::MergedByHand { .. } => format!(
+            "{command}; resolve the conflicts and commit, then: git quorum propose --replaces {}",
+            repeat.proposal.short()
+        ),
+        _ => command,
+    }
+}
+
+/// Merges a commit with the value that a ref will have, in the working tree.
+fn merge_command(commit: Oid, onto: Oid) -> String {
+    // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
+    format!("git switch --detach {commit}; git merge {onto}")
+}
+
+/// The command that proposes something in place of a proposal that lost.
+pub fn repeat_command(repeat: Repeat) -> String {
+    let id = repeat.proposal.short();
+    match repeat.with {
+        Replacement::Merged(to) => {
+            let to = to.short();
+            format!("git quorum propose {to} --merge --replaces {id}")
+        }
+        Replacement::MergedByHand { commit, onto } => merge_command(commit, onto),
+        Replacement::Rewrite(to) => {
+            let to = to.short();
+            format!("git quorum propose {to} --rewrite --replaces {id}")
+        }
+        Replacement::Delete => format!("git quorum propose --delete --replaces {id}"),
+        Replacement::Revised => format!("git quorum propose --replaces {id}"),
+    }
+}
+
+/// The command that gives up an own proposal.
+pub fn withdraw_command(proposal: EntryId) -> String {
+    format!("git quorum withdraw {}", proposal.short())
+}
+
+fn wait_for(proposal: &EntryId) -> String {
+    format!("git quorum wait {}", proposal.short())
+}
+
+fn joined(members: &[MemberName]) -> String {
+    let names: Vec<_> = members.iter().map(ToString::to_string).collect();
+    names.join(", ")
+}

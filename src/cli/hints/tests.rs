@@ -1,0 +1,196 @@
+//! Tests that the program accepts the commands in hints.
+
+use super::{Hint, step, usual};
+use crate::cli::command_lines;
+use crate::client::{Code, NextStep, Repeat, Replacement};
+use crate::id::{Digest, EntryId, Oid};
+use crate::store::BoundField;
+
+/// Every kind of next step, each once. A new kind does not compile until it is in the chain.
+fn steps() -> Vec<NextStep> {
+    use NextStep as N;
+    let id = EntryId::new([7; 32]);
+    let oid = Oid::new([8; 20]);
+    let path = || std::path::PathBuf::from("/a b/it's");
+    let after = |step: &N| match step {
+        N::Sync => Some(N::SyncWithAnother),
+        N::SyncWithAnother => Some(N::SyncAndFetch),
+        N::SyncAndFetch => Some(N::FetchFrom("/a b".to_owned())),
+        N::FetchFrom(_) => Some(N::Fetch),
+        N::Fetch => Some(N::Unshallow),
+        N::Unshallow => Some(N::CloneAgain),
+        N::CloneAgain => Some(N::Fsck),
+        N::Fsck => Some(N::FetchAndVerify),
+        N::FetchAndVerify => Some(N::Status(id)),
+        N::Status(_) => Some(N::Overview),
+        N::Overview => Some(N::Show(id)),
+        N::Show(_) => Some(N::Why(id)),
+        N::Why(_) => Some(N::Review(id)),
+        N::Review(_) => Some(N::ReadChange { from: oid, to: oid }),
+        N::ReadChange { .. } => Some(N::Approve(id)),
+        N::Approve(_) => Some(N::Check {
+            proposal: id,
+            name: "unit".parse().unwrap(),
+        }),
+        N::Check { .. } => Some(N::OthersReview(id)),
+        N::OthersReview(_) => Some(N::RejectFalse {
+            proposal: id,
+            field: BoundField::Change,
+        }),
+        N::RejectFalse { .. } => Some(N::OthersSync(id)),
+        N::OthersSync(_) => Some(N::Land(Some(id))),
+        N::Land(Some(_)) => Some(N::Land(None)),
+        N::Land(None) => Some(N::ProposeAgain("refs/heads/main".to_owned())),
+        N::ProposeAgain(_) => Some(N::NameRef("refs/heads/main".to_owned())),
+        N::NameRef(_) => Some(N::MergeOrRebase),
+        N::MergeOrRebase => Some(N::ResolveConflict),
+        N::ResolveConflict => Some(N::FastForward(Some(oid))),
+        N::FastForward(Some(_)) => Some(N::FastForward(None)),
+        N::FastForward(None) => Some(N::FastForwardIn(path(), Some(oid))),
+        N::FastForwardIn(_, Some(_)) => Some(N::FastForwardIn(path(), None)),
+        N::FastForwardIn(_, None) => Some(N::RemoveStrayFile(path())),
+        N::RemoveStrayFile(_) => Some(N::MoveBranch {
+            branch: "refs/heads/main".parse().unwrap(),
+            to: oid,
+        }),
+        N::MoveBranch { .. } => Some(N::ProposeOwnWork("refs/heads/main".parse().unwrap())),
+        N::ProposeOwnWork(_) => Some(N::ShowCharter),
+        N::ShowCharter => Some(N::ProposeCharter { file: path() }),
+        N::ProposeCharter { .. } => Some(N::FoundWith { file: path() }),
+        N::FoundWith { .. } => Some(N::Verify),
+        N::Verify => Some(N::VerifyGenesis(id)),
+        N::VerifyGenesis(_) => Some(N::FindWhoMovedIt),
+        N::FindWhoMovedIt => Some(N::ProposeDecidedValue {
+            name: "refs/heads/main".parse().unwrap(),
+            to: oid,
+        }),
+        N::ProposeDecidedValue { .. } => Some(N::Convicted(vec!["dave".parse().unwrap()])),
+        N::Convicted(_) => Some(N::JoinGenesis(Some(id))),
+        N::JoinGenesis(Some(_)) => Some(N::JoinGenesis(None)),
+        N::JoinGenesis(None) => Some(N::Join),
+        N::Join => Some(N::JoinAs("dave".parse().unwrap())),
+        N::JoinAs(_) => Some(N::FindKey("dave".parse().unwrap())),
+        N::FindKey(_) => Some(N::JoinOrInit),
+        N::JoinOrInit => Some(N::TellMembers(id)),
+        N::TellMembers(_) => Some(N::Succeed {
+            ledger: id,
+            accept: true,
+        }),
+        N::Succeed { .. } => Some(N::AskFounder),
+        N::AskFounder => Some(N::Unpin),
+        N::Unpin => Some(N::GiveUpOwnLedger {
+            genesis: "refs/quorum/07/genesis".to_owned(),
+        }),
+        N::GiveUpOwnLedger { .. } => Some(N::Found),
+        N::Found => Some(N::Observe),
+        N::Observe => Some(N::ObserveHere("/w/quorum.config".into())),
+        N::ObserveHere(_) => Some(N::NameRemote),
+        N::NameRemote => Some(N::AddMember),
+        N::AddMember => Some(N::ChooseLedger),
+        N::ChooseLedger => Some(N::InstallServer),
+        N::InstallServer => Some(N::ConfirmUninstallServer),
+        N::ConfirmUninstallServer => Some(N::KeepOneHook {
+            hook: path(),
+            original: path(),
+        }),
+        N::KeepOneHook { .. } => Some(N::MoveHook {
+            from: path(),
+            to: path(),
+        }),
+        N::MoveHook { .. } => Some(N::ListRemotes),
+        N::ListRemotes => Some(N::MoreDigits),
+        N::MoreDigits => Some(N::SetPatience),
+        N::SetPatience => Some(N::SpreadDomains),
+        N::SpreadDomains => Some(N::UseExistingKey),
+        N::UseExistingKey => Some(N::ListFaults),
+        N::ListFaults => Some(N::Prove(Digest::new([9; 32]))),
+        N::Prove(_) => Some(N::CheckProof {
+            file: path(),
+            ledger: Some(id),
+        }),
+        N::CheckProof {
+            ledger: Some(_), ..
+        } => Some(N::CheckProof {
+            file: path(),
+            ledger: None,
+        }),
+        N::CheckProof { ledger: None, .. } => Some(N::AllowMoreMemory { file: path() }),
+        N::AllowMoreMemory { .. } => Some(N::AskForProof),
+        N::AskForProof => Some(N::CheckCertificate {
+            file: "release.cert".into(),
+        }),
+        N::CheckCertificate { .. } => Some(N::CheckEvidence {
+            folder: path(),
+            ledger: id,
+        }),
+        N::CheckEvidence { .. } => Some(N::CompareWith(path())),
+        N::CompareWith(_) => Some(N::DistrustFile),
+        N::DistrustFile => Some(N::DistrustLedger),
+        N::DistrustLedger => Some(N::AskOperator),
+        N::AskOperator => Some(N::Do("git quorum install".to_owned())),
+        N::Do(_) => Some(N::CloneInFormat(crate::id::ObjectFormat::Sha256)),
+        N::CloneInFormat(_) => Some(N::Repeat(Repeat {
+            proposal: id,
+            with: Replacement::Rewrite(oid),
+        })),
+        N::Repeat(_) => Some(N::Withdraw(id)),
+        N::Withdraw(_) => Some(N::DeleteOnRemote {
+            remote: "origin".to_owned(),
+            name: "refs/heads/a b".to_owned(),
+        }),
+        N::DeleteOnRemote { .. } => Some(N::PushWhereFetched("origin".to_owned())),
+        N::PushWhereFetched(_) => Some(N::ChooseRemote("origin".to_owned())),
+        N::ChooseRemote(_) => Some(N::RestoreRemote {
+            address: Some("/srv/it's".to_owned()),
+        }),
+        N::RestoreRemote { .. } => Some(N::Answer(id)),
+        N::Answer(_) => Some(N::ListQuestions),
+        N::ListQuestions => Some(N::Ratify {
+            decided: Some(oid),
+            found: Some(oid),
+        }),
+        N::Ratify { .. } => Some(N::ApproveCharter {
+            proposal: id,
+            seen: Digest::new([9; 32]),
+        }),
+        N::ApproveCharter { .. } => Some(N::AuthorRevises {
+            proposal: id,
+            author: "alice".parse().unwrap(),
+        }),
+        N::AuthorRevises { .. } => Some(N::MergeByHand {
+            commit: oid,
+            onto: oid,
+        }),
+        N::MergeByHand { .. } => None,
+    };
+    std::iter::successors(Some(N::Sync), after).collect()
+}
+
+#[test]
+fn the_program_accepts_every_command_in_a_hint() {
+    let hints = steps().iter().map(step).collect::<Vec<_>>();
+    let usual = Code::ALL.iter().map(|code| usual(*code));
+    let mut count = 0;
+    for hint in hints.into_iter().chain(usual) {
+        let texts = [Some(hint.text), hint.command];
+        for command in texts
+            .iter()
+            .flatten()
+            .flat_map(|text| command_lines::commands_in(text))
+        {
+            command_lines::assert_accepted(&command);
+            count += 1;
+        }
+    }
+    assert!(count > 60, "{count}");
+}
+
+#[test]
+fn a_command_at_the_end_of_an_advice_is_the_next_step() {
+    let hint = Hint::remedy("load the key: ssh-add FILE");
+    assert_eq!(hint.command.as_deref(), Some("ssh-add FILE"));
+    let hint = Hint::remedy("trust it: git config a '/x: git push --force'");
+    let whole = "git config a '/x: git push --force'";
+    assert_eq!(hint.command.as_deref(), Some(whole));
+    assert_eq!(Hint::remedy("choose another name: shorter").command, None);
+}

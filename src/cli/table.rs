@@ -1,0 +1,186 @@
+//! How commands are declared. The parser, the help, the man pages and the schemas all read the
+//! table that `command_table!` builds.
+
+use schemars::{JsonSchema, Schema, SchemaGenerator};
+
+use super::output::CommandResult;
+
+/// Command lines for the help, each with what it does.
+pub type Examples = &'static [(&'static str, &'static str)];
+
+/// The commands of the program, or the subcommands of one command.
+pub type Table = &'static [CommandRow];
+
+/// One command of a table.
+pub struct CommandRow {
+    pub name: &'static str,
+    /// The name before a renaming. It still works and JSON keeps it, but the help hides it.
+    pub old_name: Option<&'static str>,
+    /// `None` for subcommands and hidden commands.
+    pub group: Option<Group>,
+    pub add_args: fn(clap::Command) -> clap::Command,
+    pub examples: Examples,
+    pub data: Data,
+}
+
+impl CommandRow {
+    pub fn subcommands(&self) -> Table {
+        match self.data {
+            Data::Subcommands(table) => table,
+            Data::Schema(_) | Data::Unspecified => &[],
+        }
+    }
+}
+
+/// A section in the list of commands. The help shows the sections in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Group {
+    Start,
+    Work,
+    Look,
+    Questions,
+    Trust,
+    Evidence,
+    SetUp,
+    Tools,
+}
+
+impl Group {
+    pub fn heading(self) -> &'static str {
+        match self {
+            Self::Start => "Start here",
+            Self::Work => "Work on proposals",
+            Self::Look => "Look at the ledger",
+            Self::Questions => "Settle questions",
+            Self::Trust => "Verify before you trust",
+            Self::Evidence => "Give evidence to outsiders",
+            Self::SetUp => "Set up",
+            Self::Tools => "Tools",
+        }
+    }
+}
+
+/// The type of `data` in the JSON envelope of a command.
+#[derive(Clone, Copy)]
+pub enum Data {
+    Schema(fn(&mut SchemaGenerator) -> Schema),
+    /// Each subcommand has its own type.
+    Subcommands(Table),
+    /// The output is for Git, `man` or a shell, and has no schema.
+    Unspecified,
+}
+
+impl Data {
+    pub const fn of<T: JsonSchema>() -> Self {
+        Self::Schema(SchemaGenerator::subschema_for::<T>)
+    }
+
+    /// The data of a command that answers in one of two ways.
+    pub const fn either<A: JsonSchema, B: JsonSchema>() -> Self {
+        Self::Schema(|generator| {
+            let first = generator.subschema_for::<A>();
+            let second = generator.subschema_for::<B>();
+            schemars::json_schema!({"anyOf": [first, second]})
+        })
+    }
+}
+
+/// Finds a command by its name or its old name.
+pub fn find(table: Table, name: &str) -> Option<&'static CommandRow> {
+    table
+        .iter()
+        .find(|row| row.name == name || row.old_name == Some(name))
+}
+
+/// A command or subcommand with the words that call it.
+pub struct Located {
+    /// For example `charter show`.
+    pub path: String,
+    /// The path before a renaming. Equals `path` if there was none.
+    pub old_path: String,
+    pub row: &'static CommandRow,
+}
+
+/// Lists all commands, each followed by its subcommands.
+pub fn walk(table: Table) -> Vec<Located> {
+    let mut all = Vec::new();
+    for row in table {
+        let old_name = row.old_name.unwrap_or(row.name);
+        all.push(Located {
+            path: row.name.to_owned(),
+            old_path: old_name.to_owned(),
+            row,
+        });
+        for sub in walk(row.subcommands()) {
+            all.push(Located {
+                path: format!("{} {}", row.name, sub.path),
+                old_path: format!("{old_name} {}", sub.old_path),
+                row: sub.row,
+            });
+        }
+    }
+    all
+}
+
+/// An enum of parsed commands. `command_table!` implements this trait.
+pub trait Commands {
+    const TABLE: Table;
+
+    /// The value of `command` in the JSON envelope. A renaming does not change it.
+    fn json_name(&self) -> &'static str;
+
+    fn run(self) -> CommandResult;
+}
+
+/// Declares an enum of commands and its table, from one row for each command:
+///
+/// ```text
+/// Variant(module::Args) "name" [was "old-name"] [in Group] [, with(more arguments of run)];
+/// ```
+///
+/// The module defines `run`, `EXAMPLES` and `DATA`. The doc comment of `Args` is the help.
+macro_rules! command_table {
+    (@optional) => { None };
+    (@optional $value:expr) => { Some($value) };
+    (@first $name:literal $($other:literal)?) => { $name };
+    (
+        $visibility:vis enum $commands:ident;
+        $(
+            $(#[$attribute:meta])*
+            $variant:ident($module:ident::$args:ident) $name:literal
+            $(was $old:literal)? $(in $group:ident)? $(, with($($more:expr),*))?;
+        )*
+    ) => {
+        #[derive(Debug, clap::Subcommand)]
+        $visibility enum $commands {$(
+            $(#[$attribute])*
+            #[command(name = $name $(, alias = $old)?)]
+            $variant($module::$args),
+        )*}
+
+        impl $crate::cli::table::Commands for $commands {
+            const TABLE: $crate::cli::table::Table = &[$($crate::cli::table::CommandRow {
+                name: $name,
+                old_name: command_table!(@optional $($old)?),
+                group: command_table!(@optional $($crate::cli::table::Group::$group)?),
+                add_args: <$module::$args as clap::Args>::augment_args,
+                examples: $module::EXAMPLES,
+                data: $module::DATA,
+            }),*];
+
+            fn json_name(&self) -> &'static str {
+                match self {
+                    $(Self::$variant(_) => command_table!(@first $($old)? $name),)*
+                }
+            }
+
+            fn run(self) -> $crate::cli::CommandResult {
+                match self {
+                    $(Self::$variant(args) => $module::run(args $($(, $more)*)?),)*
+                }
+            }
+        }
+    };
+}
+
+pub(super) use command_table;

@@ -1,0 +1,113 @@
+//! Who judged and decided a proposal, for people.
+
+use super::entry::indented;
+use crate::cli::style::{Role, Text};
+use crate::cli::texts;
+use crate::client::views::dossier::{CheckFact, DecisionFact, Dossier, ReviewFact, Signer};
+use crate::consensus::ConditionKind;
+use crate::ledger::Verdict;
+use crate::wording::kind_name;
+
+/// A proposal with its reviews, reports, requirements and votes, in a few lines each.
+pub fn lines(dossier: &Dossier) -> Text {
+    let (role, state) = if dossier.decision.is_some() {
+        (Role::Good, "decided")
+    } else {
+        (Role::Pending, "not decided")
+    };
+    let mut text = Text::of(Role::Id, dossier.proposal.short())
+        .with(Role::Plain, "  ")
+        .with(role, state);
+    text.push_str(&format!("  {:#}  {}", dossier.subject, dossier.title));
+    text.push_str(&indented(&dossier.text));
+    let by = signer(&dossier.proposer);
+    text.push_str(&format!("\n    proposed by {by}, {}", dossier.proposed));
+    if dossier.rewrite {
+        text.push_str("\n    REWRITES HISTORY");
+    }
+    for fact in &dossier.reviews {
+        text.push_str(&review(fact, dossier.is_taken_back(fact)));
+    }
+    for fact in &dossier.checks {
+        text.push_str(&check_line(fact));
+    }
+    let named: Vec<_> = dossier
+        .conditions
+        .iter()
+        .filter(|condition| condition.kind != ConditionKind::Quorum)
+        .cloned()
+        .collect();
+    text.push_str(&texts::proposal::conditions(&named));
+    if let Some(decision) = &dossier.decision {
+        text.push_str(&agreement(decision));
+    }
+    text
+}
+
+/// A member with its kind and its fault domain, if the domain has another name.
+pub fn signer(signer: &Signer) -> String {
+    let kind = signer.kind.map(kind_name);
+    let domain = signer.domain.as_ref().filter(|d| **d != signer.name);
+    match (kind, domain) {
+        (Some(kind), Some(domain)) => format!("{} ({kind}, domain {domain})", signer.name),
+        (Some(kind), None) => format!("{} ({kind})", signer.name),
+        (None, _) => signer.name.to_string(),
+    }
+}
+
+/// Members in a row.
+pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
+    let names: Vec<_> = signers.into_iter().map(|s| s.name.to_string()).collect();
+    names.join(", ")
+}
+
+fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
+    let verb = match fact.verdict {
+        Verdict::Approve => "approved",
+        Verdict::Reject => "REJECTED",
+        Verdict::Abstain => "abstained:",
+    };
+    let silent = if fact.is_silent() {
+        ", without a word"
+    } else {
+        ""
+    };
+    let taken_back = if is_taken_back {
+        ", TAKEN BACK later"
+    } else {
+        ""
+    };
+    let by = signer(&fact.member);
+    let evidence = evidence(&fact.evidence);
+    format!(
+        "\n    {verb} by {by}{silent}{taken_back}{}{evidence}",
+        indented(&fact.text)
+    )
+}
+
+fn check_line(fact: &CheckFact) -> String {
+    let result = if fact.passed { "passed" } else { "FAILED" };
+    let by = signer(&fact.member);
+    format!(
+        "\n    check {} {result}, says {by}{}{}",
+        fact.name,
+        indented(&fact.text),
+        evidence(&fact.evidence)
+    )
+}
+
+fn evidence(items: &[String]) -> String {
+    let lines = items.iter().map(|item| format!("\n    | evidence: {item}"));
+    lines.collect()
+}
+
+fn agreement(decision: &DecisionFact) -> String {
+    let votes = signers(decision.votes.iter().map(|vote| &vote.member));
+    let batch = decision.batch.map_or(String::new(), |batch| {
+        format!("\n    carried by the batch {}", batch.short())
+    });
+    format!(
+        "{batch}\n    decided by {votes} in round {}, {}; {} of {} had to agree\n    charter in force: {}",
+        decision.round, decision.time, decision.quorum, decision.voters, decision.charter
+    )
+}

@@ -1,0 +1,7 @@
+//! Views that several commands show, as text for people.
+
+pub mod dossier;
+pub mod entry;
+pub mod fault;
+pub mod proposal;
+pub mod question;

@@ -1,0 +1,217 @@
+//! Proposals for people, in a line or two each.
+
+use std::collections::BTreeSet;
+
+use crate::charter::MemberName;
+use crate::cli::hints::{repeat_advice, withdraw_command};
+use crate::cli::style::{Role, Text};
+use crate::client::Bounded;
+use crate::client::views::lost::LostProposal;
+use crate::client::views::objection::FailedCheck;
+use crate::client::views::proposal::{ForcedMove, ProposalState, ProposalView};
+use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+use crate::wording::approval_count;
+
+/// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
+pub fn lines(proposal: &ProposalView) -> Text {
+    let ProposalView {
+        approvals,
+        rejections,
+        missing,
+        ..
+    } = proposal;
+    let state = proposal.state;
+    let mut text = Text::of(Role::Id, proposal.id.short())
+        .with(Role::Plain, "  ")
+        .with(Role::of_state(state.as_str()), format!("{state:<10}"))
+        .with(
+            Role::Plain,
+            format!(" {:#}  {}", proposal.subject, proposal.title),
+        );
+    if let Some(ForcedMove { decided, found }) = proposal.accepts {
+        let (decided, found) = (ref_value(decided), ref_value(found));
+        text.push_str(&format!(
+            "\n    ACCEPTS A MOVE THAT NOBODY DECIDED: from {decided} to {found}"
+        ));
+    }
+    text.push_str(&format!("\n    by {}, ", proposal.proposer));
+    text.push_str(&approval_count(approvals.len(), proposal.quorum));
+    if !approvals.is_empty() {
+        text.push_str(&format!(" ({})", names(approvals)));
+    }
+    if !rejections.is_empty() {
+        text.push_str(&format!(", rejected by {}", names(rejections)));
+    }
+    for FailedCheck { check, member } in &proposal.failures {
+        text.push_str(&format!(", {check} failed (reported by {member})"));
+    }
+    let mut unmet = Vec::new();
+    for condition in proposal.conditions.iter().filter(|c| !c.satisfied) {
+        let Some(name) = &condition.name else {
+            continue;
+        };
+        if !proposal.failures.iter().any(|failed| failed.check == *name) {
+            unmet.push(name.to_string());
+        }
+    }
+    if !unmet.is_empty() {
+        text.push_str(&format!(", without {}", unmet.join(", ")));
+    }
+    if !missing.is_empty() {
+        text.push_str(&format!(
+            "; needs {} from {}",
+            proposal.needs,
+            names(missing)
+        ));
+    }
+    if !proposal.rivals.shown.is_empty() {
+        text.push_str(&format!("\n    rivals: {}", ids(&proposal.rivals)));
+    }
+    text
+}
+
+/// The value of a ref. `None` means that the ref does not exist.
+pub fn ref_value(oid: Option<Oid>) -> String {
+    oid.map_or("nothing".to_owned(), |oid| oid.to_string())
+}
+
+/// The requirements and checks that a change touches, one a line.
+pub fn conditions(conditions: &[ConditionReport]) -> String {
+    conditions.iter().map(condition_line).collect()
+}
+
+fn condition_line(condition: &ConditionReport) -> String {
+    let kind = match condition.kind {
+        ConditionKind::Quorum => "quorum",
+        ConditionKind::Requirement => "requirement",
+        ConditionKind::Check => "check",
+    };
+    let name = condition
+        .name
+        .as_ref()
+        .map_or(String::new(), |name| format!(" {name}"));
+    let state = match (condition.satisfied, condition.missing.is_empty()) {
+        (true, _) => format!("satisfied by {}", names(&condition.by)),
+        (false, false) => format!("missing, possible from {}", names(&condition.missing)),
+        (false, true) => "missing, and nobody is left who could satisfy it".to_owned(),
+    };
+    let taken_back = if condition.taken_back.is_empty() {
+        String::new()
+    } else {
+        format!("; taken back by {}", names(&condition.taken_back))
+    };
+    format!("\n    {kind}{name}: {state}{taken_back}")
+}
+
+/// The votes of a slot, round by round. `own` is the proposal that needs no name.
+pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
+    let mut text = String::new();
+    if rounds.more > 0 {
+        text.push_str(&format!("\n    {} earlier rounds", rounds.more));
+    }
+    for round in &rounds.shown {
+        let phases = [
+            ("prevotes", &round.prevotes),
+            ("precommits", &round.precommits),
+        ];
+        for (phase, votes) in phases {
+            for (proposal, members) in votes {
+                let rival = if *proposal == own {
+                    String::new()
+                } else {
+                    format!(" for rival {}", proposal.short())
+                };
+                let (round, members) = (round.round, names(members));
+                text.push_str(&format!("\n    round {round}: {phase}{rival} by {members}"));
+            }
+        }
+    }
+    text
+}
+
+/// Open proposals, and how to see those that are left out.
+pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
+    let mut texts: Vec<_> = proposals.shown.iter().map(lines).collect();
+    if proposals.more > 0 {
+        let more = format!("… and {} more: git quorum status --all", proposals.more);
+        texts.push(Text::of(Role::Faint, more));
+    }
+    texts
+}
+
+/// Proposals of the reader that lost, in a line each: which, why, and what to do.
+pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
+    let mut texts: Vec<_> = lost.shown.iter().map(lost_line).collect();
+    if lost.more > 0 {
+        let more = format!(
+            "… and {} more that lost: git quorum status --all",
+            lost.more
+        );
+        texts.push(Text::of(Role::Faint, more));
+    }
+    texts
+}
+
+fn lost_line(lost: &LostProposal) -> Text {
+    let id = lost.id.short();
+    let against = names(&lost.rejections);
+    let why = match &lost.winner {
+        _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),
+        _ if !lost.reason.is_empty() => format!("cannot be decided ({})", lost.reason),
+        Some(winner) if lost.state != ProposalState::Stale => format!(
+            "lost to {} \"{}\" by {}",
+            winner.id.short(),
+            winner.title,
+            winner.proposer
+        ),
+        _ => format!("cannot be decided, because {:#} has moved on", lost.subject),
+    };
+    let conflicts = if lost.conflicts.is_empty() {
+        String::new()
+    } else {
+        format!(", and conflicts in {}", quote::paths(&lost.conflicts))
+    };
+    let again = lost.repeat.map_or(String::new(), |repeat| {
+        format!("{}, or ", repeat_advice(repeat))
+    });
+    let text = format!(
+        " \"{}\" {why}{conflicts}: {again}{}",
+        lost.title,
+        withdraw_command(lost.id)
+    );
+    Text::of(Role::Bad, format!("your proposal {id}")).with(Role::Plain, text)
+}
+
+/// Short ids in a row, and how many more there are.
+pub fn ids(ids: &Bounded<EntryId>) -> String {
+    let shown: Vec<_> = ids.shown.iter().map(EntryId::short).collect();
+    let more = match ids.more {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    shown.join(", ") + &more
+}
+
+/// Names in a row.
+pub fn names(names: &BTreeSet<MemberName>) -> String {
+    let names: Vec<_> = names.iter().map(ToString::to_string).collect();
+    names.join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_list_of_rivals_is_cut() {
+        let ids_of = |count: u8, limit| {
+            let all = (0..count).map(|n| EntryId::new([n; 32])).collect();
+            ids(&Bounded::first(all, limit))
+        };
+        assert_eq!(ids_of(2, 8), "000000000000, 010101010101");
+        assert!(!ids_of(8, 8).contains("more"));
+        assert!(ids_of(200, 8).ends_with("070707070707 and 192 more"));
+    }
+}

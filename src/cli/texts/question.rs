@@ -1,0 +1,21 @@
+//! Questions and their answers as text.
+
+use crate::client::views::question::CitedAnswer;
+use crate::id::EntryId;
+
+pub fn ids(ids: &[EntryId]) -> String {
+    let short: Vec<_> = ids.iter().map(EntryId::short).collect();
+    short.join(", ")
+}
+
+/// The answers that a proposal rests on, one a line.
+pub fn cited(answers: &[CitedAnswer]) -> String {
+    answers.iter().map(cited_line).collect()
+}
+
+fn cited_line(cited: &CitedAnswer) -> String {
+    let later = cited.superseded_by.map_or(String::new(), |later| {
+        format!(" (SUPERSEDED by {})", later.short())
+    });
+    format!("\n    because {} is {}{later}", cited.slug, cited.answer)
+}
