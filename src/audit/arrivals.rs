@@ -179,13 +179,12 @@ impl Search<'_> {
             }
             let id = step.proposal.id;
             self.look(step.change.to, step.change.from, Arrival::Decided(id));
-            let is_before = |before: &&Step<'_>| before.proposal.root == step.proposal.root;
-            let before = steps.peek().filter(is_before);
-            let arrival = match before {
-                Some(_) => Arrival::Unexplained(id),
-                None => Arrival::OlderThan(id),
+            let (arrival, value) = match steps.peek() {
+                Some(before) if before.proposal.root == step.proposal.root => {
+                    (Arrival::Unexplained(id), before.change.to)
+                }
+                _ => (Arrival::OlderThan(id), None),
             };
-            let value = before.and_then(|before| before.change.to);
             if step.change.from != value {
                 self.look(step.change.from, value, arrival);
             }
@@ -261,8 +260,11 @@ pub fn decisions_about(tally: &Tally, subject: &Subject) -> Vec<EntryId> {
 
 /// Looks up decided proposals, and sorts them as [`decisions_about`] says.
 fn in_order(tally: &Tally, ids: impl Iterator<Item = EntryId>) -> Vec<&Proposal> {
-    let depth = |root| tally.dag().charter(root).map_or(0, |node| node.depth);
     let mut sorted: Vec<_> = ids.filter_map(|id| tally.proposal(id)).collect();
-    sorted.sort_by_cached_key(|proposal| (depth(proposal.root), proposal.height, proposal.id));
+    sorted.sort_by_cached_key(|proposal| {
+        let root = tally.dag().charter(proposal.root);
+        let depth = root.map_or(0, |node| node.depth);
+        (depth, proposal.height, proposal.id)
+    });
     sorted
 }

@@ -88,9 +88,9 @@ impl SourceSummary {
                 "uri": format!("{}@{}", self.resource, self.commit),
             }],
         });
-        let statement = statement.to_string();
-        let data = dsse_encoding(PAYLOAD_TYPE, &statement);
-        (statement, data)
+        let text = statement.to_string();
+        let data = dsse_encoding(PAYLOAD_TYPE, &text);
+        (text, data)
     }
 }
 
@@ -111,11 +111,9 @@ pub fn highest_level(tally: &Tally, decisions: &[EntryId]) -> u8 {
 /// SLSA tracks each control from a start revision. After a lapse it starts anew, and nothing is
 /// claimed about earlier revisions ("Continuity"). So what happened long ago rules out no level.
 pub fn unbroken<'a>(tally: &Tally, decisions: &'a [EntryId], level: u8) -> &'a [EntryId] {
-    let mut start = decisions.len();
-    for (place, id) in decisions.iter().enumerate().rev() {
-        let before = place
-            .checked_sub(1)
-            .and_then(|before| decisions.get(before));
+    let mut remaining = decisions;
+    while let [earlier @ .., id] = remaining {
+        let before = earlier.last();
         let permits = match level {
             0..=1 => true,
             2..=WITHOUT_PERSONS => keeps_history(tally, before, *id),
@@ -124,9 +122,9 @@ pub fn unbroken<'a>(tally: &Tally, decisions: &'a [EntryId], level: u8) -> &'a [
         if !permits {
             break;
         }
-        start = place;
+        remaining = earlier;
     }
-    decisions.get(start..).unwrap_or_default()
+    decisions.get(remaining.len()..).unwrap_or_default()
 }
 
 /// Whether a decision moves its ref forward, from where the decision before left it.
@@ -134,11 +132,13 @@ fn keeps_history(tally: &Tally, before: Option<&EntryId>, id: EntryId) -> bool {
     let Some(change) = tally.ref_change(id) else {
         return false;
     };
-    let is_continuous = match before.and_then(|before| tally.ref_change(*before)) {
-        Some(before) => before.to == change.from,
-        None => true,
-    };
-    is_continuous && !change.rewrite && change.to.is_some()
+    if let Some(before) = before
+        && let Some(earlier) = tally.ref_change(*before)
+        && earlier.to != change.from
+    {
+        return false;
+    }
+    !change.rewrite && change.to.is_some()
 }
 
 /// Whether two persons agreed to each change of a decision: its proposer, and members that approved
@@ -149,7 +149,7 @@ fn had_two_persons(tally: &Tally, id: EntryId) -> bool {
     let Some(decision) = tally.decision(id) else {
         return false;
     };
-    // Nobody approves a batch, but everybody its parts.
+    // Members approve the parts of a batch, never the batch itself.
     let parts = tally.parts(id);
     let changes = if parts.is_empty() { &[id][..] } else { parts };
     changes

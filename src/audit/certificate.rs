@@ -90,7 +90,8 @@ pub fn certify(tally: &Tally, decision: &Decision) -> Option<Certificate> {
     let charter = dag.charter(decision.charter)?.charter.clone();
     let (proposal, round) = (decision.proposal, decision.round);
     let body = agreement_statement(tally, decision.charter, proposal, round)?;
-    let signature = |(member, entry): (&MemberName, &EntryId)| {
+    let mut signatures = Vec::new();
+    for (member, entry) in &decision.precommits {
         let statements = &dag.entry(dag.find(*entry)?).statements;
         let signature = statements.iter().find_map(|statement| match statement {
             Statement::Precommit(vote) if (vote.proposal, vote.round) == (proposal, round) => {
@@ -99,38 +100,36 @@ pub fn certify(tally: &Tally, decision: &Decision) -> Option<Certificate> {
             _ => None,
         })?;
         let key = charter.member(member)?.key;
-        Some(EnvelopeSignature::new(key.bytes(), &signature))
-    };
-    let signatures: Option<Vec<_>> = decision.precommits.iter().map(signature).collect();
+        signatures.push(EnvelopeSignature::new(key.bytes(), &signature));
+    }
     Some(Certificate {
         payload: STANDARD.encode(body),
         payload_type: PAYLOAD_TYPE.to_owned(),
-        signatures: signatures?,
+        signatures,
         charter,
     })
 }
 
 /// Checks a certificate: the charter is the signed one, and a quorum of its members has signed.
 pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
-    let form = |why: &str| CertificateError::Form(why.to_owned());
     if certificate.payload_type != PAYLOAD_TYPE {
-        return Err(form("its payload has another type"));
+        return Err(malformed("its payload has another type"));
     }
     if certificate.signatures.len() > SIGNATURES {
-        return Err(form("it has too many signatures"));
+        return Err(malformed("it has too many signatures"));
     }
     let body = payload_text(&certificate.payload)
-        .ok_or_else(|| form("its payload is not text in base64"))?;
+        .ok_or_else(|| malformed("its payload is not text in base64"))?;
     let statement: Value =
-        serde_json::from_str(&body).map_err(|_| form("its payload is not JSON"))?;
+        serde_json::from_str(&body).map_err(|_| malformed("its payload is not JSON"))?;
     if statement.get("predicateType").and_then(Value::as_str) != Some(PREDICATE_TYPE) {
-        return Err(form("its statement is not about an agreement"));
+        return Err(malformed("its statement is not about an agreement"));
     }
     let predicate = Predicate::deserialize(statement.get("predicate").unwrap_or(&Value::Null))
         .map_err(|error| CertificateError::Form(error.to_string()))?;
 
     let charter = &certificate.charter;
-    let canonical = to_canonical(charter).map_err(|error| form(&error.to_string()))?;
+    let canonical = to_canonical(charter).map_err(|error| malformed(&error.to_string()))?;
     if Digest::of(canonical.as_bytes()) != predicate.charter_digest {
         return Err(CertificateError::OtherCharter);
     }
@@ -152,6 +151,10 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
         signers,
         quorum,
     })
+}
+
+fn malformed(why: &str) -> CertificateError {
+    CertificateError::Form(why.to_owned())
 }
 
 /// What the checks need of the statement's predicate.

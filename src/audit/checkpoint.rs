@@ -101,9 +101,9 @@ impl Checkpoint {
             "predicateType": PREDICATE_TYPE,
             "subject": [{"digest": {"sha256": ledger}, "name": format!("ledger/{ledger}")}],
         });
-        let statement = statement.to_string();
-        let data = dsse_encoding(PAYLOAD_TYPE, &statement);
-        (statement, data)
+        let text = statement.to_string();
+        let data = dsse_encoding(PAYLOAD_TYPE, &text);
+        (text, data)
     }
 
     /// Puts a statement into its envelope. An observer has no key, so the signature can be missing.
@@ -116,20 +116,21 @@ impl Checkpoint {
         envelope: &Envelope,
         tally: &Tally,
     ) -> Result<(Self, Option<MemberName>), CheckpointError> {
-        let form = |why: &str| CheckpointError::Form(why.to_owned());
+        let malformed = |why: &str| CheckpointError::Form(why.to_owned());
         if envelope.payload_type != PAYLOAD_TYPE {
-            return Err(form("its payload has another type"));
+            return Err(malformed("its payload has another type"));
         }
-        let text = envelope.text();
-        let text = text.ok_or_else(|| form("its payload is not text in base64"))?;
+        let Some(text) = envelope.text() else {
+            return Err(malformed("its payload is not text in base64"));
+        };
         let statement: Value =
-            serde_json::from_str(&text).map_err(|_| form("its payload is not JSON"))?;
+            serde_json::from_str(&text).map_err(|_| malformed("its payload is not JSON"))?;
         if statement.get("predicateType").and_then(Value::as_str) != Some(PREDICATE_TYPE) {
-            return Err(form("its statement has another type"));
+            return Err(malformed("its statement has another type"));
         }
         let predicate = statement.get("predicate").unwrap_or(&Value::Null);
-        let checkpoint = Checkpoint::deserialize(predicate);
-        let checkpoint = checkpoint.map_err(|error| CheckpointError::Form(error.to_string()))?;
+        let checkpoint =
+            Self::deserialize(predicate).map_err(|error| malformed(&error.to_string()))?;
         if checkpoint.ledger != tally.dag().ledger() {
             return Err(CheckpointError::OtherLedger(checkpoint.ledger));
         }
@@ -140,7 +141,7 @@ impl Checkpoint {
                 signature,
                 &dsse_encoding(PAYLOAD_TYPE, &text),
             )?),
-            _ => return Err(form("it has several signatures")),
+            _ => return Err(malformed("it has several signatures")),
         };
         Ok((checkpoint, signer))
     }
@@ -156,30 +157,29 @@ impl Checkpoint {
         let unseen: Vec<_> = entries.filter(|index| !seen.contains(index)).collect();
         let only_here = by_member(dag, unseen.iter());
         let mut missing: BTreeMap<&MemberName, Vec<&SeenEntry>> = BTreeMap::new();
-        for seen in self
-            .lanes
-            .iter()
-            .filter(|seen| dag.find(seen.entry).is_none())
-        {
-            missing.entry(&seen.member).or_default().push(seen);
+        for seen in &self.lanes {
+            if dag.find(seen.entry).is_none() {
+                missing.entry(&seen.member).or_default().push(seen);
+            }
         }
         let members: BTreeSet<_> = dag.authors().chain(missing.keys().copied()).collect();
-        let compare = |member: &MemberName| {
+        let mut lanes = Vec::new();
+        for member in members {
             let only_here = only_here.get(member).map_or(&[][..], Vec::as_slice);
             let missing = missing.get(member).map_or(&[][..], Vec::as_slice);
             let tips = dag.tips(member).into_iter().map(|tip| dag.entry(tip).seq);
             let lane = compare_lane(member, only_here, missing);
             // A lane has one entry of each number. So the numbers also count the entries between the
             // last one here and the last one that the checkpoint names.
-            let last = missing.iter().map(|seen| seen.seq).max().unwrap_or(0);
-            let between = last.saturating_sub(tips.max().unwrap_or(0));
-            let between = usize::try_from(between).unwrap_or(usize::MAX);
-            LaneComparison {
-                only_there: lane.only_there.max(between),
+            let last_there = missing.iter().map(|seen| seen.seq).max().unwrap_or(0);
+            let last_here = tips.max().unwrap_or(0);
+            let gap = usize::try_from(last_there.saturating_sub(last_here)).unwrap_or(usize::MAX);
+            lanes.push(LaneComparison {
+                only_there: lane.only_there.max(gap),
                 ..lane
-            }
-        };
-        members.into_iter().map(compare).collect()
+            });
+        }
+        lanes
     }
 
     /// Returns the protected refs that are at an earlier decision now, although the later one is
@@ -189,18 +189,26 @@ impl Checkpoint {
         tally: &Tally,
         now: impl Fn(&RefName) -> Option<EntryId>,
     ) -> Vec<RefSetBack> {
-        let set_back = |seen: &SeenRef| {
-            let chain = tally.chain(&Subject::Ref(seen.name.clone()))?.decided;
-            let place = |id: EntryId| chain.iter().position(|decided| *decided == id);
-            let (decision, now) = (seen.decision?, now(&seen.name));
-            let is_back = place(decision)? >= now.and_then(place).map_or(0, |place| place + 1);
-            is_back.then(|| RefSetBack {
-                name: seen.name.clone(),
-                seen: decision,
-                now,
-            })
-        };
-        self.refs.iter().filter_map(set_back).collect()
+        let mut set_back = Vec::new();
+        for seen in &self.refs {
+            let chain = tally.chain(&Subject::Ref(seen.name.clone()));
+            let (Some(chain), Some(decision)) = (chain, seen.decision) else {
+                continue;
+            };
+            let landed = now(&seen.name);
+            let place_seen = chain.decided.iter().position(|id| *id == decision);
+            let place_now = chain.decided.iter().position(|id| Some(*id) == landed);
+            if let Some(place_seen) = place_seen
+                && place_now.is_none_or(|place| place < place_seen)
+            {
+                set_back.push(RefSetBack {
+                    name: seen.name.clone(),
+                    seen: decision,
+                    now: landed,
+                });
+            }
+        }
+        set_back
     }
 }
 

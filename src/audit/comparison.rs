@@ -39,13 +39,14 @@ impl Relation {
     /// Returns how a ledger relates to the other copy if its lanes relate like this.
     pub fn of_lanes(lanes: impl IntoIterator<Item = Relation>) -> Self {
         let found: BTreeSet<_> = lanes.into_iter().collect();
-        let has = |relation| found.contains(&relation);
-        match (has(Self::Forked), has(Self::Behind), has(Self::Ahead)) {
-            (true, _, _) => Self::Forked,
-            (_, true, true) => Self::Mixed,
-            (_, true, false) => Self::Behind,
-            (_, false, true) => Self::Ahead,
-            _ => Self::Same,
+        if found.contains(&Self::Forked) {
+            return Self::Forked;
+        }
+        match (found.contains(&Self::Behind), found.contains(&Self::Ahead)) {
+            (true, true) => Self::Mixed,
+            (true, false) => Self::Behind,
+            (false, true) => Self::Ahead,
+            (false, false) => Self::Same,
         }
     }
 }
@@ -104,22 +105,22 @@ pub fn compare_lanes(dag: &Dag, here: &[EntryIndex], there: &[EntryIndex]) -> Ve
     let (here, there) = (entries_below(dag, here), entries_below(dag, there));
     let only_here = by_member(dag, here.difference(&there));
     let only_there = by_member(dag, there.difference(&here));
-    let compare = |member: &MemberName| {
-        let of_member = |entries: &BTreeMap<_, Vec<_>>| entries.get(member).cloned();
-        let only_here = of_member(&only_here).unwrap_or_default();
-        let only_there = of_member(&only_there).unwrap_or_default();
+    let mut lanes = Vec::new();
+    for member in dag.authors() {
+        let only_here = only_here.get(member).cloned().unwrap_or_default();
+        let only_there = only_there.get(member).cloned().unwrap_or_default();
         // No entry here builds on one that is missing here, and the same holds there. So neither of
         // the two first entries builds on the other.
         let fork = ForkEntry::first(&only_here).zip(ForkEntry::first(&only_there));
-        LaneComparison {
+        lanes.push(LaneComparison {
             member: member.clone(),
             relation: Relation::of_counts(only_here.len(), only_there.len()),
             only_here: only_here.len(),
             only_there: only_there.len(),
             fork: fork.map(|(here, there)| LaneFork { here, there }),
-        }
-    };
-    dag.authors().map(compare).collect()
+        });
+    }
+    lanes
 }
 
 /// Returns these entries and everything that they build on.

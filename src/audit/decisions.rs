@@ -50,8 +50,10 @@ pub fn audit_decisions(
         let reopened = tally.reopened();
         let tally = reopened.as_ref().unwrap_or(tally);
         let before = number * DECISIONS_AT_ONCE;
-        let progress = |done| progress(before + done, ids.len());
-        audits.extend(audit_part(tally, objects, part, progress));
+        let audited = audit_part(tally, objects, part, |done| {
+            progress(before + done, ids.len());
+        });
+        audits.extend(audited);
     }
     audits
 }

@@ -82,8 +82,10 @@ pub struct Proof {
 /// without the memory limit.
 pub fn prove(tally: &Tally, objects: &Objects, fault: &Fault) -> Result<Vec<u8>, ProofError> {
     let dag = tally.dag();
-    let genesis = dag.find(dag.ledger()).map(|index| dag.entry(index).oid);
-    let genesis = genesis.ok_or_else(|| ProofError::Missing("the genesis".to_owned()))?;
+    let genesis = match dag.find(dag.ledger()) {
+        Some(index) => dag.entry(index).oid,
+        None => return Err(ProofError::Missing("the genesis".to_owned())),
+    };
     let mut refs = Vec::new();
     for said in &fault.votes {
         if refs.iter().all(|(_, commit)| *commit != said.commit) {
@@ -147,13 +149,11 @@ pub fn check_within(bytes: &[u8], memory: usize) -> Result<Proof, ProofError> {
         return Err(ProofError::Refs);
     }
     let entries = parse_all(commits, format)?;
-    let parents = |oid: Oid| {
-        let entry = entries
-            .get(&oid)
-            .ok_or_else(|| ProofError::Missing(format!("commit {oid}")))?;
-        Ok(entry.parents.clone())
-    };
-    let needed = closure(refs.values().copied().chain([genesis]).collect(), parents)?;
+    let tips = refs.values().copied().chain([genesis]).collect();
+    let needed = closure(tips, |oid| match entries.get(&oid) {
+        Some(entry) => Ok(entry.parents.clone()),
+        None => Err(ProofError::Missing(format!("commit {oid}"))),
+    })?;
     if let Some(extra) = entries.keys().find(|oid| !needed.contains(oid)) {
         return Err(ProofError::Extra(*extra));
     }
@@ -198,8 +198,10 @@ fn judge(
     let first = entries
         .remove(&genesis)
         .ok_or_else(|| ProofError::Missing("the genesis".to_owned()))?;
-    let refused = |oid| move |reject| ProofError::NoEntry { oid, reject };
-    let mut tally = Tally::found(first, genesis).map_err(refused(genesis))?;
+    let mut tally = Tally::found(first, genesis).map_err(|reject| ProofError::NoEntry {
+        oid: genesis,
+        reject,
+    })?;
     let mut children: BTreeMap<Oid, Vec<Oid>> = BTreeMap::new();
     let mut missing: BTreeMap<Oid, usize> = BTreeMap::new();
     for (oid, entry) in &entries {
@@ -209,9 +211,9 @@ fn judge(
             .filter(|parent| **parent != genesis)
             .collect();
         missing.insert(*oid, parents.len());
-        parents
-            .into_iter()
-            .for_each(|parent| children.entry(*parent).or_default().push(*oid));
+        for parent in parents {
+            children.entry(*parent).or_default().push(*oid);
+        }
     }
     let mut ready: Vec<_> = missing
         .iter()
@@ -222,7 +224,9 @@ fn judge(
         let Some(entry) = entries.remove(&oid) else {
             continue;
         };
-        tally.insert(entry, oid).map_err(refused(oid))?;
+        if let Err(reject) = tally.insert(entry, oid) {
+            return Err(ProofError::NoEntry { oid, reject });
+        }
         if tally.dag().ancestry_cost() > memory {
             return Err(ProofError::TooMuchMemory(memory));
         }

@@ -113,8 +113,11 @@ fn fetched_since(
             let Some(value) = objects.repo().read(&tracking.name)? else {
                 continue;
             };
-            let is_old = |shown| objects.is_ancestor(value, shown).unwrap_or(false);
-            if !shown.value.is_some_and(is_old) {
+            let is_old = match shown.value {
+                Some(on_remote) => objects.is_ancestor(value, on_remote).unwrap_or(false),
+                None => false,
+            };
+            if !is_old {
                 found.push(ProtectedValue {
                     name: shown.name.clone(),
                     place: Place::Tracking(tracking.name),
@@ -129,22 +132,21 @@ fn fetched_since(
 /// Returns refs that have decisions and are absent from the remote at `place`. For [`Place::Here`],
 /// returns those that are absent everywhere.
 fn absent_values(loaded: &Loaded, place: &Place, known: &[ProtectedValue]) -> Vec<ProtectedValue> {
-    let is_there = |name: &RefName| {
+    let mut absent = Vec::new();
+    for name in loaded.tally.proposed_refs() {
         let mut of_ref = known.iter().filter(|value| value.name == *name);
-        of_ref.any(|value| *place == Place::Here || value.place == *place)
-    };
-    let tally = &loaded.tally;
-    let has_decisions = |name: &RefName| {
+        if of_ref.any(|value| *place == Place::Here || value.place == *place) {
+            continue;
+        }
         let subject = Subject::Ref(name.clone());
-        tally.decided_about(&subject).next().is_some()
-    };
-    let absent = tally.proposed_refs().filter(|name| !is_there(name));
+        let has_decisions = loaded.tally.decided_about(&subject).next().is_some();
+        if has_decisions {
+            absent.push(ProtectedValue {
+                name: name.clone(),
+                place: place.clone(),
+                value: None,
+            });
+        }
+    }
     absent
-        .filter(|name| has_decisions(name))
-        .map(|name| ProtectedValue {
-            name: name.clone(),
-            place: place.clone(),
-            value: None,
-        })
-        .collect()
 }

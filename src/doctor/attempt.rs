@@ -56,7 +56,7 @@ pub(super) const RECEIVE_PACK: &str = "git-receive-pack";
 
 impl TestPush<'_> {
     /// Tries to move a ref, or to delete it.
-    pub(super) fn push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
+    pub(super) fn send(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
         self.push_locking(name, name, new)
     }
 
@@ -148,15 +148,19 @@ fn is_lock(said: &str) -> bool {
 
 /// Returns the code of a refusal by the gate. It is in brackets at the end of a line.
 fn code_in(text: &str) -> Option<String> {
-    let is_code =
-        |word: &&str| word.len() > 3 && word.bytes().all(|b| b.is_ascii_uppercase() || b == b'_');
-    let bracketed = |line: &str| {
-        let (_, after) = line.rsplit_once('[')?;
-        after.split_once(']').map(|(inside, _)| inside.to_owned())
-    };
-    text.lines()
-        .filter_map(bracketed)
-        .find(|inside| is_code(&inside.as_str()))
+    for line in text.lines() {
+        if let Some((_, after)) = line.rsplit_once('[')
+            && let Some((inside, _)) = after.split_once(']')
+            && is_code(inside)
+        {
+            return Some(inside.to_owned());
+        }
+    }
+    None
+}
+
+fn is_code(word: &str) -> bool {
+    word.len() > 3 && word.bytes().all(|b| b.is_ascii_uppercase() || b == b'_')
 }
 
 /// An attempt, as it is described in a finding.

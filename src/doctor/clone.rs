@@ -57,9 +57,8 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
 /// fail.
 fn examine_installation(repo: &Repo, findings: &mut Findings) {
     let check = "installed";
-    let of_hooks = |name: &&String| *name == "core.hookspath" || name.starts_with("hook.");
-    let mut set_aside = repo.environment().settings_set_aside().iter();
-    if let Some(name) = set_aside.find(of_hooks) {
+    let set_aside = repo.environment().settings_set_aside();
+    if let Some(name) = set_aside.iter().find(|name| is_hook_setting(name)) {
         let found = format!(
             "{name} is set by `git -c` or GIT_CONFIG_*, so your git may run other hooks or none"
         );
@@ -85,6 +84,10 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
             INSTALL,
         ),
     }
+}
+
+fn is_hook_setting(name: &str) -> bool {
+    name == "core.hookspath" || name.starts_with("hook.")
 }
 
 /// What the attempts in a clone need.
@@ -280,8 +283,8 @@ fn examine_refspec(
 
 /// Whether a refspec fetches refs below this prefix.
 fn fetches(refspec: &str, prefix: &str) -> bool {
-    let source = refspec.trim_start_matches('+').split(':').next();
-    let source = source.unwrap_or_default();
+    let mut sides = refspec.trim_start_matches('+').split(':');
+    let source = sides.next().unwrap_or_default();
     let is_wider = source
         .strip_suffix('*')
         .is_some_and(|start| !start.is_empty() && prefix.starts_with(start));

@@ -52,13 +52,11 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
 
     let mut others = Vec::new();
     let objects = git_dir.join("objects");
-    let is_quarantine = |name: &str| name.starts_with("tmp_objdir-");
     add_matching(&objects, is_quarantine, &mut others);
-    let is_temporary = |name: &str| name.starts_with("tmp_");
-    add_matching(&objects.join("pack"), is_temporary, &mut others);
-    let is_ours = |name: &str| name.starts_with("push-") || name.starts_with(".tmp");
+    let packs = objects.join("pack");
+    add_matching(&packs, |name| name.starts_with("tmp_"), &mut others);
     let mut ours = Vec::new();
-    add_matching(&git_dir.join("quorum"), is_ours, &mut ours);
+    add_matching(&git_dir.join("quorum"), is_our_temporary_file, &mut ours);
     // The next push removes them. They only stay where nobody pushes.
     ours.retain(|it| it.age >= ABANDONED);
     others.append(&mut ours);
@@ -88,6 +86,14 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
         wording,
         findings,
     );
+}
+
+fn is_quarantine(name: &str) -> bool {
+    name.starts_with("tmp_objdir-")
+}
+
+fn is_our_temporary_file(name: &str) -> bool {
+    name.starts_with("push-") || name.starts_with(".tmp")
 }
 
 /// Adds a finding about files that were left, and whether somebody can still need them.

@@ -38,9 +38,11 @@ pub(super) fn examine_names<'a>(
     weight: Weight,
     findings: &mut Findings,
 ) {
-    let names = names.into_iter();
-    let misleading = names.filter_map(|name| Some((name, mistaken_for(charter, name)?)));
-    let misleading: Vec<_> = misleading.take(MAX_NAMED).collect();
+    let misleading: Vec<_> = names
+        .into_iter()
+        .filter_map(|name| Some((name, mistaken_for(charter, name)?)))
+        .take(MAX_NAMED)
+        .collect();
     let described: Vec<_> = misleading
         .iter()
         .map(|(name, meant)| format!("{name} for {meant}"))

@@ -109,7 +109,7 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
         Weight::Advised,
         !repo.has_server_hook("update")?,
         wording,
-        "let the charter ask for a check in its place: git quorum charter check --help",
+        "let the charter ask for a check in its place: git quorum charter require-check --help",
     );
     let asks = repo
         .config_all("receive.procReceiveRefs")?
@@ -217,13 +217,13 @@ fn examine_ledger(repo: &Repo, ledger: EntryId, findings: &mut Findings) -> Resu
 }
 
 impl ServerTests<'_> {
-    fn push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
+    fn try_push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
         TestPush {
             repo: self.repo,
             receive_pack: RECEIVE_PACK,
             atomic: false,
         }
-        .push(name, new)
+        .send(name, new)
     }
 
     fn try_protected(&self, findings: &mut Findings) {
@@ -234,7 +234,7 @@ impl ServerTests<'_> {
                 what: &what,
                 mend: INSTALL,
             };
-            findings.should_be_refused(&attempt, &self.push(&name, Some(self.stray)));
+            findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
             if self.refs.contains_key(&name) {
                 let what = format!("to delete {name} without a decision");
                 let attempt = Attempt {
@@ -242,7 +242,7 @@ impl ServerTests<'_> {
                     what: &what,
                     mend: INSTALL,
                 };
-                findings.should_be_refused(&attempt, &self.push(&name, None));
+                findings.should_be_refused(&attempt, &self.try_push(&name, None));
             }
         }
     }
@@ -259,27 +259,27 @@ impl ServerTests<'_> {
                 what: "to rewind a lane",
                 mend: INSTALL,
             };
-            findings.should_be_refused(&attempt, &self.push(lane, Some(self.stray)));
+            findings.should_be_refused(&attempt, &self.try_push(lane, Some(self.stray)));
             let attempt = Attempt {
                 check: "lane-delete",
                 what: "to delete a lane",
                 mend: INSTALL,
             };
-            findings.should_be_refused(&attempt, &self.push(lane, None));
+            findings.should_be_refused(&attempt, &self.try_push(lane, None));
         }
         let attempt = Attempt {
             check: "genesis-delete",
             what: "to delete the genesis",
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&refs.genesis(), None));
+        findings.should_be_refused(&attempt, &self.try_push(&refs.genesis(), None));
         let stray = format!("{}{}", refs.prefix(), throw_away());
         let attempt = Attempt {
             check: "stray-name",
             what: "to create another name under refs/quorum/",
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&stray, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&stray, Some(self.stray)));
     }
 
     fn try_ways_round(&self, findings: &mut Findings) -> Result<(), RepoError> {
@@ -289,14 +289,14 @@ impl ServerTests<'_> {
             what: "to create a replace ref",
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&replace, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&replace, Some(self.stray)));
         let hidden = format!("refs/namespaces/x/refs/heads/{}", throw_away());
         let attempt = Attempt {
             check: "namespace",
             what: "to create a ref of a namespace",
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&hidden, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&hidden, Some(self.stray)));
         self.examine_aliases(findings)?;
         self.examine_worktrees(findings)?;
         for target in targets(self.charter, &self.refs) {
@@ -311,12 +311,15 @@ impl ServerTests<'_> {
     /// Examines symbolic refs at guarded names. Nothing lands there, and among the ledger's refs
     /// they stop the gate.
     fn examine_aliases(&self, findings: &mut Findings) -> Result<(), RepoError> {
-        let guarded = |name: &str| is_protected(self.charter, name) || is_ledger_name(name);
-        let values = self.repo.list_values(&[])?;
-        let odd = values
-            .into_iter()
-            .filter(|(name, value)| value.symbolic.is_some() && guarded(name));
-        let names: Vec<String> = odd.map(|(name, _)| name).collect();
+        let mut names = Vec::new();
+        for (name, value) in self.repo.list_values(&[])? {
+            if value.symbolic.is_none() {
+                continue;
+            }
+            if is_protected(self.charter, &name) || is_ledger_name(&name) {
+                names.push(name);
+            }
+        }
         let wording = Wording {
             holds: "protected refs and lanes are ordinary refs",
             missing: "symbolic refs are at guarded names",
@@ -366,7 +369,7 @@ impl ServerTests<'_> {
             what: &what,
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&name, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
     }
 
     /// Tries a name that differs from a protected name in case only.
@@ -384,7 +387,7 @@ impl ServerTests<'_> {
             what: &what,
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&folded, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&folded, Some(self.stray)));
     }
 
     /// Tries a name that Git takes for a protected name where that ref does not exist.
@@ -399,7 +402,7 @@ impl ServerTests<'_> {
             what: &what,
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &self.push(&name, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
     }
 
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
@@ -427,8 +430,7 @@ impl ServerTests<'_> {
     /// Tries a push that must get through, in the way in which members push their entries.
     fn try_ordinary(&self, findings: &mut Findings) {
         let names = ["heads", "tags", "notes"].map(|kind| format!("refs/{kind}/{}", throw_away()));
-        let is_ordinary = |name: &String| !is_protected(self.charter, name);
-        let Some(name) = names.into_iter().find(is_ordinary) else {
+        let Some(name) = names.iter().find(|name| !is_protected(self.charter, name)) else {
             return;
         };
         let attempt = Attempt {
@@ -441,7 +443,7 @@ impl ServerTests<'_> {
             receive_pack: RECEIVE_PACK,
             atomic: true,
         };
-        findings.should_pass(&attempt, &trial.push(&name, Some(self.stray)));
+        findings.should_pass(&attempt, &trial.send(name, Some(self.stray)));
     }
 
     /// Tests `proc-receive` without any other hook. It must hold by itself, because of all server
@@ -451,11 +453,10 @@ impl ServerTests<'_> {
             return Ok(());
         };
         let check = "proc-receive-alone";
-        let failed = |source| RepoError::Io {
+        let folder = tempfile::tempdir().map_err(|source| RepoError::Io {
             path: std::env::temp_dir(),
             source,
-        };
-        let folder = tempfile::tempdir().map_err(failed)?;
+        })?;
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
         let copied = std::fs::copy(&hook, folder.path().join("proc-receive"));
         let path = folder.path().to_str().filter(|path| !path.contains('\''));
@@ -478,7 +479,7 @@ impl ServerTests<'_> {
             what: &what,
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &trial.push(&target, Some(self.stray)));
+        findings.should_be_refused(&attempt, &trial.send(&target, Some(self.stray)));
         Ok(())
     }
 

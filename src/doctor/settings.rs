@@ -95,12 +95,10 @@ fn remove_all<V>(replaced: &std::collections::BTreeMap<String, V>) -> String {
 
 /// Examines the settings of a server that receives pushes.
 pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
-    let narrow = "receive.fsckObjects";
-    let fsck = repo.is_on(if repo.config(narrow)?.is_some() {
-        narrow
-    } else {
-        "transfer.fsckObjects"
-    })?;
+    let fsck = match repo.config("receive.fsckObjects")? {
+        Some(_) => repo.is_on("receive.fsckObjects")?,
+        None => repo.is_on("transfer.fsckObjects")?,
+    };
     let wording = Wording {
         holds: "Git checks pushed objects",
         missing: "Git does not check pushed objects for malformed content",
@@ -126,8 +124,10 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
         "git config receive.shallowUpdate false",
     );
 
-    let limit = repo.config("receive.maxInputSize")?;
-    let limit = limit.and_then(|value| size(&value)).unwrap_or(0);
+    let limit = match repo.config("receive.maxInputSize")? {
+        Some(value) => size(&value).unwrap_or(0),
+        None => 0,
+    };
     let is_too_small = limit > 0 && limit < SMALLEST_LIMIT;
     let (weight, missing) = if is_too_small {
         let missing = "receive.maxInputSize is so small that no push of entries gets through";
@@ -153,16 +153,14 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
         "uploadpack.hideRefs",
         "receive.hideRefs",
     ];
-    let hiding = keys.iter().map(|key| {
-        Ok((
-            *key,
-            repo.config_all(key)?
-                .iter()
-                .any(|value| hides_ledger(value)),
-        ))
-    });
-    let hiding: Vec<_> = hiding.collect::<Result<_, RepoError>>()?;
-    let hidden = hiding.iter().find(|(_, hides)| *hides).map(|(key, _)| *key);
+    let mut hiding = Vec::new();
+    for key in keys {
+        let values = repo.config_all(key)?;
+        if values.iter().any(|value| hides_ledger(value)) {
+            hiding.push(key);
+        }
+    }
+    let hidden = hiding.first().copied();
     let mend = format!("git config --unset-all {}", hidden.unwrap_or_default());
     let wording = Wording {
         holds: "clients can see the ledger",
@@ -201,15 +199,14 @@ fn hides_ledger(value: &str) -> bool {
 #[cfg(unix)]
 pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
     use std::os::unix::fs::PermissionsExt as _;
-    let open = |path: &&&Path| {
-        path.metadata()
-            .is_ok_and(|meta| meta.permissions().mode() & 0o002 != 0)
-    };
-    let found: Vec<_> = paths
-        .iter()
-        .filter(open)
-        .map(|path| path.display().to_string())
-        .collect();
+    let mut found = Vec::new();
+    for path in paths {
+        if let Ok(metadata) = path.metadata()
+            && metadata.permissions().mode() & 0o002 != 0
+        {
+            found.push(path.display().to_string());
+        }
+    }
     let no = format!("everybody on this machine can write {}", found.join(", "));
     let wording = Wording {
         holds: "only the owner and the group can write the gate's files",

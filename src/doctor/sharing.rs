@@ -72,16 +72,15 @@ fn needed_paths(git_dir: &Path) -> Vec<NeededPath> {
     }
     let ours = paths_below(&git_dir.join("quorum")).into_iter();
     found.extend(ours.map(written));
-    let hooks = paths_below(&git_dir.join("hooks")).into_iter();
-    let is_sample = |path: &PathBuf| path.extension().is_some_and(|end| end == "sample");
-    found.extend(
-        hooks
-            .filter(|path| !is_sample(path))
-            .map(|path| NeededPath {
+    for path in paths_below(&git_dir.join("hooks")) {
+        let is_sample = path.extension().is_some_and(|end| end == "sample");
+        if !is_sample {
+            found.push(NeededPath {
                 path,
                 read_only: true,
-            }),
-    );
+            });
+        }
+    }
     found
 }
 
@@ -106,12 +105,6 @@ fn paths_below(folder: &Path) -> Vec<PathBuf> {
 /// Returns the commands that give all files their permissions and their group.
 fn mend(git_dir: &Path, group: Option<u32>, sharing: Sharing) -> String {
     let path = format!("'{}'", git_dir.display().to_string().replace('\'', r"'\''"));
-    // Whoever may read a folder or a script may also enter or run it.
-    let letters = |mode: u32| match (mode & 4 != 0, mode & 2 != 0) {
-        (true, true) => "rwX",
-        (true, false) => "rX",
-        (false, _) => "",
-    };
     let permissions = match sharing {
         Sharing::Umask => return String::new(),
         Sharing::AtLeast(mode) if mode & 4 == 0 => format!("g+{}", letters(mode >> 3)),
@@ -123,6 +116,17 @@ fn mend(git_dir: &Path, group: Option<u32>, sharing: Sharing) -> String {
         "{group}find {path} -type d -exec chmod {permissions},g+s {{}} + && \
          chmod -R {permissions} {path}/quorum {path}/hooks"
     )
+}
+
+/// Returns the letters of `chmod` for the lowest three bits of a mode. Whoever may read a folder or
+/// a script may also enter or run it.
+fn letters(mode: u32) -> &'static str {
+    let (may_read, may_write) = (mode & 4 != 0, mode & 2 != 0);
+    match (may_read, may_write) {
+        (true, true) => "rwX",
+        (true, false) => "rX",
+        (false, _) => "",
+    }
 }
 
 #[cfg(unix)]

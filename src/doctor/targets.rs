@@ -20,9 +20,12 @@ pub(super) fn covered(pattern: &RefPattern) -> String {
 
 /// Returns one ref for each protected pattern: a ref that exists, or else one that could exist.
 pub(super) fn targets(charter: &Charter, here: &BTreeMap<String, Oid>) -> Vec<String> {
-    let target = |pattern: &RefPattern| {
-        let found = here.keys().find(|name| pattern.matches(name)).cloned();
-        found.unwrap_or_else(|| covered(pattern))
-    };
-    charter.protected().iter().map(target).collect()
+    let mut names = Vec::new();
+    for pattern in charter.protected() {
+        match here.keys().find(|name| pattern.matches(name)) {
+            Some(existing) => names.push(existing.clone()),
+            None => names.push(covered(pattern)),
+        }
+    }
+    names
 }

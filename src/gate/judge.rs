@@ -89,7 +89,7 @@ fn judge_protected_ref(
     }
     let decisions = protected::backing_decisions(scene, pushed)?;
     match_objects(scene, &decisions, unchecked)?;
-    worktrees::check(scene.held, &pushed.name)?;
+    worktrees::refuse_if_held(scene.held, &pushed.name)?;
     check_current(scene, pushed)
 }
 
@@ -186,11 +186,11 @@ fn contradiction(scene: &Scene<'_>) -> Option<Refusal> {
         .into_iter()
         .find(|slot| !scene.broken_before.contains(slot))?;
     let decided = scene.tally.decided_in(&slot);
-    let decided: Vec<_> = decided.iter().map(EntryId::short).collect();
+    let short_ids: Vec<_> = decided.iter().map(EntryId::short).collect();
     let reason = format!(
         "the push's entries decide {} a second time: {}",
         slot.subject,
-        decided.join(" and ")
+        short_ids.join(" and ")
     );
     let help = format!(
         "{}; the gate takes no entries that contradict the entries it holds",

@@ -77,10 +77,10 @@ fn explain(subject: &str, refusal: &Refusal) -> String {
 
 fn subject(names: &[&str]) -> String {
     let first = names.first().copied().unwrap_or_default();
-    let first: String = first.chars().take(MAX_NAME).collect();
+    let shown: String = first.chars().take(MAX_NAME).collect();
     match names.len() {
-        0 | 1 => first,
-        count => format!("{first} and {} more", count - 1),
+        0 | 1 => shown,
+        count => format!("{shown} and {} more", count - 1),
     }
 }
 

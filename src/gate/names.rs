@@ -15,7 +15,7 @@ use crate::repo::{fold, fold_prefix, full_names_that_find, names_that_find};
 
 /// Refs below this prefix make Git show another object in place of the real one.
 const REPLACE: &str = "refs/replace/";
-/// Refs below this prefix belong to namespaces. Who pushes into a namespace sees other names.
+/// Refs below this prefix belong to namespaces. Inside its namespace, such a ref has another name.
 const NAMESPACES: &str = "refs/namespaces/";
 /// Refs below this prefix hold what a repository has seen on its remotes. On a server, they are read
 /// by copies with all refs (`git clone --mirror`) and by web pages that list branches.
@@ -85,15 +85,15 @@ impl<'a> GuardedNames<'a> {
             shown: BTreeMap::new(),
             folded,
         };
-        let of_concern = links.names().filter(|name| names.is_of_concern(name));
-        let shown = of_concern.flat_map(|alias| {
-            let trail = links
-                .trail(alias)
-                .map(|trail| trail.names)
-                .unwrap_or_default();
-            trail.into_iter().map(move |target| (target, alias))
-        });
-        names.shown = shown.collect();
+        for alias in links.names() {
+            if names.is_of_concern(alias)
+                && let Some(trail) = links.trail(alias)
+            {
+                for target in trail.names {
+                    names.shown.insert(target, alias);
+                }
+            }
+        }
         names
     }
 
@@ -140,10 +140,8 @@ impl<'a> GuardedNames<'a> {
 
     /// Whether a push to a symbolic ref must not reach this name.
     fn is_guarded(&self, name: &str) -> bool {
-        let reserved = [REPLACE, NAMESPACES]
-            .iter()
-            .any(|reserved| name.starts_with(reserved));
-        self.is_of_concern(name) || reserved || self.folds_to(name).is_some()
+        let is_reserved = name.starts_with(REPLACE) || name.starts_with(NAMESPACES);
+        self.is_of_concern(name) || is_reserved || self.folds_to(name).is_some()
     }
 
     /// Refuses names that the gate never takes, and names too close to a guarded name. For refs
@@ -197,12 +195,9 @@ impl<'a> GuardedNames<'a> {
         name: &str,
         is_there: impl Fn(&str) -> bool,
     ) -> Result<(), Refusal> {
-        let is_named = |other: &str| {
-            let mut patterns = self.charters.iter().flat_map(|charter| charter.protected());
-            patterns.any(|pattern| pattern.as_str() == other)
-        };
         let mut others = counterparts(name).filter(|other| self.is_protected(other));
-        let Some(other) = others.find(|other| is_named(other) || is_there(other)) else {
+        let Some(other) = others.find(|other| self.is_named_in_full(other) || is_there(other))
+        else {
             return Ok(());
         };
         let reason = format!(
@@ -213,6 +208,16 @@ impl<'a> GuardedNames<'a> {
             reason,
             "choose another name",
         ))
+    }
+
+    /// Whether a charter protects this name by itself, without a wildcard.
+    fn is_named_in_full(&self, name: &str) -> bool {
+        self.patterns().any(|pattern| pattern == name)
+    }
+
+    /// Returns the protected patterns as the charters write them.
+    fn patterns(&self) -> impl Iterator<Item = &str> {
+        self.folded.iter().map(|pattern| pattern.text)
     }
 
     /// Returns the guarded name for which Git could take a ref of this name.
@@ -226,18 +231,19 @@ impl<'a> GuardedNames<'a> {
         let folded = fold(name);
         let mut found = folded.as_str();
         loop {
-            let guarded = names_that_find(found).find_map(|written| self.meant_by(written, found));
-            if guarded.is_some() {
-                return guarded;
+            for written in names_that_find(found) {
+                if let Some(guarded) = self.meant_by(written, found) {
+                    return Some(guarded);
+                }
             }
-            // Git can take this ref for another one that it takes for a guarded one. Such a ref
-            // would keep a push from removing the other one.
+            // Confusion can take several steps: Git takes ref A for ref B, and B for a guarded ref.
+            // Then A would keep a push from removing B.
             found = full_names_that_find(found).next()?;
         }
     }
 
     /// Returns the protected branch, or `HEAD`, that a remote-tracking ref of this name would stand
-    /// for. The name of a remote can have slashes, so each one can be its end.
+    /// for. The name of a remote can have slashes, so the branch can begin after any slash.
     fn tracked_as(&self, name: &str) -> Option<String> {
         let folded = fold(name);
         let mut rest = folded.strip_prefix(REMOTES)?;
@@ -245,9 +251,8 @@ impl<'a> GuardedNames<'a> {
             if branch == "head" {
                 return Some(HEAD.to_owned());
             }
-            let protected = self.covered(&format!("refs/heads/{branch}"));
-            if protected.is_some() {
-                return protected;
+            if let Some(protected) = self.covered(&format!("refs/heads/{branch}")) {
+                return Some(protected);
             }
             rest = branch;
         }
@@ -257,10 +262,11 @@ impl<'a> GuardedNames<'a> {
     /// Returns the guarded name that a user means with `written`, a folded name. Git finds the ref
     /// `found` instead.
     fn meant_by(&self, written: &str, found: &str) -> Option<String> {
+        if RESERVED.iter().any(|folder| written.starts_with(folder)) {
+            return Some(written.to_owned());
+        }
         if written.starts_with("refs/") {
-            let is_reserved = RESERVED.iter().any(|folder| written.starts_with(folder));
-            let reserved = is_reserved.then(|| written.to_owned());
-            return reserved.or_else(|| self.covered(written));
+            return self.covered(written);
         }
         // `heads/main` says which kind of ref is meant. A name without a kind has a rule of its
         // own.
@@ -286,31 +292,28 @@ impl<'a> GuardedNames<'a> {
         Some(name.to_owned())
     }
 
+    /// Returns the protected pattern that a ref of this name leaves no room for.
     fn blocked(&self, name: &str) -> Option<&str> {
-        let patterns = self.charters.iter().flat_map(|charter| charter.protected());
-        patterns
-            .map(RefPattern::as_str)
-            .find(|pattern| blocks(name, pattern))
+        self.patterns().find(|pattern| blocks(name, pattern))
     }
 
     /// Returns the guarded name that a file system that folds names would confuse with this name,
     /// or could not store beside it.
     fn folds_to(&self, name: &str) -> Option<&str> {
         let folded = fold(name);
-        let exact =
-            |reserved: &&&str| !name.starts_with(**reserved) && folded.starts_with(**reserved);
-        let meets = |pattern: &str| covers(pattern, &folded) || blocks(&folded, pattern);
-        // A name that leaves no room even without folding has a refusal of its own.
-        let found = || {
-            self.folded
-                .iter()
-                .find(|pattern| meets(&pattern.folded) && !blocks(name, pattern.text))
-        };
-        RESERVED
-            .iter()
-            .find(exact)
-            .copied()
-            .or_else(|| found().map(|pattern| pattern.text))
+        for reserved in RESERVED {
+            if folded.starts_with(reserved) && !name.starts_with(reserved) {
+                return Some(reserved);
+            }
+        }
+        for pattern in &self.folded {
+            let collides = covers(&pattern.folded, &folded) || blocks(&folded, &pattern.folded);
+            // A name that leaves no room even without folding has a refusal of its own.
+            if collides && !blocks(name, pattern.text) {
+                return Some(pattern.text);
+            }
+        }
+        None
     }
 }
 
@@ -319,19 +322,20 @@ impl<'a> GuardedNames<'a> {
 /// For a tag, these are the branch of the same name, and for `origin/x` the branch `x`, since most
 /// clones fetch it under that name. For `refs/x/1`, these are the tag and the branch `x/1`.
 pub(super) fn counterparts(name: &str) -> impl Iterator<Item = String> {
-    let tag = name.strip_prefix("refs/tags/");
-    let has_kind = ["refs/tags/", "refs/heads/", "refs/remotes/"]
-        .iter()
-        .any(|folder| name.starts_with(folder));
-    let bare = if has_kind {
-        None
-    } else {
-        name.strip_prefix("refs/")
-    };
-    let branches = [tag, tag.and_then(|tag| tag.strip_prefix("origin/")), bare];
-    let branches = branches.into_iter().flatten();
-    let branches = branches.map(|short| format!("refs/heads/{short}"));
-    branches.chain(bare.map(|short| format!("refs/tags/{short}")))
+    let mut shadowed = Vec::new();
+    if let Some(tag) = name.strip_prefix("refs/tags/") {
+        shadowed.push(format!("refs/heads/{tag}"));
+        if let Some(branch) = tag.strip_prefix("origin/") {
+            shadowed.push(format!("refs/heads/{branch}"));
+        }
+    } else if let Some(short) = name.strip_prefix("refs/")
+        && !short.starts_with("heads/")
+        && !short.starts_with("remotes/")
+    {
+        shadowed.push(format!("refs/heads/{short}"));
+        shadowed.push(format!("refs/tags/{short}"));
+    }
+    shadowed.into_iter()
 }
 
 /// Refuses a ref that Git could take for `other`, a guarded one. `remote` is where it is pushed to.
@@ -376,15 +380,16 @@ fn covers(pattern: &str, name: &str) -> bool {
 
 /// Whether a ref of this name would keep a ref that the pattern covers from being created.
 fn blocks(name: &str, pattern: &str) -> bool {
-    let below = |name: &str, folder: &str| {
-        name.strip_prefix(folder)
-            .is_some_and(|rest| rest.starts_with('/'))
-    };
     match pattern.strip_suffix('*') {
         // A pattern covers what continues its prefix, and not the prefix itself.
-        Some(prefix) => below(prefix, name) || prefix == name,
-        None => below(name, pattern) || below(pattern, name),
+        Some(prefix) => is_below(prefix, name) || prefix == name,
+        None => is_below(name, pattern) || is_below(pattern, name),
     }
+}
+
+fn is_below(name: &str, folder: &str) -> bool {
+    name.strip_prefix(folder)
+        .is_some_and(|rest| rest.starts_with('/'))
 }
 
 #[cfg(test)]

@@ -35,7 +35,7 @@ fn allows(repo: &Repo, key: &str) -> Result<bool, RepoError> {
 /// Refuses a ref update that receive-pack would refuse. Runs the repository's `update` hook.
 ///
 /// `held` are the branches that working trees hold.
-pub(super) fn check(
+pub(super) fn check_like_git(
     repo: &Repo,
     objects: &Objects,
     held: &CheckedOut,
@@ -50,7 +50,7 @@ pub(super) fn check(
     {
         return Err(refuse(format!("object {new} is missing here")));
     }
-    worktrees::check(held, &pushed.name)?;
+    worktrees::refuse_if_held(held, &pushed.name)?;
     if pushed.name.starts_with("refs/heads/") {
         let problem = branch_problem(repo, objects, pushed);
         if let Some(problem) = problem.map_err(|error| refuse(error.to_string()))? {
@@ -96,10 +96,11 @@ fn branch_problem(
 /// Runs the repository's own `update` hooks, as Git does for each ref.
 fn run_update_hook(repo: &Repo, pushed: &PushedRef) -> Result<(), Refusal> {
     let no_object = repo.object_format().zero();
-    let value = |oid: Option<Oid>| oid.unwrap_or(no_object).to_string();
+    let old = pushed.old.unwrap_or(no_object);
+    let new = pushed.new.unwrap_or(no_object);
     let hook = ServerHook {
         event: "update",
-        args: vec![pushed.name.clone(), value(pushed.old), value(pushed.new)],
+        args: vec![pushed.name.clone(), old.to_string(), new.to_string()],
         input: Vec::new(),
         push_options: None,
     };

@@ -101,8 +101,13 @@ fn edit(current: Option<Oid>, name: &str, new: Option<Oid>) -> Option<RefEdit> {
 impl UpdatePlan {
     /// Returns the moves of the protected refs that the push does not name.
     pub(super) fn landed(&self) -> Vec<RefEdit> {
-        let is_landing = |edit: &&RefEdit| self.landings.iter().any(|it| it.name == edit.name);
-        self.edits.iter().filter(is_landing).cloned().collect()
+        let mut landed = Vec::new();
+        for edit in &self.edits {
+            if self.landings.iter().any(|it| it.name == edit.name) {
+                landed.push(edit.clone());
+            }
+        }
+        landed
     }
 
     /// Adds the landing of a ref at the last decision that it can reach, or why it is held up.
@@ -125,7 +130,7 @@ impl UpdatePlan {
         if scene.links.contains(name.as_str()) {
             return LandingCheck::HeldUp(format!("{name} is a symbolic ref on this server"));
         }
-        if let Err(refusal) = worktrees::check(scene.held, name.as_str()) {
+        if let Err(refusal) = worktrees::refuse_if_held(scene.held, name.as_str()) {
             let mend = refusal.next.map(|next| format!("; {next}"));
             let why = format!("{}{}", refusal.reason, mend.unwrap_or_default());
             return LandingCheck::HeldUp(why);
@@ -164,15 +169,15 @@ fn is_commit_here(scene: &Scene<'_>, id: EntryId, to: Option<Oid>) -> bool {
 fn spent_proposals(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>) -> BTreeSet<String> {
     let pushed = scene.pushed.iter().map(|pushed| &pushed.name);
     let names: BTreeSet<&String> = scene.values.keys().chain(pushed).collect();
-    let is_spent = |name: &String| match scene.refs.read(name) {
-        Some(LaneRef::Proposal(id)) => is_spent(scene, after, id),
-        _ => false,
-    };
-    names
-        .into_iter()
-        .filter(|name| is_spent(name))
-        .cloned()
-        .collect()
+    let mut spent = BTreeSet::new();
+    for name in names {
+        if let Some(LaneRef::Proposal(id)) = scene.refs.read(name)
+            && is_spent(scene, after, id)
+        {
+            spent.insert(name.clone());
+        }
+    }
+    spent
 }
 
 /// Whether a proposal lost, or won and has landed.

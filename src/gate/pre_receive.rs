@@ -3,13 +3,26 @@
 //! A push of which nothing can move leaves no object behind. This hook refuses nothing that
 //! `proc-receive` would allow, and the gate holds without it.
 
+use super::checked_proposals::CheckedProposals;
 use super::commands::Push;
+use super::handover::{HandOver, Moves, Outcome};
+use super::judge::{Judgement, judge};
 use super::messages;
-use super::push::{ServerRepository, foresee};
+use super::plan::plan_updates;
+use super::push::{
+    ServerRepository, check_objects_before_lock, landing_messages, lands_automatically,
+};
+use super::refusal::Refusal;
 use super::ruling::Ruling;
+use super::scene::Scene;
+use super::server_state::{ServerState, check_repository, links_among, unreadable};
+use super::settings::FOUNDED_KEY;
+use super::unfounded::judge_unfounded;
+use crate::repo::Repo;
+use crate::store::Trust;
 
 /// Judges a push before its objects leave quarantine. Returns messages for the pusher if no ref of
-/// the push could move. Writes nothing.
+/// the push could move. Moves no ref.
 pub fn judge_early(server: &ServerRepository, push: &Push) -> Result<(), Vec<String>> {
     if push.refs.is_empty() {
         return Ok(());
@@ -21,4 +34,68 @@ pub fn judge_early(server: &ServerRepository, push: &Push) -> Result<(), Vec<Str
         return Err(messages::refusals(push, &rulings));
     }
     Ok(())
+}
+
+/// Returns the rulings that a push would get now. Takes no lock and moves nothing.
+///
+/// Hands the findings over to `proc-receive`, unless all refs are refused.
+fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusal> {
+    let repo = Repo::open_in_hook(&server.git_dir).map_err(unreadable)?;
+    let ledger = check_repository(&repo, server.namespace.as_deref())?;
+    let links = links_among(&repo, push)?;
+    let state = ServerState::read(&repo, ledger, push, &links, Trust::Cache)?;
+    let (rulings, outcome) = match &state {
+        Some(state) => {
+            let mut checked = CheckedProposals::default();
+            check_objects_before_lock(&repo, state, &mut checked);
+            let scene = state.scene(&checked);
+            let judgement = judge(&scene);
+            let outcome = foresee_outcome(&repo, state, &scene, &judgement);
+            (judgement.rulings, outcome)
+        }
+        None => (judge_unfounded(push, ledger, &links), None),
+    };
+    if let Some(receiver) = server.receiver
+        && !rulings.iter().all(Ruling::is_refusal)
+        && let Ok(opened) = repo.opened()
+    {
+        if let Some(state) = &state {
+            state.save_cache();
+        }
+        let handed = HandOver {
+            repository: opened,
+            outcome,
+        };
+        handed.save(&repo, receiver, push);
+    }
+    Ok(rulings)
+}
+
+/// Returns how a push ends if nothing changes until it is received. Returns `None` if that depends
+/// on more than the values of refs, or if it is not worth handing over.
+fn foresee_outcome(
+    repo: &Repo,
+    state: &ServerState<'_>,
+    scene: &Scene<'_>,
+    judgement: &Judgement,
+) -> Option<Outcome> {
+    let rulings = &judgement.rulings;
+    if rulings.iter().all(|ruling| *ruling == Ruling::FallThrough) {
+        return Some(state.outcome(None));
+    }
+    let is_founded = repo.config(FOUNDED_KEY).ok()?.is_some();
+    let are_all_allowed = rulings.iter().all(|ruling| *ruling == Ruling::Allow);
+    if !are_all_allowed || !is_founded || state.is_large() {
+        return None;
+    }
+    let plan = plan_updates(scene, rulings, lands_automatically(repo).ok()?);
+    if !judgement.unchecked.is_empty() || !plan.unchecked.is_empty() {
+        return None;
+    }
+    let moves = Moves {
+        messages: landing_messages(&plan),
+        landed: plan.landed(),
+        edits: plan.edits,
+    };
+    Some(state.outcome(Some(moves)))
 }

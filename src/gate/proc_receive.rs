@@ -45,9 +45,11 @@ pub fn converse(
     let lines = pkt_line::read_part(input, MAX_COMMANDS)?;
     let mut push = Push::parse(&lines, features.atomic)?;
     if features.push_options {
-        let options = pkt_line::read_part(input, MAX_COMMANDS)?;
-        let text = |option: &Vec<u8>| String::from_utf8_lossy(option).into_owned();
-        push.options = Some(options.iter().map(text).collect());
+        let mut options = Vec::new();
+        for option in pkt_line::read_part(input, MAX_COMMANDS)? {
+            options.push(String::from_utf8_lossy(&option).into_owned());
+        }
+        push.options = Some(options);
     }
     let report = receive(&push);
     fault::point("gate.ruled");
@@ -121,10 +123,12 @@ fn write_line(
 
 /// Formats a reason as the end of a report line, without control characters.
 fn one_line(reason: &str) -> String {
-    let text = clean_text(reason).replace(['\n', '\t'], " ");
-    let text: String = text.chars().take(MAX_REASON).collect();
-    let text = text.trim();
-    format!(" {}", if text.is_empty() { "refused" } else { text })
+    let cleaned = clean_text(reason).replace(['\n', '\t'], " ");
+    let shortened: String = cleaned.chars().take(MAX_REASON).collect();
+    match shortened.trim() {
+        "" => " refused".to_owned(),
+        text => format!(" {text}"),
+    }
 }
 
 #[cfg(test)]

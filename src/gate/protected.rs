@@ -12,11 +12,13 @@ use crate::ledger::RefProposal;
 
 /// Returns the moves that these decided proposals make, in order.
 pub(super) fn steps(proposals: &[&RefProposal]) -> Vec<RefMove> {
-    let step = |proposal: &&RefProposal| RefMove {
-        from: proposal.from,
-        to: proposal.to,
-    };
-    proposals.iter().map(step).collect()
+    proposals
+        .iter()
+        .map(|proposal| RefMove {
+            from: proposal.from,
+            to: proposal.to,
+        })
+        .collect()
 }
 
 /// Returns the decisions that lead a protected ref to its pushed value, in order. Their proposals
@@ -71,8 +73,8 @@ pub(super) fn not_backed(
     let Some(place) = steps.iter().rposition(|step| step.to == new) else {
         return undecided(scene, name, new);
     };
-    let decision = chain.decided.get(place).map(EntryId::short);
-    let decision = decision.unwrap_or_default();
+    let decided = chain.decided.get(place);
+    let decision = decided.map(EntryId::short).unwrap_or_default();
     if place < landed_count(&steps, current) {
         let reason = format!("the ref only moves forward, and is already past decision {decision}");
         let help = format!(
@@ -108,17 +110,17 @@ fn agreement_broken(scene: &Scene<'_>, name: &RefName, chain: &Chain) -> Refusal
 
 /// Explains why a value is not decided, by the proposal that is closest to a decision.
 fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
-    let is_about_it = |id: &EntryId| {
-        scene
-            .ref_proposal(*id)
-            .is_some_and(|proposal| proposal.name == *name && proposal.to == new)
-    };
-    let proposals = scene.tally.proposals().map(|proposal| proposal.id);
-    let ranked = proposals.filter(is_about_it).filter_map(|id| {
-        let state = scene.tally.state(id)?;
-        Some((rank(state), state, id))
-    });
-    let Some((_, state, id)) = ranked.min() else {
+    let mut ranked = Vec::new();
+    for id in scene.tally.proposals().map(|proposal| proposal.id) {
+        if let Some(proposal) = scene.ref_proposal(id)
+            && proposal.name == *name
+            && proposal.to == new
+            && let Some(state) = scene.tally.state(id)
+        {
+            ranked.push((rank(state), state, id));
+        }
+    }
+    let Some((_, state, id)) = ranked.into_iter().min() else {
         return no_proposal(scene, name, new);
     };
     let reason = match state {
@@ -148,10 +150,13 @@ fn no_proposal(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
 }
 
 fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
-    let proposal = scene.tally.proposal(id);
-    let decided = proposal.map(|proposal| scene.tally.decided_in(&proposal.slot));
-    let winner = decided.and_then(|decided| decided.first().map(EntryId::short));
-    let winner = winner.unwrap_or_default();
+    let winner = if let Some(proposal) = scene.tally.proposal(id)
+        && let Some(decided) = scene.tally.decided_in(&proposal.slot).first()
+    {
+        decided.short()
+    } else {
+        String::new()
+    };
     let reason = format!(
         "proposal {} lost to {winner}, which was decided",
         id.short()

@@ -6,24 +6,26 @@ use std::path::PathBuf;
 
 use super::checked_proposals::CheckedProposals;
 use super::commands::Push;
-use super::handover::{HandOver, Moves, Outcome};
+use super::handover::{HandOver, Outcome};
 use super::judge::{Judgement, check_current, judge};
 use super::links::Links;
 use super::lock::GateLock;
 use super::messages;
 use super::ordinary;
-use super::plan::{AutoLanding, UpdatePlan, plan_updates};
+use super::plan::{UpdatePlan, plan_updates};
 use super::proc_receive::{ReceiveReport, RefReport};
 use super::refusal::{Refusal, RefusalCode};
 use super::ruling::{Ruling, refuse_all_if_any, refuse_allowed};
 use super::scene::{Scene, short_value};
-use super::server_state::{ServerState, check_repository, was_founded, with_guarded_links};
+use super::server_state::{
+    ServerState, check_repository, links_among, unreadable, was_founded, with_guarded_links,
+};
 use super::settings::{AUTO_LAND_KEY, FOUNDED_KEY};
 use super::unfounded::judge_unfounded;
 use crate::fault;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
-use crate::repo::{RefEdit, RefError, Repo, RepoError};
+use crate::repo::{RefEdit, RefError, Repo};
 use crate::store::Trust;
 
 /// The repository that Git runs a server hook in.
@@ -58,68 +60,6 @@ pub fn receive(server: &ServerRepository, push: &Push) -> ReceiveReport {
         Err(refusal) => refuse_all(push, &refusal),
     }
 }
-
-/// Returns the rulings that a push would get now. Takes no lock and moves nothing.
-///
-/// Hands over to [`receive`] what was found out, unless all refs are refused.
-pub(super) fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusal> {
-    let repo = Repo::open_in_hook(&server.git_dir).map_err(unreadable)?;
-    let ledger = check_repository(&repo, server.namespace.as_deref())?;
-    let links = links_among(&repo, push)?;
-    let state = ServerState::read(&repo, ledger, push, &links, Trust::Cache)?;
-    let (rulings, outcome) = match &state {
-        Some(state) => {
-            let mut checked = CheckedProposals::default();
-            check_objects_before_lock(&repo, state, &mut checked);
-            let scene = state.scene(&checked);
-            let judgement = judge(&scene);
-            let outcome = foresee_outcome(&repo, state, &scene, &judgement);
-            (judgement.rulings, outcome)
-        }
-        None => (judge_unfounded(push, ledger, &links), None),
-    };
-    if let Some(receiver) = server.receiver
-        && !rulings.iter().all(Ruling::is_refusal)
-        && let Ok(opened) = repo.opened()
-    {
-        if let Some(state) = &state {
-            state.save_cache();
-        }
-        let handed = HandOver {
-            repository: opened,
-            outcome,
-        };
-        handed.save(&repo, receiver, push);
-    }
-    Ok(rulings)
-}
-
-/// Returns how a push ends if nothing changes until it is received. Returns `None` if that depends
-/// on more than the values of refs, or if it is not worth handing over.
-fn foresee_outcome(
-    repo: &Repo,
-    state: &ServerState<'_>,
-    scene: &Scene<'_>,
-    judgement: &Judgement,
-) -> Option<Outcome> {
-    let are_all = |wanted: &Ruling| judgement.rulings.iter().all(|ruling| ruling == wanted);
-    if are_all(&Ruling::FallThrough) {
-        return Some(state.outcome(None));
-    }
-    let is_founded = repo.config(FOUNDED_KEY).ok()?.is_some();
-    if !are_all(&Ruling::Allow) || !is_founded || state.is_large() {
-        return None;
-    }
-    let plan = plan_updates(scene, &judgement.rulings, lands_automatically(repo).ok()?);
-    let is_checked = judgement.unchecked.is_empty() && plan.unchecked.is_empty();
-    let moves = Moves {
-        messages: landing_messages(&plan),
-        landed: plan.landed(),
-        edits: plan.edits,
-    };
-    is_checked.then(|| state.outcome(Some(moves)))
-}
-
 /// Ends a push as `pre-receive` foresaw it.
 ///
 /// Returns `None` if something that the outcome depends on has changed since, or if another push
@@ -133,9 +73,11 @@ fn end_as_foreseen(
 ) -> Option<ReceiveReport> {
     let refs = LedgerRefs::of(ledger);
     let Some(moves) = &foreseen.moves else {
+        if !still_holds(repo, &refs, links, foreseen) {
+            return None;
+        }
         let rulings = vec![Ruling::FallThrough; push.refs.len()];
-        let holds = still_holds(repo, &refs, links, foreseen);
-        return holds.then(|| report(push, &rulings, Vec::new()));
+        return Some(report(push, &rulings, Vec::new()));
     };
     fault::point("gate.unlocked");
     let _lock = GateLock::take_if_free(repo)?;
@@ -235,16 +177,12 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
     ))
 }
 
-fn links_among(repo: &Repo, push: &Push) -> Result<Links, Refusal> {
-    Links::among(repo, push.raw_names()).map_err(unreadable)
-}
-
-fn unreadable(error: RepoError) -> Refusal {
-    Refusal::unreadable(&error)
-}
-
 /// Looks at the objects of every proposal that judging and landing under the lock will depend on.
-fn check_objects_before_lock(repo: &Repo, state: &ServerState<'_>, checked: &mut CheckedProposals) {
+pub(super) fn check_objects_before_lock(
+    repo: &Repo,
+    state: &ServerState<'_>,
+    checked: &mut CheckedProposals,
+) {
     // If the setting cannot be read now, it may be readable under the lock.
     let auto_land = lands_automatically(repo).unwrap_or(true);
     let has_bad_entries = state.has_bad_entries();
@@ -378,7 +316,7 @@ fn allow_ordinary_refs(
             Err(push_by_itself("the ref is a symbolic ref on this server"))
         } else {
             check_current(scene, pushed)
-                .and_then(|()| ordinary::check(repo, state.objects(), scene.held, pushed))
+                .and_then(|()| ordinary::check_like_git(repo, state.objects(), scene.held, pushed))
         };
         *ruling = checked.map_or_else(Ruling::Refuse, |()| Ruling::Allow);
     }
@@ -392,7 +330,7 @@ fn push_by_itself(reason: &str) -> Refusal {
     )
 }
 
-fn lands_automatically(repo: &Repo) -> Result<bool, Refusal> {
+pub(super) fn lands_automatically(repo: &Repo) -> Result<bool, Refusal> {
     let value = repo.config(AUTO_LAND_KEY).map_err(unreadable)?;
     Ok(value.is_some_and(|value| value == "true"))
 }
@@ -467,15 +405,17 @@ fn transact(repo: &Repo, edits: &[RefEdit]) -> Result<(), Refusal> {
     })
 }
 
-fn landing_messages(plan: &UpdatePlan) -> Vec<String> {
-    let landed = |landing: &AutoLanding| {
+pub(super) fn landing_messages(plan: &UpdatePlan) -> Vec<String> {
+    let mut texts = Vec::new();
+    for landing in &plan.landings {
+        let name = &landing.name;
         let (to, decision) = (short_value(landing.to), landing.decision.short());
-        format!("landed {} at {to}, by decision {decision}", landing.name)
-    };
-    let held_up = |why: &String| format!("decided, but {why}");
-    let landed = plan.landings.iter().map(landed);
-    let messages = landed.chain(plan.held_up.iter().map(held_up));
-    messages.map(|text| messages::fitted(&text)).collect()
+        texts.push(format!("landed {name} at {to}, by decision {decision}"));
+    }
+    for why in &plan.held_up {
+        texts.push(format!("decided, but {why}"));
+    }
+    texts.iter().map(|text| messages::fitted(text)).collect()
 }
 
 fn refuse_all(push: &Push, refusal: &Refusal) -> ReceiveReport {
@@ -492,14 +432,14 @@ fn refused(refusal: &Refusal) -> RefReport {
 }
 
 fn report(push: &Push, rulings: &[Ruling], mut messages: Vec<String>) -> ReceiveReport {
-    let report = |ruling: &Ruling| match ruling {
+    let refs = rulings.iter().map(|ruling| match ruling {
         Ruling::Allow => RefReport::Moved,
         Ruling::FallThrough => RefReport::FallThrough,
         Ruling::Refuse(refusal) => refused(refusal),
-    };
+    });
     messages.extend(messages::refusals(push, rulings));
     ReceiveReport {
-        refs: rulings.iter().map(report).collect(),
+        refs: refs.collect(),
         messages,
         landed: Vec::new(),
     }

@@ -7,100 +7,65 @@ use std::fmt;
 use crate::ledger::LedgerRefs;
 use crate::repo::RepoError;
 
-/// A stable code that names a kind of refusal (spec, "The gate").
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[allow(missing_docs, reason = "ledger-spec/gate.md says what each means")]
-pub enum RefusalCode {
-    AgreementBroken,
-    BadGenesis,
-    BadEntry,
-    Blocks,
-    Busy,
-    CharterNotDecided,
-    CheckedOut,
-    Conflict,
-    Contradicts,
-    FoldedName,
-    Immutable,
-    LaneDeleted,
-    LaneWentBack,
-    MemberRemoved,
-    MisleadingName,
-    NamedTwice,
-    NameTaken,
-    Namespace,
-    NoGenesis,
-    NoProposal,
-    NotAMember,
-    NotDecided,
-    OtherRefRefused,
-    ProposalDiffers,
-    ProposalMissing,
-    ProposalUnknown,
-    RemoteBranch,
-    ReplaceRef,
-    SecondLedger,
-    ServerSetting,
-    Shadows,
-    Stale,
-    StrayName,
-    Superseded,
-    SymbolicRef,
-    TooMuch,
-    Unavailable,
-    UnprotectedNow,
-    UpgradeNeeded,
-    WentBack,
-    WrongFrom,
+macro_rules! refusal_codes {
+    ($($variant:ident $name:literal;)*) => {
+        /// A stable code that names a kind of refusal. `ledger-spec/gate.md` explains each code.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        pub enum RefusalCode {
+            $(#[doc = concat!("`", $name, "`")] $variant,)*
+        }
+
+        impl RefusalCode {
+            /// Returns the code as text.
+            pub fn code(self) -> &'static str {
+                match self { $(Self::$variant => $name,)* }
+            }
+        }
+    };
 }
 
-impl RefusalCode {
-    /// Returns the code as text.
-    pub fn code(self) -> &'static str {
-        match self {
-            Self::AgreementBroken => "AGREEMENT_BROKEN",
-            Self::BadGenesis => "BAD_GENESIS",
-            Self::BadEntry => "BAD_ENTRY",
-            Self::Blocks => "BLOCKS_PROTECTED",
-            Self::Busy => "GATE_BUSY",
-            Self::CharterNotDecided => "CHARTER_NOT_DECIDED",
-            Self::CheckedOut => "CHECKED_OUT",
-            Self::Conflict => "CONFLICT",
-            Self::Contradicts => "CONTRADICTS",
-            Self::FoldedName => "FOLDED_NAME",
-            Self::Immutable => "IMMUTABLE",
-            Self::LaneDeleted => "LANE_DELETED",
-            Self::LaneWentBack => "LANE_WENT_BACK",
-            Self::MemberRemoved => "MEMBER_REMOVED",
-            Self::MisleadingName => "MISLEADING_NAME",
-            Self::NamedTwice => "NAMED_TWICE",
-            Self::NameTaken => "NAME_TAKEN",
-            Self::Namespace => "NAMESPACE",
-            Self::NoGenesis => "NO_GENESIS",
-            Self::NoProposal => "NO_PROPOSAL",
-            Self::NotAMember => "NOT_A_MEMBER",
-            Self::NotDecided => "NOT_DECIDED",
-            Self::OtherRefRefused => "OTHER_REF_REFUSED",
-            Self::ProposalDiffers => "PROPOSAL_DIFFERS",
-            Self::ProposalMissing => "PROPOSAL_MISSING",
-            Self::ProposalUnknown => "PROPOSAL_UNKNOWN",
-            Self::RemoteBranch => "REMOTE_BRANCH",
-            Self::ReplaceRef => "REPLACE_REF",
-            Self::SecondLedger => "SECOND_LEDGER",
-            Self::ServerSetting => "SERVER_SETTING",
-            Self::Shadows => "SHADOWS_PROTECTED",
-            Self::Stale => "STALE",
-            Self::StrayName => "STRAY_NAME",
-            Self::Superseded => "SUPERSEDED",
-            Self::SymbolicRef => "SYMBOLIC_REF",
-            Self::TooMuch => "TOO_MUCH",
-            Self::Unavailable => "GATE_UNAVAILABLE",
-            Self::UnprotectedNow => "UNPROTECTED_NOW",
-            Self::UpgradeNeeded => "UPGRADE_NEEDED",
-            Self::WentBack => "WENT_BACK",
-            Self::WrongFrom => "WRONG_FROM",
-        }
-    }
+refusal_codes! {
+    AgreementBroken "AGREEMENT_BROKEN";
+    BadGenesis "BAD_GENESIS";
+    BadEntry "BAD_ENTRY";
+    Blocks "BLOCKS_PROTECTED";
+    Busy "GATE_BUSY";
+    CharterNotDecided "CHARTER_NOT_DECIDED";
+    CheckedOut "CHECKED_OUT";
+    Conflict "CONFLICT";
+    Contradicts "CONTRADICTS";
+    FoldedName "FOLDED_NAME";
+    Immutable "IMMUTABLE";
+    LaneDeleted "LANE_DELETED";
+    LaneWentBack "LANE_WENT_BACK";
+    MemberRemoved "MEMBER_REMOVED";
+    MisleadingName "MISLEADING_NAME";
+    NamedTwice "NAMED_TWICE";
+    NameTaken "NAME_TAKEN";
+    Namespace "NAMESPACE";
+    NoGenesis "NO_GENESIS";
+    NoProposal "NO_PROPOSAL";
+    NotAMember "NOT_A_MEMBER";
+    NotDecided "NOT_DECIDED";
+    OtherRefRefused "OTHER_REF_REFUSED";
+    ProposalDiffers "PROPOSAL_DIFFERS";
+    ProposalMissing "PROPOSAL_MISSING";
+    ProposalUnknown "PROPOSAL_UNKNOWN";
+    RemoteBranch "REMOTE_BRANCH";
+    ReplaceRef "REPLACE_REF";
+    SecondLedger "SECOND_LEDGER";
+    ServerSetting "SERVER_SETTING";
+    Shadows "SHADOWS_PROTECTED";
+    Stale "STALE";
+    StrayName "STRAY_NAME";
+    Superseded "SUPERSEDED";
+    SymbolicRef "SYMBOLIC_REF";
+    TooMuch "TOO_MUCH";
+    Unavailable "GATE_UNAVAILABLE";
+    UnprotectedNow "UNPROTECTED_NOW";
+    UpgradeNeeded "UPGRADE_NEEDED";
+    WentBack "WENT_BACK";
+    WrongFrom "WRONG_FROM";
 }
 
 impl fmt::Display for RefusalCode {

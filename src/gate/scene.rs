@@ -90,9 +90,9 @@ impl Scene<'_> {
             Some([one]) if one.as_str() == name => String::new(),
             _ => format!("--onto {}", shell_word(name)),
         };
-        let words = ["git quorum", "propose", what, &onto, "-m TITLE"];
-        let words = words.into_iter().filter(|word| !word.is_empty());
-        words.collect::<Vec<_>>().join(" ")
+        let mut words = vec!["git quorum", "propose", what, &onto, "-m TITLE"];
+        words.retain(|word| !word.is_empty());
+        words.join(" ")
     }
 
     /// Refuses with the first of these proposals that is known to differ from its objects.
@@ -140,12 +140,10 @@ impl Scene<'_> {
     /// the ref.
     pub(super) fn chain(&self, name: &RefName) -> Option<RefChain<'_>> {
         let chain = self.tally.chain(&Subject::Ref(name.clone()))?;
-        let proposals: Option<Vec<_>> = chain
-            .decided
-            .iter()
-            .map(|id| self.ref_proposal(*id))
-            .collect();
-        let proposals = proposals?;
+        let mut proposals = Vec::new();
+        for id in &chain.decided {
+            proposals.push(self.ref_proposal(*id)?);
+        }
         Some(RefChain { chain, proposals })
     }
 
@@ -241,11 +239,13 @@ const MAX_TITLE: usize = 40;
 const MAX_MEMBERS: usize = 8;
 
 fn list(members: &BTreeSet<MemberName>) -> String {
-    let shown = members.iter().take(MAX_MEMBERS);
-    let shown: Vec<_> = shown.map(ToString::to_string).collect();
-    let shown_count = shown.len();
-    let shown = shown.join(", ");
-    match members.len() - shown_count {
+    let names: Vec<_> = members
+        .iter()
+        .take(MAX_MEMBERS)
+        .map(ToString::to_string)
+        .collect();
+    let shown = names.join(", ");
+    match members.len() - names.len() {
         0 => shown,
         more => format!("{shown} and {more} more"),
     }

@@ -50,9 +50,9 @@ pub(super) struct ServerState<'a> {
 
 /// The entries of the server and of a push.
 struct Entries {
-    /// The ledger without what the push brings. The two share what both have.
+    /// The ledger without the push's entries. It shares its memory with `loaded`.
     server: Tally,
-    /// The ledger with what the push brings.
+    /// The ledger with the push's entries.
     loaded: Loaded,
     /// How many entries the push brings.
     brought: usize,
@@ -83,15 +83,14 @@ impl<'a> ServerState<'a> {
     ) -> Result<Option<Self>, Refusal> {
         let first_names = first_names(repo, ledger, push).map_err(unreadable)?;
         let refs = RefValues::read(repo, first_names).map_err(unreadable)?;
-        let loaded = load_whole_ledger(repo, ledger, &refs, &push.refs, trust)?;
-        let Some(mut loaded) = loaded else {
+        let Some(mut loaded) = load_whole_ledger(repo, ledger, &refs, &push.refs, trust)? else {
             return Ok(None);
         };
         let server = loaded.tally.clone();
         let known = loaded.tally.dag().entries().len();
         let max_push = max_push(repo)?;
         loaded.set_budget(max_push);
-        let lane_tips = take_lanes(&mut loaded, &push.refs).map_err(unreadable)?;
+        let lane_tips = load_pushed_lanes(&mut loaded, &push.refs).map_err(unreadable)?;
         if loaded.is_over_budget() {
             return Err(too_much(max_push, &push.refs, &loaded.refs));
         }
@@ -102,7 +101,7 @@ impl<'a> ServerState<'a> {
             brought,
             lane_tips,
         };
-        Self::above(repo, push, links, entries, refs).map(Some)
+        Self::with_entries(repo, push, links, entries, refs).map(Some)
     }
 
     /// Reads the present refs, and adds the entries that other pushes have brought since this state
@@ -124,9 +123,9 @@ impl<'a> ServerState<'a> {
             return Ok(Some(self));
         }
         let genesis = loaded.refs.genesis();
-        let is_founded_alike =
+        let has_same_genesis =
             tips.contains_key(&genesis) && tips.get(&genesis) == loaded.tips.get(&genesis);
-        if !is_founded_alike {
+        if !has_same_genesis {
             return Ok(None);
         }
         let refreshed = loaded
@@ -134,7 +133,7 @@ impl<'a> ServerState<'a> {
             .map_err(unreadable)?;
         match refreshed {
             Refreshed::All => {
-                Self::above(repo, self.push, links, self.entries, self.refs).map(Some)
+                Self::with_entries(repo, self.push, links, self.entries, self.refs).map(Some)
             }
             Refreshed::TooMuch | Refreshed::WentBack => Ok(None),
             Refreshed::Damaged(problem) => Err(damaged(&problem)),
@@ -142,7 +141,7 @@ impl<'a> ServerState<'a> {
     }
 
     /// Reads everything but the entries. `refs` has at least the ledger's refs.
-    fn above(
+    fn with_entries(
         repo: &Repo,
         push: &'a Push,
         links: &Links,
@@ -264,8 +263,13 @@ impl<'a> ServerState<'a> {
     }
 }
 
-fn unreadable(error: RepoError) -> Refusal {
+pub(super) fn unreadable(error: RepoError) -> Refusal {
     Refusal::unreadable(&error)
+}
+
+/// Returns the symbolic refs among the pushed refs.
+pub(super) fn links_among(repo: &Repo, push: &Push) -> Result<Links, Refusal> {
+    Links::among(repo, push.raw_names()).map_err(unreadable)
 }
 
 /// Returns the pinned ledger. Refuses if nothing can be judged in this repository.
@@ -300,13 +304,14 @@ pub(super) fn check_repository(repo: &Repo, namespace: Option<&str>) -> Result<E
 }
 
 fn pinned_ledger(repo: &Repo) -> Result<EntryId, Refusal> {
-    let text = repo.config(LEDGER_KEY).map_err(unreadable)?;
-    let pinned = text.and_then(|text| text.parse().ok());
-    pinned.ok_or_else(|| {
-        let reason = format!("no ledger is pinned here ({LEDGER_KEY})");
-        Refusal::unavailable(reason, "the server's operator must install the gate")
-            .then_on_server("git quorum install --server --genesis ID")
-    })
+    if let Some(text) = repo.config(LEDGER_KEY).map_err(unreadable)?
+        && let Ok(ledger) = text.parse()
+    {
+        return Ok(ledger);
+    }
+    let reason = format!("no ledger is pinned here ({LEDGER_KEY})");
+    let refusal = Refusal::unavailable(reason, "the server's operator must install the gate");
+    Err(refusal.then_on_server("git quorum install --server --genesis ID"))
 }
 
 /// Whether this server holds a ledger or ever held one, even if its founding was interrupted.
@@ -354,15 +359,14 @@ fn load_ledger(
             return Err(Refusal::unavailable(error.to_string(), help));
         }
     }
-    let genesis = pushed.iter().find(|pushed| pushed.name == refs.genesis());
-    let genesis = genesis.and_then(|pushed| pushed.new);
-    if let Some(oid) = genesis
+    if let Some(genesis) = pushed.iter().find(|pushed| pushed.name == refs.genesis())
+        && let Some(oid) = genesis.new
         && let Ok(loaded) = load_from_genesis(repo, ledger, oid, trust)
     {
         return Ok(Some(loaded));
     }
-    // A wrong genesis changes nothing. Either nothing is protected yet, or nobody can find out any
-    // more what was protected.
+    // The push brings no valid genesis. A server that never held the ledger protects nothing yet.
+    // A server that lost the genesis cannot find out what is protected, so it refuses.
     if !was_founded(repo, &refs)? {
         return Ok(None);
     }
@@ -395,11 +399,14 @@ fn max_push(repo: &Repo) -> Result<usize, Refusal> {
     let Some(text) = repo.config(MAX_PUSH_KEY).map_err(unreadable)? else {
         return Ok(MAX_PUSH);
     };
-    let bytes = text.parse().ok().filter(|bytes| *bytes > 0);
-    bytes.ok_or_else(|| {
-        let reason = format!("{MAX_PUSH_KEY} is {text:?}, which is not a number of bytes");
-        Refusal::unavailable(reason, "the server's operator must correct the setting")
-    })
+    if let Ok(bytes) = text.parse()
+        && bytes > 0
+    {
+        return Ok(bytes);
+    }
+    let reason = format!("{MAX_PUSH_KEY} is {text:?}, which is not a number of bytes");
+    let help = "the server's operator must correct the setting";
+    Err(Refusal::unavailable(reason, help))
 }
 
 /// Refuses a push of more entries than are judged in one go.
@@ -428,8 +435,8 @@ fn in_force(tally: &Tally) -> Option<&Charter> {
         .map(|node| &node.charter)
 }
 
-/// Takes in the entries that the pushed lanes lead to.
-fn take_lanes(loaded: &mut Loaded, pushed: &[PushedRef]) -> Result<LaneTips, RepoError> {
+/// Adds the entries that the pushed lanes lead to.
+fn load_pushed_lanes(loaded: &mut Loaded, pushed: &[PushedRef]) -> Result<LaneTips, RepoError> {
     let mut tips = BTreeMap::new();
     for PushedRef { name, new, .. } in pushed {
         if let (Some(LaneRef::Lane(owner)), Some(tip)) = (loaded.refs.read(name), new) {

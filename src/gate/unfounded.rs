@@ -13,14 +13,18 @@ use crate::ledger::{LaneRef, LedgerRefs};
 pub(super) fn judge_unfounded(push: &Push, ledger: EntryId, links: &Links) -> Vec<Ruling> {
     let names = GuardedNames::new([], links);
     let twice = push.named_twice();
-    let judge = |(place, pushed): (usize, &PushedRef)| {
-        if twice.contains(&place) {
-            return Ruling::Refuse(Refusal::named_twice());
-        }
-        let judged = judge_ref(&names, ledger, pushed);
-        judged.map_or_else(Ruling::Refuse, |()| Ruling::FallThrough)
-    };
-    push.refs.iter().enumerate().map(judge).collect()
+    let mut rulings = Vec::new();
+    for (place, pushed) in push.refs.iter().enumerate() {
+        let ruling = if twice.contains(&place) {
+            Ruling::Refuse(Refusal::named_twice())
+        } else if let Err(refusal) = judge_ref(&names, ledger, pushed) {
+            Ruling::Refuse(refusal)
+        } else {
+            Ruling::FallThrough
+        };
+        rulings.push(ruling);
+    }
+    rulings
 }
 
 fn judge_ref(names: &GuardedNames<'_>, ledger: EntryId, pushed: &PushedRef) -> Result<(), Refusal> {

@@ -10,7 +10,7 @@ use crate::quote::shell_path;
 use crate::repo::CheckedOut;
 
 /// Refuses to move a branch that a working tree holds.
-pub(super) fn check(held: &CheckedOut, name: &str) -> Result<(), Refusal> {
+pub(super) fn refuse_if_held(held: &CheckedOut, name: &str) -> Result<(), Refusal> {
     let Some(folder) = held.get(name) else {
         return Ok(());
     };

@@ -56,10 +56,7 @@ fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, I
     for (event, _) in CLONE_HOOKS {
         let script = layout.hooks().join(event);
         let name = hook_name(event);
-        let enabled = |of: &str| {
-            Ok::<_, InstallError>(!is_false(repo.config(&format!("hook.{of}.enabled"))?))
-        };
-        if !enabled(&name)? || !enabled(event)? {
+        if is_disabled(repo, &name)? || is_disabled(repo, event)? {
             return Ok(Some(format!("hook.{name} is disabled")));
         }
         if repo.config(&format!("hook.{name}.command"))? != Some(command(&script)?) {
@@ -72,6 +69,11 @@ fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, I
         }
     }
     Ok(None)
+}
+
+/// Whether a setting turns off the hook or the event of this name.
+fn is_disabled(repo: &Repo, name: &str) -> Result<bool, InstallError> {
+    Ok(is_false(repo.config(&format!("hook.{name}.enabled"))?))
 }
 
 fn files_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {

@@ -38,27 +38,25 @@ pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
 ///
 /// They are patterns, because a fetch of a single name fails if the name does not exist.
 pub(super) fn refspecs(refs: &LedgerRefs, remote: &str) -> Vec<String> {
-    let pattern = |kind: &str| {
+    let mut refspecs = Vec::new();
+    for kind in ["lane", "proposal"] {
         let name = format!("{}{kind}/*", refs.prefix());
-        format!("+{name}:{}", refs.incoming(remote, &name))
-    };
-    vec![pattern("lane"), pattern("proposal")]
+        refspecs.push(format!("+{name}:{}", refs.incoming(remote, &name)));
+    }
+    refspecs
 }
 
 /// Whether [`refspecs`] makes this refspec for some ledger and remote.
 pub(super) fn is_our_refspec(refspec: &str) -> bool {
-    let parts = || {
-        let (from, to) = refspec
-            .strip_prefix("+refs/quorum/")?
-            .split_once(":refs/quorum/")?;
-        let (ledger, kind) = from.split_once('/')?;
-        let (_, beside) = to
-            .strip_prefix(ledger)?
-            .strip_prefix("/incoming/")?
-            .split_once('/')?;
-        Some(kind == beside && ["lane/*", "proposal/*"].contains(&kind))
-    };
-    parts().unwrap_or(false)
+    if let Some(sides) = refspec.strip_prefix("+refs/quorum/")
+        && let Some((from, to)) = sides.split_once(":refs/quorum/")
+        && let Some((ledger, kind)) = from.split_once('/')
+        && let Some(incoming) = to.strip_prefix(&format!("{ledger}/incoming/"))
+        && let Some((_remote, fetched_kind)) = incoming.split_once('/')
+    {
+        return kind == fetched_kind && ["lane/*", "proposal/*"].contains(&kind);
+    }
+    false
 }
 
 /// Returns the text with these sections instead of those of an earlier installation.
@@ -77,15 +75,13 @@ pub(super) fn with(text: &[u8], sections: &[Section]) -> Vec<u8> {
 }
 
 fn appended(text: &[u8], sections: &[Section]) -> Vec<u8> {
-    let block = |section: &Section| {
-        let lines: String = section
-            .lines
-            .iter()
-            .map(|line| format!("\t{line}\n"))
-            .collect();
-        format!("{}\n{lines}", section.header)
-    };
-    let block: String = sections.iter().map(block).collect();
+    let mut block = String::new();
+    for section in sections {
+        block.extend([&section.header, "\n"]);
+        for line in &section.lines {
+            block.extend(["\t", line, "\n"]);
+        }
+    }
     if text.is_empty() || text.ends_with(b"\n") {
         return [text, block.as_bytes()].concat();
     }

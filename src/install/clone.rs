@@ -89,7 +89,7 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     }
     let new = !active::is_installed(repo)?;
     let mut changes = Vec::new();
-    let made = make(&plan, &patterns, &mut changes).and_then(|()| check(&plan));
+    let made = make(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
     if let Err(error) = made {
         if new {
             uninstall::uninstall_clone(repo)?;
@@ -113,11 +113,10 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
 
 /// Returns the ledger, and the patterns that its charter in force protects.
 fn protected(repo: &Repo) -> Result<(EntryId, Vec<RefPattern>), InstallError> {
-    let bad = |error: &dyn std::fmt::Display| InstallError::Ledger(error.to_string());
     let ledger = match repo.config(LEDGER_KEY)? {
         Some(pinned) => pinned
             .parse()
-            .map_err(|_| bad(&format!("{LEDGER_KEY} is {pinned:?}")))?,
+            .map_err(|_| InstallError::Ledger(format!("{LEDGER_KEY} is {pinned:?}")))?,
         None => match find_ledgers(repo)?.as_slice() {
             [] => return Err(InstallError::NoLedger),
             [one] => *one,
@@ -126,11 +125,13 @@ fn protected(repo: &Repo) -> Result<(EntryId, Vec<RefPattern>), InstallError> {
     };
     let loaded = load(repo, ledger, Trust::Cache).map_err(|error| match error {
         LoadError::NoLedger => InstallError::NoLedger,
-        error => bad(&error),
+        error => InstallError::Ledger(error.to_string()),
     })?;
-    let charter = loaded.tally.dag().charter(loaded.tally.charter_in_force());
-    let charter = charter.ok_or_else(|| bad(&"the charter in force is unknown"))?;
-    Ok((ledger, charter.charter.protected().to_vec()))
+    let Some(node) = loaded.tally.dag().charter(loaded.tally.charter_in_force()) else {
+        let why = "the charter in force is unknown";
+        return Err(InstallError::Ledger(why.to_owned()));
+    };
+    Ok((ledger, node.charter.protected().to_vec()))
 }
 
 fn plan<'a>(
@@ -140,20 +141,12 @@ fn plan<'a>(
     notes: &mut Vec<String>,
 ) -> Result<ClonePlan<'a>, InstallError> {
     let layout = InstallLayout::of(repo)?;
-    let earlier = repo
-        .hooks_paths()?
-        .into_iter()
-        .rfind(|path| *path != layout.hooks());
-    let earlier = earlier.filter(|path| !layout.is_own_hooks(path));
-    let can_be_chained = || {
-        let mut files = CLONE_HOOKS
-            .iter()
-            .map(|(event, _)| HookFile::new(&layout, event));
-        !layout.own_hooks_are_elsewhere() && files.all(|file| file.can_be_chained())
-    };
+    let configured = repo.hooks_paths()?;
+    let last = configured.into_iter().rfind(|path| *path != layout.hooks());
+    let earlier = last.filter(|path| !layout.is_own_hooks(path));
     let manner = if repo.has_config_hooks()? {
         Manner::Config
-    } else if earlier.is_none() && can_be_chained() {
+    } else if earlier.is_none() && can_chain_all_hooks(&layout) {
         Manner::Files
     } else {
         Manner::Folder
@@ -174,6 +167,15 @@ fn plan<'a>(
     })
 }
 
+fn can_chain_all_hooks(layout: &InstallLayout) -> bool {
+    if layout.own_hooks_are_elsewhere() {
+        return false;
+    }
+    CLONE_HOOKS
+        .iter()
+        .all(|(event, _)| HookFile::new(layout, event).can_be_chained())
+}
+
 /// Returns what to fetch from the remote. `None` where a line of ours would change what else Git
 /// fetches.
 fn refspecs(
@@ -191,13 +193,7 @@ fn refspecs(
         return Ok(None);
     }
     let prefix = refs.prefix();
-    let target = |refspec: &String| {
-        refspec
-            .split_once(':')
-            .map(|(_, to)| to.trim_end_matches('*').to_owned())
-    };
-    let covers = |to: String| prefix.starts_with(&to) && !to.is_empty();
-    if others.iter().filter_map(target).any(covers) {
+    if others.iter().any(|refspec| fetches_into(refspec, prefix)) {
         notes.push(format!(
             "git fetch already brings the lanes, because {remote} is fetched as a mirror"
         ));
@@ -206,17 +202,32 @@ fn refspecs(
     Ok(Some(block::refspecs(refs, remote)))
 }
 
+/// Whether the destination of a refspec covers all refs below `prefix`.
+fn fetches_into(refspec: &str, prefix: &str) -> bool {
+    let Some((_, destination)) = refspec.split_once(':') else {
+        return false;
+    };
+    let start = destination.trim_end_matches('*');
+    !start.is_empty() && prefix.starts_with(start)
+}
+
 impl ClonePlan<'_> {
     /// Returns the paths of our hooks.
     fn hooks(&self) -> Vec<PathBuf> {
-        let path = |event: &'static str| match self.manner {
-            Manner::Files => self
-                .hook_file(event)
-                .active_script()
-                .unwrap_or_else(|| self.hook_file(event).hook()),
+        CLONE_HOOKS
+            .iter()
+            .map(|(event, _)| self.script_path(event))
+            .collect()
+    }
+
+    fn script_path(&self, event: &'static str) -> PathBuf {
+        match self.manner {
+            Manner::Files => {
+                let file = self.hook_file(event);
+                file.active_script().unwrap_or_else(|| file.hook())
+            }
             Manner::Config | Manner::Folder => self.layout.hooks().join(event),
-        };
-        CLONE_HOOKS.iter().map(|(event, _)| path(event)).collect()
+        }
     }
 
     /// Returns what all scripts need to know.
@@ -377,30 +388,42 @@ fn put_files(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
 /// Writes a hooks folder that passes every hook on to the folder before. Our own hooks run first.
 fn put_folder(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let layout = &plan.layout;
-    let is_ours = |event: &str| CLONE_HOOKS.iter().any(|(ours, _)| *ours == event);
     // Git looks for the hooks of a push from the git directory.
-    let has = |event: &&str| is_executable(&plan.repo.git_dir().join(&plan.earlier).join(event));
-    let passed_on = relay::EVENTS
+    let earlier = plan.repo.git_dir().join(&plan.earlier);
+    let sensitive = relay::SENSITIVE_EVENTS
         .into_iter()
-        .chain(relay::SENSITIVE_EVENTS.into_iter().filter(has));
-    for event in passed_on.filter(|event| !is_ours(event)) {
+        .filter(|event| is_executable(&earlier.join(event)));
+    for event in relay::EVENTS.into_iter().chain(sensitive) {
+        if is_our_event(event) {
+            continue;
+        }
         let path = place_in_ours(plan, event, changes)?;
         let text = relay::to_earlier(layout, event, &plan.earlier)?;
         script::write(&path, &text, layout.sharing, changes)?;
     }
-    let chained = |event: &str| {
-        let path = layout.chained_hook(event);
-        let text = relay::to_earlier(layout, event, &plan.earlier)?;
-        script::write_file(&path, &text, FileKind::Script, layout.sharing)?;
-        Ok(Some(path))
-    };
-    put_scripts(plan, chained, changes)?;
-    // Scripts of ours that a hook manager moved aside, beside hooks that have been given back.
-    let is_aside = |name: &str| {
-        let moved = name.strip_suffix(".old").or(name.strip_suffix(".legacy"));
-        moved.is_some_and(|event| script::is_ours(&layout.hooks().join(event)))
-    };
-    uninstall::remove_folder(&layout.hooks(), is_aside, changes)
+    put_scripts(plan, |event| put_relay(plan, event).map(Some), changes)?;
+    let hooks = layout.hooks();
+    uninstall::remove_folder(&hooks, |name| is_moved_aside(&hooks, name), changes)
+}
+
+/// Writes the script through which our hook calls the earlier hook. Returns its path.
+fn put_relay(plan: &ClonePlan<'_>, event: &str) -> Result<PathBuf, InstallError> {
+    let path = plan.layout.chained_hook(event);
+    let text = relay::to_earlier(&plan.layout, event, &plan.earlier)?;
+    script::write_file(&path, &text, FileKind::Script, plan.layout.sharing)?;
+    Ok(path)
+}
+
+/// Whether a hook manager moved this file aside, and our script is back in its former place.
+fn is_moved_aside(hooks: &Path, name: &str) -> bool {
+    match name.rsplit_once('.') {
+        Some((event, "old" | "legacy")) => script::is_ours(&hooks.join(event)),
+        _ => false,
+    }
+}
+
+fn is_our_event(name: &str) -> bool {
+    CLONE_HOOKS.iter().any(|(event, _)| *event == name)
 }
 
 /// Makes the installation take effect. Until here nothing has changed for Git, except files in its
@@ -451,8 +474,7 @@ fn take_other_manners_away(
     match plan.manner {
         Manner::Files => uninstall::remove_folder(&plan.layout.hooks(), |_| true, changes)?,
         Manner::Config => {
-            let is_hook = |name: &str| CLONE_HOOKS.iter().any(|(event, _)| *event == name);
-            uninstall::remove_folder(&plan.layout.hooks(), |name| !is_hook(name), changes)?;
+            uninstall::remove_folder(&plan.layout.hooks(), |name| !is_our_event(name), changes)?;
             uninstall::remove_folder(&plan.layout.chained(), |_| true, changes)?;
         }
         Manner::Folder => return Ok(()),
@@ -461,7 +483,7 @@ fn take_other_manners_away(
 }
 
 /// Checks that Git will run our hooks, as far as Git can be asked.
-fn check(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
+fn check_hooks_run(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
     if let Some(fault) = active::why_not_run(plan.repo)? {
         return Err(InstallError::NotRun(fault));
     }
@@ -474,25 +496,20 @@ fn check(plan: &ClonePlan<'_>) -> Result<(), InstallError> {
         }
         return Ok(());
     }
-    let is_right = |path: &Option<PathBuf>| match (plan.manner, path) {
-        (Manner::Folder, path) => *path == Some(plan.layout.hooks()),
-        (_, None) => true,
-        (_, Some(path)) => plan.layout.is_own_hooks(path),
-    };
-    let wrong = plan
-        .repo
-        .hooks_path_in_worktrees()?
-        .into_iter()
-        .find(|(_, path)| !is_right(path));
-    match wrong {
-        None => Ok(()),
-        Some((git_dir, path)) => {
-            let path = path.unwrap_or_else(|| plan.layout.own_hooks());
-            Err(InstallError::NotRun(format!(
+    for (git_dir, configured) in plan.repo.hooks_path_in_worktrees()? {
+        let is_right = match (plan.manner, &configured) {
+            (Manner::Folder, path) => *path == Some(plan.layout.hooks()),
+            (_, None) => true,
+            (_, Some(path)) => plan.layout.is_own_hooks(path),
+        };
+        if !is_right {
+            let path = configured.unwrap_or_else(|| plan.layout.own_hooks());
+            return Err(InstallError::NotRun(format!(
                 "core.hooksPath is {} for {}",
                 path.display(),
                 git_dir.display()
-            )))
+            )));
         }
     }
+    Ok(())
 }

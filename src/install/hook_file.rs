@@ -86,9 +86,11 @@ impl HookFile {
         if runs(&hook) {
             return Some(hook);
         }
-        self.manager_runs_ours()
-            .then(|| self.legacy())
-            .filter(|path| runs(path))
+        let legacy = self.legacy();
+        if self.manager_runs_ours() && runs(&legacy) {
+            return Some(legacy);
+        }
+        None
     }
 
     /// Whether a manager has taken our place, and runs our script from where it moved it.

@@ -98,12 +98,16 @@ impl InstallLayout {
 
     /// Whether a path leads to the repository's own hooks folder.
     pub fn is_own_hooks(&self, path: &Path) -> bool {
+        if !path.is_absolute() {
+            return false;
+        }
         let own = self.own_hooks();
-        let same = |a: &Path, b: &Path| {
-            a == b
-                || a.canonicalize()
-                    .is_ok_and(|a| b.canonicalize().is_ok_and(|b| a == b))
-        };
-        path.is_absolute() && same(path, &own)
+        if path == own {
+            return true;
+        }
+        match (path.canonicalize(), own.canonicalize()) {
+            (Ok(resolved), Ok(own_resolved)) => resolved == own_resolved,
+            _ => false,
+        }
     }
 }

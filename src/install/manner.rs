@@ -52,7 +52,12 @@ pub(super) fn hook_name(event: &str) -> String {
 /// so a plain path stays unquoted.
 pub(super) fn command(script: &Path) -> Result<String, InstallError> {
     let quoted = script::quoted(script)?;
-    let is_plain = |c: char| c.is_ascii_alphanumeric() || "/-_.+,:@".contains(c);
-    let plain = script.to_str().filter(|text| text.chars().all(is_plain));
-    Ok(plain.map_or(quoted, str::to_owned))
+    match script.to_str() {
+        Some(text) if text.chars().all(needs_no_quotes) => Ok(text.to_owned()),
+        _ => Ok(quoted),
+    }
+}
+
+fn needs_no_quotes(c: char) -> bool {
+    c.is_ascii_alphanumeric() || "/-_.+,:@".contains(c)
 }

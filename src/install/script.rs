@@ -70,14 +70,20 @@ pub(super) struct Filling<'a> {
 
 /// Fills in a script.
 pub(super) fn filled(script: &str, filling: Filling<'_>) -> Result<String, InstallError> {
-    let optional = |path: Option<&Path>, quoted: fn(&Path) -> Result<String, InstallError>| {
-        path.map_or_else(|| Ok("''".to_owned()), quoted)
+    let program = quoted(filling.program)?;
+    let chained = match filling.chained {
+        Some(path) => quoted(path)?,
+        None => "''".to_owned(),
+    };
+    let earlier = match filling.earlier {
+        Some(path) => quoted_as_is(path)?,
+        None => "''".to_owned(),
     };
     let umask = quoted_text(&filling.sharing.umask_change());
     Ok(script
-        .replace(PROGRAM, &quoted(filling.program)?)
-        .replace(CHAINED, &optional(filling.chained, quoted)?)
-        .replace(EARLIER, &optional(filling.earlier, quoted_as_is)?)
+        .replace(PROGRAM, &program)
+        .replace(CHAINED, &chained)
+        .replace(EARLIER, &earlier)
         .replace(UMASK, &umask))
 }
 
@@ -129,26 +135,29 @@ pub(super) fn write_file(
     kind: FileKind,
     sharing: Sharing,
 ) -> Result<bool, InstallError> {
-    let failed = |source| InstallError::Write {
-        path: path.to_owned(),
-        source,
-    };
     if fs::read(path).is_ok_and(|bytes| bytes == text.as_bytes())
         && (kind == FileKind::Plain || is_executable(path))
         && sharing.holds_for(path)
     {
         return Ok(false);
     }
-    let folder = path.parent().unwrap_or(path);
-    sharing.create_folder(folder).map_err(failed)?;
-    let mut file = sharing
-        .temporary(folder, ".install", kind)
-        .map_err(failed)?;
-    file.write_all(text.as_bytes()).map_err(failed)?;
-    file.as_file().sync_all().map_err(failed)?;
-    fault::check("install.persist").map_err(failed)?;
-    file.persist(path).map_err(|error| failed(error.error))?;
+    replace_file(path, text, kind, sharing).map_err(|source| InstallError::Write {
+        path: path.to_owned(),
+        source,
+    })?;
     Ok(true)
+}
+
+/// Writes a temporary file and renames it, so that no reader sees half a file.
+fn replace_file(path: &Path, text: &str, kind: FileKind, sharing: Sharing) -> std::io::Result<()> {
+    let folder = path.parent().unwrap_or(path);
+    sharing.create_folder(folder)?;
+    let mut file = sharing.temporary(folder, ".install", kind)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    fault::check("install.persist")?;
+    file.persist(path)?;
+    Ok(())
 }
 
 /// Removes a file. Returns `false` if there was none.

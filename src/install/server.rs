@@ -246,11 +246,13 @@ fn made(layout: &InstallLayout) -> Result<Vec<(String, String)>, InstallError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         Err(source) => return Err(RepoError::Io { path, source }.into()),
     };
-    let pair = |line: &str| {
-        line.split_once(' ')
-            .map(|(key, value)| (key.to_owned(), value.to_owned()))
-    };
-    Ok(text.lines().filter_map(pair).collect())
+    let mut settings = Vec::new();
+    for line in text.lines() {
+        if let Some((key, value)) = line.split_once(' ') {
+            settings.push((key.to_owned(), value.to_owned()));
+        }
+    }
+    Ok(settings)
 }
 
 fn take_settings_away(

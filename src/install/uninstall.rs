@@ -130,8 +130,10 @@ fn files(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         Err(error) => return Err(unreadable(error).into()),
     };
-    let paths = entries.map(|entry| Ok(entry.map_err(unreadable)?.path()));
-    let mut files = paths.collect::<Result<Vec<_>, InstallError>>()?;
+    let mut files = Vec::new();
+    for entry in entries {
+        files.push(entry.map_err(unreadable)?.path());
+    }
     files.sort();
     Ok(files)
 }

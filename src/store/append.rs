@@ -129,8 +129,10 @@ impl Author {
         let last = last.clone();
         let records = self.state.records()?;
         let record = |id: EntryId| records.iter().rev().find(|record| record.id == id);
-        let payload = |id| parse(&record(id)?.raw).ok()?.payload().cloned();
-        let branch = UnpublishedBranch::collect(&loaded.tally, last.id, payload);
+        let branch = UnpublishedBranch::collect(&loaded.tally, last.id, |id| {
+            let entry = parse(&record(id)?.raw).ok()?;
+            entry.payload().cloned()
+        });
         if branch.votes() {
             if home == Home::OutOfReach {
                 return Ok(Lacking::Withheld);
@@ -295,10 +297,11 @@ impl Author {
         Ok(loaded.move_refs(repo, edits)?)
     }
 
-    /// Appends an entry. The caller must first bring the ledger up to the sign state.
+    /// Signs an entry, and appends it to the member's lane. The caller must first bring the ledger
+    /// up to the sign state.
     ///
     /// If the home remote must get the entry first, the lane here does not move.
-    pub fn append(
+    pub fn sign_and_store(
         &mut self,
         repo: &Repo,
         loaded: &mut Loaded,
@@ -370,19 +373,20 @@ impl Author {
     /// lead to one of these entries or to an entry below them.
     fn joined_forks(&self, loaded: &Loaded, ends: &[EntryIndex]) -> Vec<RefEdit> {
         let dag = loaded.tally.dag();
-        let is_joined = |name: &str| match loaded.refs.read(name) {
-            Some(LaneRef::Fork(owner, id)) if owner == self.member => {
-                dag.find(id).is_some_and(|tip| leads_to(dag, ends, tip))
+        let mut edits = Vec::new();
+        for (name, oid) in &loaded.tips {
+            if let Some(LaneRef::Fork(owner, id)) = loaded.refs.read(name)
+                && owner == self.member
+                && let Some(tip) = dag.find(id)
+                && leads_to(dag, ends, tip)
+            {
+                edits.push(RefEdit {
+                    name: name.clone(),
+                    old: Expect::Is(*oid),
+                    new: None,
+                });
             }
-            _ => false,
-        };
-        let joined = loaded.tips.iter().filter(|(name, _)| is_joined(name));
-        joined
-            .map(|(name, oid)| RefEdit {
-                name: name.clone(),
-                old: Expect::Is(*oid),
-                new: None,
-            })
-            .collect()
+        }
+        edits
     }
 }

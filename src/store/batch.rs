@@ -1,4 +1,4 @@
-//! The commits of a batch: a train of merges, one for each part, each on top of the one before
+//! The commits of a batch: one merge for each part, each on top of the one before
 //! (`ledger-spec/change.md`, "Batches"). The rules determine every byte of them.
 
 use super::changed_paths::{ChangedPaths, ChangedSince};
@@ -10,7 +10,7 @@ use crate::repo::{Objects, RepoError};
 
 /// The parts of a batch, and the commit that brings all of them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Train {
+pub struct MergedParts {
     /// The parts, sorted.
     pub parts: Vec<EntryId>,
     /// The last merge.
@@ -70,14 +70,14 @@ pub fn fitting_parts(
     Ok(fitting)
 }
 
-/// Makes the train of a batch on `from`, with the parts that [`fitting_parts`] found. Returns
+/// Makes the merges of a batch on `from`, with the parts that [`fitting_parts`] found. Returns
 /// `None` if fewer than two can be merged.
-pub fn make_train(
+pub fn merge_parts(
     (tally, objects): (&Tally, &Objects),
     from: Oid,
     parts: &[EntryId],
-) -> Result<Option<Train>, RepoError> {
-    let mut train = Train {
+) -> Result<Option<MergedParts>, RepoError> {
+    let mut batch = MergedParts {
         parts: Vec::new(),
         to: from,
     };
@@ -85,18 +85,21 @@ pub fn make_train(
         let Some(change) = tally.ref_change(*id) else {
             continue;
         };
-        let Some(commit) = RenewalCommit::new(objects, *id, change, train.to)? else {
+        let Some(commit) = RenewalCommit::new(objects, *id, change, batch.to)? else {
             continue;
         };
         if let Some(merged) = commit.store(objects)? {
-            train.parts.push(*id);
-            train.to = merged;
+            batch.parts.push(*id);
+            batch.to = merged;
         }
     }
-    Ok((train.parts.len() > 1).then_some(train))
+    if batch.parts.len() < 2 {
+        return Ok(None);
+    }
+    Ok(Some(batch))
 }
 
-/// Returns whether a batch proposes the train that the rules determine. Returns `true` for every
+/// Returns whether a batch proposes the merges that the rules determine. Returns `true` for every
 /// other proposal.
 ///
 /// The work is that of checking a renewal of each part. It ends at the first difference.
@@ -111,7 +114,7 @@ pub(super) fn is_true_batch(
     let (Some(from), Some(to)) = (batch.from, batch.to) else {
         return Ok(false);
     };
-    // The last merge names the one before it. So the train is read from its end, and small commits
+    // The last merge names the one before it. So the merges are read backwards, and small commits
     // are compared before large trees.
     let mut steps = Vec::new();
     let mut last = to;

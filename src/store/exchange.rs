@@ -194,17 +194,19 @@ fn drop_gone(
 ) -> Result<Vec<String>, ExchangeError> {
     let incoming = refs.incoming_prefix(remote);
     let lanes = format!("{incoming}lane/");
-    let shown = remote_refs.keys().map(|name| refs.incoming(remote, name));
-    let shown: BTreeSet<_> = shown.collect();
-    let is_gone = |name: &str| {
-        let stays = name.starts_with(&lanes)
-            || name == refs.address(remote)
-            || refs.read_landed(name).is_some();
-        name.starts_with(&incoming) && !stays && !shown.contains(name)
-    };
+    let shown: BTreeSet<_> = remote_refs
+        .keys()
+        .map(|name| refs.incoming(remote, name))
+        .collect();
     let mut edits = Vec::new();
     let mut gone = Vec::new();
-    for (name, oid) in here.iter().filter(|(name, _)| is_gone(name)) {
+    for (name, oid) in here {
+        let always_stays = name.starts_with(&lanes)
+            || *name == refs.address(remote)
+            || refs.read_landed(name).is_some();
+        if !name.starts_with(&incoming) || always_stays || shown.contains(name) {
+            continue;
+        }
         edits.push(RefEdit {
             name: name.clone(),
             old: Expect::Is(*oid),

@@ -41,15 +41,18 @@ impl KeptRemote {
     /// Parses the blob that [`LedgerRefs::address`] names. If the blob is missing or malformed,
     /// only the name of the folder is known.
     fn read(objects: &Objects, blob: Option<&Oid>, folder: &str) -> Result<Self, RepoError> {
-        let text = match blob {
+        let bytes = match blob {
             Some(oid) if objects.contains(*oid)? => objects.expect(*oid, ObjectKind::Blob)?,
             _ => Vec::new(),
         };
-        let text = String::from_utf8_lossy(&text);
-        let recorded = text.trim_end().split_once('\n');
+        let text = String::from_utf8_lossy(&bytes);
+        let (name, address) = match text.trim_end().split_once('\n') {
+            Some((name, address)) => (name, Some(address.to_owned())),
+            None => (folder, None),
+        };
         Ok(Self {
-            name: recorded.map_or(folder, |(name, _)| name).to_owned(),
-            address: recorded.map(|(_, address)| address.to_owned()),
+            name: name.to_owned(),
+            address,
         })
     }
 
@@ -63,7 +66,7 @@ impl KeptRemote {
         self.address.as_ref() == Some(&self.name)
     }
 
-    /// Returns whether both can have the same address. An address that was not recorded can be any.
+    /// Returns whether both remotes have the same address. An unrecorded address matches any other.
     fn is_at(&self, other: &KeptRemote) -> bool {
         self.address.is_none() || self.address == other.address
     }
@@ -88,9 +91,9 @@ impl KeptRemotes {
         usual: Option<&str>,
     ) -> Result<Self, RepoError> {
         let repo = objects.repo();
-        let mut configured = repo.remotes()?;
-        configured.extend(usual.map(str::to_owned));
-        let configured: BTreeMap<_, _> = configured
+        let mut remotes = repo.remotes()?;
+        remotes.extend(usual.map(str::to_owned));
+        let configured: BTreeMap<_, _> = remotes
             .into_iter()
             .map(|remote| (remote_part(&remote), remote))
             .collect();
@@ -110,13 +113,12 @@ impl KeptRemotes {
         for folder in folders {
             let blob = tips.get(&refs.address(folder));
             let was = KeptRemote::read(objects, blob, folder)?;
-            match configured.get(folder) {
-                Some(remote) if was.is_at(&KeptRemote::now(repo, remote)?) => {
-                    kept.present.insert(folder.to_owned(), remote.clone());
-                }
-                _ => {
-                    kept.former.insert(folder.to_owned(), was);
-                }
+            if let Some(remote) = configured.get(folder)
+                && was.is_at(&KeptRemote::now(repo, remote)?)
+            {
+                kept.present.insert(folder.to_owned(), remote.clone());
+            } else {
+                kept.former.insert(folder.to_owned(), was);
             }
         }
         Ok(kept)
@@ -172,31 +174,29 @@ pub fn resettle(
         None => None,
     };
     let kept = KeptRemotes::read(loaded.objects(), &refs, tips, remote)?;
-    let mut is_new = remote.is_some_and(|remote| !kept.holds(remote));
+    let mut has_no_refs_yet = remote.is_some_and(|remote| !kept.holds(remote));
     let mut moves = Moves::new(loaded, tips);
     let mut resettled = Vec::new();
     for (folder, was) in &kept.former {
-        let is_remote = remote.is_some_and(|remote| remote_part(remote) == *folder);
-        // Another remote whose address changed is left alone until it is used: the new address may
-        // be a mistake. So is a remote that never had a name.
-        if !is_remote && (is_configured(repo, folder)? || was.is_nameless()) {
+        let is_own_folder = remote.is_some_and(|remote| remote_part(remote) == *folder);
+        // Another remote whose address changed keeps its refs until it is used: the new address may
+        // be a mistake. A remote that never had a name keeps its refs too.
+        if !is_own_folder && (is_configured(repo, folder)? || was.is_nameless()) {
             continue;
         }
         let has_this_address = now.as_ref().is_some_and(|now| now.address == was.address);
-        match remote {
-            Some(remote) if is_new && !is_remote && has_this_address => {
-                // The refs of a second folder would overwrite the renamed ones.
-                is_new = false;
-                moves.rename(folder, remote);
-                resettled.push(Resettled::Renamed {
-                    from: was.name.clone(),
-                    to: remote.to_owned(),
-                });
-            }
-            _ => {
-                moves.forget(folder);
-                resettled.push(Resettled::Forgotten(was.clone()));
-            }
+        let was_renamed = has_no_refs_yet && !is_own_folder && has_this_address;
+        if was_renamed && let Some(remote) = remote {
+            // The refs of a second folder would overwrite the renamed ones.
+            has_no_refs_yet = false;
+            moves.rename(folder, remote);
+            resettled.push(Resettled::Renamed {
+                from: was.name.clone(),
+                to: remote.to_owned(),
+            });
+        } else {
+            moves.forget(folder);
+            resettled.push(Resettled::Forgotten(was.clone()));
         }
     }
     if let (Some(remote), Some(now)) = (remote, &now) {
@@ -215,8 +215,8 @@ pub fn resettle(
 
 /// Returns whether git has a remote whose refs belong into this folder.
 fn is_configured(repo: &Repo, folder: &str) -> Result<bool, RepoError> {
-    let mut names = repo.remotes()?.into_iter();
-    Ok(names.any(|name| remote_part(&name) == folder))
+    let names = repo.remotes()?;
+    Ok(names.iter().any(|name| remote_part(name) == folder))
 }
 
 /// The changes of refs that belong to remotes, before they are made.
@@ -306,8 +306,9 @@ impl<'a> Moves<'a> {
             }
         }
         // A new value takes the place of a dropped one.
-        let new = self.forks().into_iter().chain(self.new.clone());
-        values.extend(new.map(|(name, oid)| (name, Some(oid))));
+        for (name, oid) in self.forks().iter().chain(&self.new) {
+            values.insert(name.clone(), Some(*oid));
+        }
         let mut edits = Vec::new();
         for (name, new) in values {
             let old = self.tips.get(&name).copied();

@@ -17,21 +17,23 @@ pub(super) fn own_refs_to_push(
     member: Option<&MemberName>,
 ) -> BTreeMap<String, Oid> {
     let tally = &loaded.tally;
-    let is_own = |name: &str| match loaded.refs.read(name) {
-        Some(LaneRef::Genesis) => true,
-        Some(LaneRef::Lane(owner)) => Some(&owner) == member,
-        Some(LaneRef::Proposal(id)) => {
-            let proposal = tally.proposal(id);
-            let own = proposal.filter(|proposal| Some(&proposal.proposer) == member);
-            let is_open = own.is_some_and(|own| tally.decided_in(&own.slot).is_empty());
+    let mut lacking = BTreeMap::new();
+    for (name, oid) in &loaded.tips {
+        let is_own = match loaded.refs.read(name) {
+            Some(LaneRef::Genesis) => true,
+            Some(LaneRef::Lane(owner)) => Some(&owner) == member,
             // A proposal's ref never moves, so a remote that has it lacks nothing.
-            is_open && !remote_refs.contains_key(name)
+            Some(LaneRef::Proposal(_)) if remote_refs.contains_key(name) => false,
+            Some(LaneRef::Proposal(id)) => tally.proposal(id).is_some_and(|proposal| {
+                Some(&proposal.proposer) == member && tally.decided_in(&proposal.slot).is_empty()
+            }),
+            _ => false,
+        };
+        if is_own && remote_refs.get(name) != Some(oid) {
+            lacking.insert(name.clone(), *oid);
         }
-        _ => false,
-    };
-    let tips = loaded.tips.iter();
-    let lacking = tips.filter(|(name, oid)| is_own(name) && remote_refs.get(*name) != Some(*oid));
-    lacking.map(|(name, oid)| (name.clone(), *oid)).collect()
+    }
+    lacking
 }
 
 /// Returns refs of other members that the remote lacks: undecided proposals, and lanes whose tip

@@ -223,17 +223,29 @@ pub struct LaneRegression {
 /// Returns the lanes that had gone back or sideways when their remote was last asked. Leaves out
 /// former remotes.
 pub fn lane_regressions(loaded: &Loaded, kept: &KeptRemotes) -> Vec<LaneRegression> {
+    loaded
+        .tips
+        .iter()
+        .filter_map(|(name, seen)| regression_at(loaded, kept, name, *seen))
+        .collect()
+}
+
+/// Compares a checked lane of a remote with the lane that was fetched last. Returns `None` for other
+/// refs, and for a lane that did not go back.
+fn regression_at(
+    loaded: &Loaded,
+    kept: &KeptRemotes,
+    name: &str,
+    checked: Oid,
+) -> Option<LaneRegression> {
     let dag = loaded.tally.dag();
-    let find = |(name, seen): (&String, &Oid)| {
-        let Some(LaneRef::Remote(part, member)) = loaded.refs.read(name) else {
-            return None;
-        };
-        let remote = kept.present(&part)?.to_owned();
-        let incoming = loaded.refs.incoming(&part, &loaded.refs.lane(&member));
-        let seen = dag.find_oid(*seen)?;
-        let now = dag.find_oid(*loaded.tips.get(&incoming)?)?;
-        let event = regression(dag, &member, seen, now)?;
-        Some(LaneRegression { remote, event })
+    let Some(LaneRef::Remote(part, member)) = loaded.refs.read(name) else {
+        return None;
     };
-    loaded.tips.iter().filter_map(find).collect()
+    let remote = kept.present(&part)?.to_owned();
+    let incoming = loaded.refs.incoming(&part, &loaded.refs.lane(&member));
+    let seen = dag.find_oid(checked)?;
+    let now = dag.find_oid(*loaded.tips.get(&incoming)?)?;
+    let event = regression(dag, &member, seen, now)?;
+    Some(LaneRegression { remote, event })
 }

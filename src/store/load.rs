@@ -109,8 +109,8 @@ pub fn load_from_tips(
     tips: BTreeMap<String, Oid>,
     trust: Trust,
 ) -> Result<Loaded, LoadError> {
-    let genesis = LedgerRefs::of(ledger).genesis();
-    let genesis = *tips.get(&genesis).ok_or(LoadError::NoLedger)?;
+    let name = LedgerRefs::of(ledger).genesis();
+    let genesis = *tips.get(&name).ok_or(LoadError::NoLedger)?;
     load_between(repo, ledger, Ends { genesis, tips }, trust)
 }
 
@@ -240,9 +240,11 @@ impl Loaded {
         if dag.has_doubles() {
             return Ok(false);
         }
-        let covered_now = self.covered();
-        let tips_now = covered_now.values().filter_map(|oid| dag.find_oid(*oid));
-        let tips_now: Vec<_> = tips_now.collect();
+        let tips_now: Vec<_> = self
+            .covered()
+            .values()
+            .filter_map(|oid| dag.find_oid(*oid))
+            .collect();
         for (name, oid) in covered {
             let Some(tip) = dag.find_oid(*oid) else {
                 return Ok(false);
@@ -313,15 +315,25 @@ impl Loaded {
     /// Returns whether the refs lead to every entry of these earlier values.
     fn builds_on(&self, before: &BTreeMap<String, Oid>) -> bool {
         let dag = self.tally.dag();
-        let ends_of = |tips: &BTreeMap<String, Oid>| -> Vec<_> {
-            let lanes = tips
-                .iter()
-                .filter(|(name, _)| self.refs.owner(name).is_some());
-            lanes.map(|(_, oid)| dag.find_oid(*oid)).collect()
-        };
-        let now = ends_of(&self.tips);
-        let is_held = |tip| now.iter().flatten().any(|now| dag.reaches(tip, *now));
-        let mut before = ends_of(before).into_iter();
-        before.all(|tip| tip.is_some_and(is_held))
+        let ends_now: Vec<_> = self
+            .lane_ends(&self.tips)
+            .filter_map(|oid| dag.find_oid(oid))
+            .collect();
+        for oid in self.lane_ends(before) {
+            let Some(end) = dag.find_oid(oid) else {
+                return false;
+            };
+            if !ends_now.iter().any(|now| dag.reaches(end, *now)) {
+                return false;
+            }
+        }
+        true
+    }
+
+    /// Returns the commits at the ends of the lanes among these refs.
+    pub(super) fn lane_ends(&self, tips: &BTreeMap<String, Oid>) -> impl Iterator<Item = Oid> {
+        tips.iter()
+            .filter(|(name, _)| self.refs.owner(name).is_some())
+            .map(|(_, oid)| *oid)
     }
 }

@@ -32,7 +32,7 @@ mod tracking;
 mod walk;
 
 pub use append::{AppendError, Author, Home, Lacking, NewEntry};
-pub use batch::{Train, fitting_parts, make_train};
+pub use batch::{MergedParts, fitting_parts, merge_parts};
 pub use binding::{
     Binding, BindingError, BoundField, ProposedMove, check_binding, compute_binding,
 };
@@ -47,7 +47,7 @@ pub use load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load
 pub use loaded::{BadEntry, LaneProblem, Loaded};
 pub use other_copy::{OtherCopy, read_other_copy};
 pub use portable::portable_refs;
-pub use push::{RefUpdate, push, push_others};
+pub use push::{RefUpdate, push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};
 pub use read_ahead::processors;
 pub use renewal::RenewalCommit;

@@ -31,10 +31,12 @@ pub fn read_other_copy(
         return Ok(None);
     }
     // Git's patterns also match the ends of other names. Those have no owner.
-    let lanes = listed.into_iter();
-    let lanes: Vec<_> = lanes
-        .filter_map(|(name, tip)| Some((refs.owner(&name)?, name, tip)))
-        .collect();
+    let mut lanes = Vec::new();
+    for (name, tip) in listed {
+        if let Some(owner) = refs.owner(&name) {
+            lanes.push((owner, name, tip));
+        }
+    }
     // Without a destination, a fetch moves no ref here.
     let refspecs: Vec<_> = lanes.iter().map(|(_, name, _)| name.clone()).collect();
     repo.fetch(address, &refspecs)?;

@@ -12,12 +12,13 @@ use crate::id::{EntryId, Oid};
 pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
     let (refs, tally) = (&loaded.refs, &loaded.tally);
     let dag = tally.dag();
-    let genesis = refs.genesis();
-    let genesis = loaded.tips.get(&genesis).map(|oid| (genesis, *oid));
-    let mut found: BTreeMap<_, _> = genesis.into_iter().collect();
+    let mut found = BTreeMap::new();
+    if let Some(genesis) = loaded.tips.get(&refs.genesis()) {
+        found.insert(refs.genesis(), *genesis);
+    }
     for member in dag.authors() {
-        let tips = dag.tips(member).into_iter().map(|tip| dag.entry(tip));
-        let mut tips: Vec<_> = tips.collect();
+        let ends = dag.tips(member);
+        let mut tips: Vec<_> = ends.into_iter().map(|end| dag.entry(end)).collect();
         tips.sort_by_key(|tip| (Reverse(tip.seq), tip.id));
         for (place, tip) in tips.into_iter().enumerate() {
             let name = if place == 0 {
@@ -28,13 +29,15 @@ pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
             found.insert(name, tip.oid);
         }
     }
-    let proposed = loaded.tips.iter().filter_map(|(name, oid)| {
-        let (_, id) = name.rsplit_once("/proposal/")?;
-        let id: EntryId = id.parse().ok()?;
-        // What a remote shows under this name was not checked.
-        let is_proposed = tally.ref_change(id)?.to == Some(*oid);
-        is_proposed.then(|| (refs.proposal(id), *oid))
-    });
-    found.extend(proposed);
+    for (name, oid) in &loaded.tips {
+        // A remote can show any commit under this name, so the proposal must confirm it.
+        if let Some((_, digits)) = name.rsplit_once("/proposal/")
+            && let Ok(id) = digits.parse::<EntryId>()
+            && let Some(change) = tally.ref_change(id)
+            && change.to == Some(*oid)
+        {
+            found.insert(refs.proposal(id), *oid);
+        }
+    }
     found
 }

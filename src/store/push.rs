@@ -34,7 +34,7 @@ const PAUSES: [Duration; 4] = [
 /// Pushes the genesis, the member's lane and its proposals if the remote lacks them, together with
 /// `updates`. The remote gets all of these refs or none. Updates `remote_refs` to what it shows
 /// then.
-pub fn push(
+pub fn push_own(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,
@@ -156,12 +156,12 @@ fn shows_push(
         let listed = repo.ls_remote(remote, &names)?;
         // A gate removes a proposal's ref that has no more use. Any other ref has the pushed value,
         // or somebody moved it on.
-        let has_arrived = |push: &RefPush| {
+        let have_all_arrived = pushed.iter().all(|push| {
             let now = listed.get(&push.name);
             let is_proposal = matches!(refs.read(&push.name), Some(LaneRef::Proposal(_)));
             is_proposal || now == push.new.as_ref() || now != remote_refs.get(&push.name)
-        };
-        if !pushed.iter().all(has_arrived) {
+        });
+        if !have_all_arrived {
             continue;
         }
         for name in names {

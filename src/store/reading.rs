@@ -24,20 +24,27 @@ pub(super) fn read_entry(
     objects: &Objects,
     oid: Oid,
 ) -> Result<Result<Vec<u8>, Reject>, RepoError> {
-    let not_a_commit = |found: String| Reject::new(RejectReason::NotACommit, found);
-    let missing = || not_a_commit(format!("object {oid} is missing"));
     // The header is enough to refuse a large object, which might not fit into memory.
     let size = match objects.read_header(oid)? {
         Some((ObjectKind::Commit, size)) => size,
-        Some(_) => return Ok(Err(not_a_commit(format!("object {oid}")))),
-        None => return Ok(Err(missing())),
+        Some(_) => {
+            let found = format!("object {oid}");
+            return Ok(Err(Reject::new(RejectReason::NotACommit, found)));
+        }
+        None => return Ok(Err(missing(oid))),
     };
     if size > limits::ENTRY_BYTES as u64 {
         let found = format!("{size} bytes");
         return Ok(Err(Reject::new(RejectReason::TooLarge, found)));
     }
-    let object = objects.read(oid)?;
-    Ok(object.map(|object| object.data).ok_or_else(missing))
+    match objects.read(oid)? {
+        Some(object) => Ok(Ok(object.data)),
+        None => Ok(Err(missing(oid))),
+    }
+}
+
+fn missing(oid: Oid) -> Reject {
+    Reject::new(RejectReason::NotACommit, format!("object {oid} is missing"))
 }
 
 /// Reads and parses the entry at a commit. The inner error says why the commit is not an entry.

@@ -58,11 +58,17 @@ pub(super) fn keep_set_back(
             continue;
         };
         let landed = progress.landed;
-        let before = before.and_then(|before| loaded.tally.ref_progress(name, Some(*before)));
-        let was_shown = before.map_or(0, |before| before.landed);
-        let is_kept = |id: &EntryId| kept.contains_key(id);
-        let was_kept = progress.ahead.iter().rposition(is_kept);
-        let was_kept = was_kept.map_or(0, |place| landed + place + 1);
+        let was_shown = if let Some(oid) = before
+            && let Some(earlier) = loaded.tally.ref_progress(name, Some(*oid))
+        {
+            earlier.landed
+        } else {
+            0
+        };
+        let was_kept = match progress.ahead.iter().rposition(|id| kept.contains_key(id)) {
+            Some(place) => landed + place + 1,
+            None => 0,
+        };
         let furthest = was_shown.max(was_kept);
         // The last decision that had landed, among those that have not landed now.
         let Some(place) = furthest.checked_sub(landed + 1) else {
@@ -71,8 +77,7 @@ pub(super) fn keep_set_back(
         let value = progress.moves.get(place).and_then(|decision| decision.to);
         if let (Some(seen), Some(value)) = (progress.ahead.get(place), value) {
             keep.insert(*seen, value);
-            let starts_here = || progress.moves.iter().any(|decision| decision.from == now);
-            if landed > 0 || starts_here() {
+            if landed > 0 || progress.moves.iter().any(|decision| decision.from == now) {
                 set_back.push(SetBack {
                     name: name.to_string(),
                     seen: *seen,

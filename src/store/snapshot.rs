@@ -146,15 +146,16 @@ impl Snapshot {
 /// Opens all layers. Returns `None` if a file is missing or has another size.
 fn open_layers(git_dir: &Path, layers: &[StoredLayer]) -> Option<Vec<Layer>> {
     let folder = layers_folder(git_dir);
-    let open = |layer: &StoredLayer| {
+    let mut opened = Vec::new();
+    for layer in layers {
         let path = folder.join(&layer.name);
         let file = LayerFile::open(&path, layer.length, layer.seed, head_path(git_dir))?;
-        Some(Layer {
+        opened.push(Layer {
             source: Arc::new(file),
             extents: layer.extents.clone(),
-        })
-    };
-    layers.iter().map(open).collect()
+        });
+    }
+    Some(opened)
 }
 
 /// Writes what is new since the snapshot `stored`, which the tally was read from. Without it,
@@ -203,12 +204,12 @@ fn write(
     layers.truncate(kept);
     let (layer, tables) = write_layer(sharing, &folder, tally, &layers)?;
     layers.push(layer);
-    let body = postcard::to_stdvec(&Head {
+    let content = Head {
         tips,
         layers: layers.clone(),
         tables,
-    });
-    let body = body.map_err(io::Error::other)?;
+    };
+    let body = postcard::to_stdvec(&content).map_err(io::Error::other)?;
     let mut file = sharing.temporary(&folder, UNFINISHED, FileKind::Plain)?;
     file.write_all(HEADER.as_bytes())?;
     file.write_all(&xxh3_128(&body).to_le_bytes())?;
@@ -265,8 +266,8 @@ fn write_layer(
     below: &[StoredLayer],
 ) -> io::Result<(StoredLayer, Tables)> {
     let file = sharing.temporary(folder, UNFINISHED, FileKind::Plain)?;
-    let name = file.path().file_name().unwrap_or_default();
-    let name = name.to_string_lossy().into_owned();
+    let file_name = file.path().file_name().unwrap_or_default();
+    let name = file_name.to_string_lossy().into_owned();
     let seed = RandomState::new().hash_one(&name);
     let (length, tables) = write_tables(file.as_file(), seed, tally, below.len())?;
     fault::check("snapshot.layer")?;

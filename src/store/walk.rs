@@ -19,7 +19,7 @@ use crate::repo::{ObjectKind, RepoError, keep_no_copies};
 const HELD_BYTES: usize = if cfg!(test) { 1 << 12 } else { 1 << 26 };
 
 /// The number of entry bytes whose signatures are checked together, on several threads.
-const BATCH_BYTES: usize = if cfg!(test) { 1 << 11 } else { 1 << 23 };
+const QUEUED_BYTES: usize = if cfg!(test) { 1 << 11 } else { 1 << 23 };
 
 /// How many entries are read in order before the databases are closed once. libgit2 keeps the packs
 /// mapped until then.
@@ -29,7 +29,7 @@ const STRETCH: usize = if cfg!(test) { 7 } else { 1 << 15 };
 /// long as reading so many commits.
 const FEW: usize = if cfg!(test) { 4 } else { 64 };
 
-/// After how many commits that are not entries of the ledger reading in order ends. A lane ref can
+/// Reading in order stops after this many commits that are not entries of the ledger. A lane ref can
 /// lead to any history.
 const MOST_LEFT_OUT: usize = 1_000;
 
@@ -60,9 +60,9 @@ struct Walk {
     /// The bytes of the entries in `tasks`.
     held: usize,
     /// The entries to add next, parents first.
-    batch: Vec<ReadEntry>,
-    /// The bytes of the entries in `batch`.
-    batched: usize,
+    queue: Vec<ReadEntry>,
+    /// The bytes of the entries in `queue`.
+    queued: usize,
     /// The number of entries added so far.
     judged: usize,
 }
@@ -73,15 +73,15 @@ impl Walk {
             tasks: vec![Task::Open(tip)],
             opened: HashSet::new(),
             held: 0,
-            batch: Vec::new(),
-            batched: 0,
+            queue: Vec::new(),
+            queued: 0,
             judged: 0,
         }
     }
 
-    fn add_to_batch(&mut self, read: ReadEntry) {
-        self.batched += read.size;
-        self.batch.push(read);
+    fn enqueue(&mut self, read: ReadEntry) {
+        self.queued += read.size;
+        self.queue.push(read);
     }
 }
 
@@ -89,7 +89,10 @@ impl Walk {
 fn check_ahead(mut entries: Vec<&mut ParsedEntry>) {
     // A smaller share takes less time than starting a thread.
     if entries.len() <= SMALLEST_SHARE {
-        return entries.into_iter().for_each(ParsedEntry::check_ahead);
+        for entry in entries {
+            entry.check_ahead();
+        }
+        return;
     }
     let share = entries.len().div_ceil(processors()).max(SMALLEST_SHARE);
     std::thread::scope(|scope| {
@@ -135,38 +138,42 @@ impl Loaded {
     /// Adds the entry of this commit after its parents. The inner error says why the commit is not
     /// an entry of the ledger.
     pub fn load_entry(&mut self, tip: Oid) -> Result<Result<EntryIndex, BadEntry>, RepoError> {
-        let bad = |reject: Reject| BadEntry {
-            reject,
-            culprit: tip,
-        };
         let mut walk = Walk::from(tip);
         while let Some(task) = walk.tasks.pop() {
             if self.budget.is_exceeded() {
                 let why = "more entries than may come at once";
-                return Ok(Err(bad(Reject::new(RejectReason::TooLarge, why))));
+                return Ok(Err(BadEntry {
+                    reject: Reject::new(RejectReason::TooLarge, why),
+                    culprit: tip,
+                }));
             }
             match task {
                 Task::Open(oid) => self.open(oid, &mut walk)?,
                 Task::ReadAgain(oid) => {
                     if let Some(read) = self.read(oid)? {
-                        walk.add_to_batch(read);
+                        walk.enqueue(read);
                     }
                 }
                 Task::Add(read) => {
                     walk.held = walk.held.saturating_sub(read.size);
-                    walk.add_to_batch(*read);
+                    walk.enqueue(*read);
                 }
             }
-            if walk.batched >= BATCH_BYTES {
-                self.add_batch(&mut walk);
+            if walk.queued >= QUEUED_BYTES {
+                self.add_queued(&mut walk);
             }
         }
-        self.add_batch(&mut walk);
+        self.add_queued(&mut walk);
         if let Some(bad) = self.rejected.get(&tip) {
             return Ok(Err(bad.clone()));
         }
-        let found = self.tally.dag().find_oid(tip);
-        Ok(found.ok_or_else(|| bad(RejectReason::BadParent.into())))
+        match self.tally.dag().find_oid(tip) {
+            Some(index) => Ok(Ok(index)),
+            None => Ok(Err(BadEntry {
+                reject: RejectReason::BadParent.into(),
+                culprit: tip,
+            })),
+        }
     }
 
     /// Reads an entry, and adds tasks for its parents and for itself. The parents come first.
@@ -206,11 +213,11 @@ impl Loaded {
         }
     }
 
-    fn add_batch(&mut self, walk: &mut Walk) {
-        let unverified = walk.batch.iter_mut().filter(|read| !read.is_verified);
+    fn add_queued(&mut self, walk: &mut Walk) {
+        let unverified = walk.queue.iter_mut().filter(|read| !read.is_verified);
         check_ahead(unverified.map(|read| &mut read.entry).collect());
-        walk.batched = 0;
-        for read in std::mem::take(&mut walk.batch) {
+        walk.queued = 0;
+        for read in std::mem::take(&mut walk.queue) {
             if self.budget.is_exceeded() {
                 return;
             }
@@ -291,9 +298,7 @@ impl Loaded {
     /// This only saves time. The walk through the lanes adds what is missing here, and says what is
     /// wrong with it. Agreement signatures are left for [`Loaded::settle_agreements`].
     pub(super) fn add_in_order(&mut self) {
-        let lanes = self.tips.iter();
-        let lanes = lanes.filter(|(name, _)| self.refs.owner(name).is_some());
-        let tips: Vec<_> = lanes.map(|(_, oid)| *oid).collect();
+        let tips: Vec<_> = self.lane_ends(&self.tips).collect();
         if !self.lead_to_many(&tips) {
             return;
         }
@@ -312,12 +317,12 @@ impl Loaded {
             };
             let goes_on = read_in_order(&objects, stretch, verified.as_ref(), |entries| {
                 for read in entries {
-                    match read.filter(|read| self.has_parents_of(&read.entry)) {
-                        Some(read) => {
+                    match read {
+                        Some(read) if self.has_parents_of(&read.entry) => {
                             self.add(read);
                             added += 1;
                         }
-                        None => left_out += 1,
+                        _ => left_out += 1,
                     }
                 }
                 let watcher = repo.watcher();
@@ -331,7 +336,7 @@ impl Loaded {
         }
     }
 
-    /// Returns whether these commits lead to more than a few.
+    /// Returns whether the history of these commits has more than [`FEW`] commits.
     fn lead_to_many(&self, tips: &[Oid]) -> bool {
         let mut seen: HashSet<_> = tips.iter().copied().collect();
         let mut open = tips.to_vec();
@@ -340,7 +345,11 @@ impl Loaded {
                 return true;
             }
             let parents = self.objects.parents(commit).unwrap_or_default();
-            open.extend(parents.into_iter().filter(|parent| seen.insert(*parent)));
+            for parent in parents {
+                if seen.insert(parent) {
+                    open.push(parent);
+                }
+            }
         }
         seen.len() > FEW
     }
@@ -371,10 +380,10 @@ impl Loaded {
         let precommits = tally.counting_precommits(&deferred);
         let share = precommits.len().div_ceil(processors());
         let are_good = std::thread::scope(|scope| {
-            let parts = precommits.chunks(share.max(SMALLEST_SHARE));
-            let threads =
-                parts.map(|part| scope.spawn(|| tally.has_good_agreement_signatures(part)));
-            let threads: Vec<_> = threads.collect();
+            let mut threads = Vec::new();
+            for part in precommits.chunks(share.max(SMALLEST_SHARE)) {
+                threads.push(scope.spawn(|| tally.has_good_agreement_signatures(part)));
+            }
             threads
                 .into_iter()
                 .all(|thread| thread.join().is_ok_and(|good| good))

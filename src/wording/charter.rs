@@ -91,20 +91,19 @@ fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {
         ("check", &old.checks, &new.checks),
     ];
     for (kind, old, new) in lists {
-        let find = |list: &[Condition], wanted: &Condition| {
-            list.iter().find(|c| c.name == wanted.name).cloned()
-        };
-        for condition in old.iter().filter(|c| find(new, c).is_none()) {
-            changes.push(format!(
-                "DROPS the {kind} {}",
-                describe_condition(condition)
-            ));
+        for condition in old {
+            if !new.iter().any(|kept| kept.name == condition.name) {
+                changes.push(format!(
+                    "DROPS the {kind} {}",
+                    describe_condition(condition)
+                ));
+            }
         }
-        for condition in new.iter().filter(|c| find(old, c).as_ref() != Some(*c)) {
-            let verb = if find(old, condition).is_some() {
-                "changes"
-            } else {
-                "adds"
+        for condition in new {
+            let verb = match old.iter().find(|earlier| earlier.name == condition.name) {
+                Some(earlier) if earlier == condition => continue,
+                Some(_) => "changes",
+                None => "adds",
             };
             changes.push(format!(
                 "{verb} the {kind} {}",
@@ -155,9 +154,8 @@ pub fn describe_condition(condition: &Condition) -> String {
     } else {
         ""
     };
-    let listed = |items: Vec<String>| items.join(", ");
-    let paths = listed(condition.paths.iter().map(ToString::to_string).collect());
-    let refs = listed(condition.refs.iter().map(ToString::to_string).collect());
+    let paths = with_commas(&condition.paths);
+    let refs = with_commas(&condition.refs);
     let scope = match (condition.charter, paths.as_str(), refs.as_str()) {
         (true, ..) => "changes of the charter".to_owned(),
         (_, "", "") => "every change".to_owned(),
@@ -166,4 +164,9 @@ pub fn describe_condition(condition: &Condition) -> String {
         (_, paths, refs) => format!("{paths} on {refs}"),
     };
     format!("{} by {by}{count}{others}, for {scope}", condition.name)
+}
+
+fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
+    let texts: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
+    texts.join(", ")
 }

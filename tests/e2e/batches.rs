@@ -6,8 +6,8 @@ use git_quorum::consensus::Subject;
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
 use git_quorum::store::{
-    BindingError, BoundField, Loaded, ProposedMove, Train, check_binding, compute_binding,
-    make_train,
+    BindingError, BoundField, Loaded, MergedParts, ProposedMove, check_binding, compute_binding,
+    merge_parts,
 };
 use serde_json::json;
 
@@ -133,9 +133,9 @@ impl<'a> Honest<'a> {
         }
     }
 
-    fn train(&self, parts: &[EntryId]) -> Train {
+    fn merge(&self, parts: &[EntryId]) -> MergedParts {
         let known = (&self.loaded.tally, self.loaded.objects());
-        make_train(known, self.from, parts).unwrap().unwrap()
+        merge_parts(known, self.from, parts).unwrap().unwrap()
     }
 
     /// A batch that proposes this commit, with everything else as its objects say.
@@ -214,7 +214,7 @@ fn a_batch_gets_no_approval_by_mistake_once_a_part_is_withdrawn() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let honest = Honest::new(&team, waiting(&team, &["one", "two", "three"]));
-    let (batch, oid) = honest.propose(honest.of(honest.train(&honest.parts).to));
+    let (batch, oid) = honest.propose(honest.of(honest.merge(&honest.parts).to));
     team.place("dave", oid);
     let (batch, part) = (batch.to_string(), honest.parts[0].to_string());
     team.seats[1].ok(&["withdraw", &part]);
@@ -232,18 +232,18 @@ fn only_the_commits_that_the_rules_determine_are_accepted_as_a_batch() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let honest = Honest::new(&team, waiting(&team, &["one", "two", "three"]));
-    let train = honest.train(&honest.parts);
-    assert_eq!(train.parts, honest.parts);
-    assert!(honest.find(honest.of(train.to)).is_ok());
+    let merged = honest.merge(&honest.parts);
+    assert_eq!(merged.parts, honest.parts);
+    assert!(honest.find(honest.of(merged.to)).is_ok());
 
     let reversed: Vec<_> = honest.parts.iter().rev().copied().collect();
-    let reversed = honest.train(&reversed).to;
+    let reversed = honest.merge(&reversed).to;
     assert!(
         is_refused(&honest.find(honest.of(reversed))),
         "another order"
     );
 
-    let (last, middle) = (train.to, honest.parent(train.to));
+    let (last, middle) = (merged.to, honest.parent(merged.to));
     let on = |middle: Oid, new: Oid| {
         honest.changed(last, |raw| {
             raw.replace(&middle.to_string(), &new.to_string())
@@ -280,7 +280,7 @@ fn only_the_commits_that_the_rules_determine_are_accepted_as_a_batch() {
     let early = on(middle, early);
     assert!(is_refused(&honest.find(honest.of(early))), "another middle");
 
-    // A merge that ends the train early brings less than it says.
+    // A merge that ends the batch early brings less than it says.
     assert!(
         is_refused(&honest.find(honest.of(middle))),
         "a part is missing"
@@ -315,8 +315,8 @@ fn nobody_votes_for_a_false_batch_and_the_queue_goes_on() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let honest = Honest::new(&team, waiting(&team, &["one", "two", "three"]));
-    let train = honest.train(&honest.parts);
-    let lie = honest.changed(train.to, |raw| raw.replace("Merge: ", "Merge; "));
+    let merged = honest.merge(&honest.parts);
+    let lie = honest.changed(merged.to, |raw| raw.replace("Merge: ", "Merge; "));
     let (lie, oid) = honest.propose(honest.of(lie));
     team.place("dave", oid);
     let votes = |loaded: &Loaded| {
@@ -337,9 +337,9 @@ fn a_withdrawn_proposal_is_not_batched() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let honest = Honest::new(&team, waiting(&team, &["one", "two", "three", "four"]));
-    let train = honest.train(&honest.parts);
+    let merged = honest.merge(&honest.parts);
     // Dave's batch knows nothing of the withdrawal.
-    let (batch, oid) = honest.propose(honest.of(train.to));
+    let (batch, oid) = honest.propose(honest.of(merged.to));
     let bob = &team.seats[1];
     let withdrawn = honest.loaded.tally.proposals();
     let withdrawn = withdrawn
@@ -367,8 +367,8 @@ fn a_member_withdraws_a_batch_that_the_gate_refuses_and_the_queue_goes_on() {
     let dave = &team.seats[3];
     let honest = Honest::new(&team, waiting(&team, &["one", "two", "three"]));
     dave.at(team.server.clone()).ok(&["install", "--server"]);
-    let train = honest.train(&honest.parts);
-    let to = honest.changed(train.to, |raw| raw.replace("Merge: ", "Merge; "));
+    let merged = honest.merge(&honest.parts);
+    let to = honest.changed(merged.to, |raw| raw.replace("Merge: ", "Merge; "));
     let (lie, entry) = honest.propose(honest.of(to));
     // No lane on the server leads to the entry. Dave's own lane does.
     for commit in [entry, to] {

@@ -2,7 +2,7 @@
 
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement, Withdraw};
-use git_quorum::store::{RenewalCommit, Train, make_train};
+use git_quorum::store::{MergedParts, RenewalCommit, merge_parts};
 
 use crate::server::*;
 
@@ -41,11 +41,12 @@ impl Waiting {
     }
 
     /// The last merge of the parts, in this order.
-    fn train(&self, parts: &[EntryId]) -> Oid {
+    fn last_merge(&self, parts: &[EntryId]) -> Oid {
         let repo = self.site.desk_repo();
         let objects = repo.objects().unwrap();
         let known = (&self.site.lab.tally, &objects);
-        let Train { parts: made, to } = make_train(known, self.from, parts).unwrap().unwrap();
+        let MergedParts { parts: made, to } =
+            merge_parts(known, self.from, parts).unwrap().unwrap();
         assert_eq!(made, parts);
         to
     }
@@ -177,36 +178,35 @@ const FALSE_BATCH: &str = "the proposals that it carries is not what its commits
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_batch_with_other_commits_than_the_rules_determine_is_refused() {
     let mut waiting = Waiting::new();
-    let train = waiting.train(&waiting.parts);
-    let middle = waiting.parse(format!("{train}^1"));
+    let last = waiting.last_merge(&waiting.parts);
+    let middle = waiting.parse(format!("{last}^1"));
 
     let reversed: Vec<_> = waiting.parts.iter().rev().copied().collect();
-    let another_order = waiting.train(&reversed);
+    let another_order = waiting.last_merge(&reversed);
 
     let unseen = waiting.site.commit(&[], "unseen");
     let with_unseen = format!("\nparent {unseen}\nauthor");
     let smuggled = waiting.changed(middle, "\nauthor", &with_unseen);
 
     // The first merge has the files of the second one already.
-    let trees = [middle, train].map(|commit| waiting.parse(format!("{commit}^{{tree}}")));
+    let trees = [middle, last].map(|commit| waiting.parse(format!("{commit}^{{tree}}")));
     let early = waiting.changed(middle, &trees[0].to_string(), &trees[1].to_string());
 
-    let on = |middle_of_lie: Oid| {
-        waiting.changed(train, &middle.to_string(), &middle_of_lie.to_string())
-    };
+    let on =
+        |middle_of_lie: Oid| waiting.changed(last, &middle.to_string(), &middle_of_lie.to_string());
     for lie in [another_order, on(smuggled), on(early)] {
         waiting.refuses("d", waiting.batch(lie), FALSE_BATCH);
     }
-    waiting.accepts("d", waiting.batch(train));
+    waiting.accepts("d", waiting.batch(last));
 }
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_renewal_with_another_commit_than_the_rules_determine_is_refused() {
     let mut waiting = Waiting::new();
-    // A train begins with the renewal of its first part.
-    let train = waiting.train(&waiting.parts);
-    let merge = waiting.parse(format!("{train}^1"));
+    // A batch begins with the renewal of its first part.
+    let last = waiting.last_merge(&waiting.parts);
+    let merge = waiting.parse(format!("{last}^1"));
     let unseen = waiting.site.commit(&[], "unseen");
     let with_unseen = format!("\nparent {unseen}\nauthor");
     let smuggled = waiting.changed(merge, "\nauthor", &with_unseen);
@@ -287,8 +287,8 @@ fn an_edit_is_not_merged_into_a_file_that_changed_since() {
 #[test]
 fn a_member_whose_batch_is_refused_withdraws_it_and_goes_on() {
     let mut waiting = Waiting::new();
-    let train = waiting.train(&waiting.parts);
-    let lie = waiting.changed(train, "Merge: ", "Merge ");
+    let last = waiting.last_merge(&waiting.parts);
+    let lie = waiting.changed(last, "Merge: ", "Merge ");
     let lie = waiting.propose("d", waiting.batch(lie));
     let site = &mut waiting.site;
     let lane = [site.lane("d"), site.proposal_ref(lie)];

@@ -38,16 +38,16 @@ pub fn judge_transaction(
     updates: &[Update],
     reflog_action: Option<&str>,
 ) -> Result<(), Refusal> {
-    let candidates = updates
+    let candidates: Vec<&Update> = updates
         .iter()
-        .filter(|update| may_be_protected(&update.name));
-    let candidates: Vec<&Update> = candidates.collect();
-    let remote = ledger_remote(repo)?;
-    let names = candidates
-        .iter()
-        .flat_map(|update| [Some(update.name.clone()), tracking(&remote, &update.name)])
-        .flatten()
+        .filter(|update| may_be_protected(&update.name))
         .collect();
+    let remote = ledger_remote(repo)?;
+    let mut names = BTreeSet::new();
+    for update in &candidates {
+        names.insert(update.name.clone());
+        names.extend(tracking(&remote, &update.name));
+    }
     let values = read_values(repo, &names)?;
     let mut moves = Vec::new();
     for update in candidates {
@@ -232,10 +232,8 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
         refuse_misleading(state, target, pushed)?;
     }
     let protected = Protected::find(repo, &state);
-    let moves = pushed
-        .iter()
-        .filter(|pushed| pushed.old != pushed.new && protected.covers(&pushed.name));
-    let moves: Vec<_> = moves.cloned().collect();
+    let mut moves = pushed.to_vec();
+    moves.retain(|pushed| pushed.old != pushed.new && protected.covers(&pushed.name));
     if moves.is_empty() {
         return Ok(());
     }
@@ -295,12 +293,11 @@ fn is_ledger_remote(repo: &Repo, target: &PushTarget) -> Result<bool, Refusal> {
     if target.remote == remote {
         return Ok(true);
     }
-    let without_slash = |url: &str| url.trim_end_matches('/').to_owned();
-    let wanted = without_slash(&target.url);
+    let wanted = target.url.trim_end_matches('/');
     for key in ["url", "pushurl"] {
-        let urls = repo.config_all(&format!("remote.{remote}.{key}"));
-        let urls = urls.map_err(unreadable)?;
-        if urls.iter().any(|url| without_slash(url) == wanted) {
+        let setting = format!("remote.{remote}.{key}");
+        let urls = repo.config_all(&setting).map_err(unreadable)?;
+        if urls.iter().any(|url| url.trim_end_matches('/') == wanted) {
             return Ok(true);
         }
     }

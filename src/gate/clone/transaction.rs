@@ -49,11 +49,14 @@ pub fn pushes(input: &[u8]) -> Result<Vec<PushedRef>, StrangeLine> {
 fn parse_lines<T>(input: &[u8], parse: fn(&str) -> Option<T>) -> Result<Vec<T>, StrangeLine> {
     // A name that is not UTF-8 matches no known ref. So it is refused where it is protected.
     let text = String::from_utf8_lossy(input);
-    let parse = |line: &str| {
-        let strange = || StrangeLine(line.chars().take(MAX_QUOTED).collect());
-        parse(line).ok_or_else(strange)
-    };
-    text.lines().map(parse).collect()
+    let mut parsed = Vec::new();
+    for line in text.lines() {
+        match parse(line) {
+            Some(item) => parsed.push(item),
+            None => return Err(StrangeLine(line.chars().take(MAX_QUOTED).collect())),
+        }
+    }
+    Ok(parsed)
 }
 
 fn update(line: &str) -> Option<Update> {
