@@ -155,7 +155,7 @@ fn append_once(author: &mut Author, repo: &git_quorum::repo::Repo, loaded: &mut 
         verdict: Verdict::Abstain,
     };
     author
-        .append(
+        .sign_and_store(
             repo,
             loaded,
             NewEntry {

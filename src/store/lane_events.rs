@@ -230,8 +230,8 @@ pub fn lane_regressions(loaded: &Loaded, kept: &KeptRemotes) -> Vec<LaneRegressi
         .collect()
 }
 
-/// Compares a checked lane of a remote with the lane that was fetched last. Returns `None` for other
-/// refs, and for a lane that did not go back.
+/// Compares a checked lane of a remote with the lane that was fetched last. Returns `None` for
+/// other refs, and for a lane that did not go back.
 fn regression_at(
     loaded: &Loaded,
     kept: &KeptRemotes,

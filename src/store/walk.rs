@@ -29,8 +29,8 @@ const STRETCH: usize = if cfg!(test) { 7 } else { 1 << 15 };
 /// long as reading so many commits.
 const FEW: usize = if cfg!(test) { 4 } else { 64 };
 
-/// Reading in order stops after this many commits that are not entries of the ledger. A lane ref can
-/// lead to any history.
+/// Reading in order stops after this many commits that are not entries of the ledger. A lane ref
+/// can lead to any history.
 const MOST_LEFT_OUT: usize = 1_000;
 
 /// The smallest number of signatures that a thread is started for.

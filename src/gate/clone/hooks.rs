@@ -1,7 +1,7 @@
 //! The three hooks of a clone: a ref transaction is prepared, a merge is about to be committed, a
 //! push is about to be sent.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::protected_list;
 use super::rule;
