@@ -16,4 +16,4 @@ pub mod store;
 pub mod wording;
 
 use git_quorum_core::lazy_table;
-pub use git_quorum_core::{charter, consensus, id, ledger, mutation};
+pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};

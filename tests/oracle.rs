@@ -310,6 +310,7 @@ impl Oracle {
                 let holds = check.is_some_and(|c| self.holds(member, *charter, report.proposal, c));
                 if holds { Ok(()) } else { Err("NOT_A_REPORTER") }
             }
+            Statement::Comment(comment) => need_known(comment.proposal).map(|_| ()),
             Statement::Withdraw(withdraw) => {
                 need_known(withdraw.proposal)?;
                 let own = self.said[&withdraw.proposal].member == *member;

@@ -193,6 +193,7 @@ fn remedy(error: &CharterError) -> Option<String> {
         | CharterError::RemovedAtGenesis
         | CharterError::Condition(_)
         | CharterError::Unsatisfiable { .. }
+        | CharterError::Workflow(_)
         | CharterError::Patience(_) => return None,
     };
     Some(remedy)

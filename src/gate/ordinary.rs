@@ -6,7 +6,6 @@
 use super::commands::PushedRef;
 use super::refusal::{Refusal, RefusalCode};
 use super::worktrees;
-use crate::id::Oid;
 use crate::repo::{CheckedOut, Objects, Repo, RepoError, ServerHook, valid_ref_name};
 
 /// The setting that says what a push to a branch that is checked out may do.

@@ -23,6 +23,7 @@ pub(crate) mod testing;
 mod text;
 
 pub use error::RepoError;
+pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
@@ -46,7 +47,6 @@ pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
 pub use process::watch::{Progress, Watch, Watcher};
 pub use refs::checked_out::CheckedOut;
-pub use refs::fold::{fold, fold_prefix};
 pub use refs::hold::Held;
 pub use refs::lookup::{full_names_that_find, names_that_find};
 pub use refs::symbolic::Target;

@@ -33,7 +33,7 @@ use crate::repo::{FileKind, Repo, Sharing};
 const HEADER: &str = concat!(
     "git-quorum snapshot ",
     env!("CARGO_PKG_VERSION"),
-    " form 13\n"
+    " form 14\n"
 );
 
 /// A new layer takes in the layer below it if that layer has at most this many times its entries.

@@ -16,6 +16,9 @@ pub fn discount_reason(reason: DiscountReason) -> &'static str {
         Code::AnswerNotDecided => {
             "an answer that the proposal rests on is not decided among the entry's ancestors"
         }
+        Code::NoAnswerCited => {
+            "a requirement asks for a decided answer, and the proposal cites none"
+        }
         Code::BaseNotDecided => "the base is not decided among the entry's ancestors",
         Code::NotARenewal => {
             "it is not the same change on a later decision, or the charter carries nothing over"
@@ -50,6 +53,7 @@ pub fn discount_reason(reason: DiscountReason) -> &'static str {
 /// words contain no free text of members.
 pub fn discount_detail(discount: &Discount) -> String {
     match discount {
+        Discount::NoAnswerCited(name) => format!("requirement {name}"),
         Discount::NotASuccessor(error) => error.to_string(),
         Discount::UnknownProposal(id)
         | Discount::HandedDown(id)

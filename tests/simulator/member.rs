@@ -567,6 +567,7 @@ impl World {
             Statement::Check(c) => {
                 format!("check {} {} {}", c.name, c.passed, short(&c.proposal))
             }
+            Statement::Comment(c) => format!("comment {}", short(&c.proposal)),
             Statement::Withdraw(w) => format!("withdraw {}", short(&w.proposal)),
             Statement::Prevote(v) => format!("prevote {} in {}", short(&v.proposal), v.round),
             Statement::Precommit(v) => format!("precommit {} in {}", short(&v.proposal), v.round),

@@ -3,14 +3,17 @@
 //! - [`charter`] says who the members are, and how many of them decide.
 //! - [`ledger`] parses signed entries and puts them in order.
 //! - [`consensus`] judges the entries, and computes the decisions and the votes that are due.
+//! - [`lines`] merges a change of a file with the decisions since.
 //!
 //! The folder `ledger-spec/` of the repository has the rules and their reasons.
 
 pub mod charter;
 pub mod consensus;
+pub mod fold;
 pub mod id;
 pub mod lazy_table;
 pub mod ledger;
+pub mod lines;
 pub mod mutation;
 #[cfg(feature = "schemars")]
 mod schema;

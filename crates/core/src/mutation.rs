@@ -51,6 +51,14 @@ pub enum Mutation {
     StandingApprovals,
     /// Section 5, "The last word": the second taking-back is final.
     SecondTakingBack,
+    /// Version 2: a change cites an answer where a requirement asks for one.
+    CitedAnswer,
+    /// Version 2: checks pass on a batch itself. Without this rule, passes on its parts are enough.
+    ChecksOnBatches,
+    /// Version 2: `not_author` holds for whoever proposed the same change before.
+    EarlierAuthors,
+    /// Version 2: a merge looks at each decision since. Without this rule, it looks at the last one.
+    EachDecisionSince,
     /// Section 6: the agreement statement names its round.
     RoundInStatement,
     /// Rule 2: a precommit carries its author's agreement signature. Tests that need only speed

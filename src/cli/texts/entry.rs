@@ -87,6 +87,7 @@ pub fn statement_text(statement: &Statement) -> String {
                 evidence(&s.evidence)
             )
         }
+        Statement::Comment(s) => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),
         Statement::Withdraw(s) => format!("withdraws {}", s.proposal.short()),
         Statement::Prevote(s) => format!("prevotes {} in round {}", s.proposal.short(), s.round),
         Statement::Precommit(s) => {

@@ -2,7 +2,6 @@
 
 pub(super) mod checked_out;
 mod files;
-pub(super) mod fold;
 pub(super) mod hold;
 mod list;
 pub(super) mod lookup;

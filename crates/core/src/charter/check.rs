@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
 use super::{
-    CharterRules, Condition, FORMAT_VERSION, Member, MemberName, RefPattern, Removal, Threshold,
-    limits,
+    CharterRules, Condition, Member, MemberName, RefPattern, Removal, Threshold, Version, Workflow,
+    WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
@@ -19,13 +19,15 @@ pub(super) struct RawCharter {
     pub(super) removed: Vec<Removal>,
     pub(super) rules: CharterRules,
     pub(super) v: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) workflow: Option<Workflow>,
 }
 
 /// The reason why a charter is refused.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CharterError {
     /// The charter has another format version.
-    #[error("format version {0}: this git-quorum knows version {FORMAT_VERSION}")]
+    #[error("format version {0}: this git-quorum knows versions up to {latest}", latest = Version::LATEST.number)]
     Version(u64),
     /// A list is too long.
     #[error("too many {what}: {count}, the limit is {limit}")]
@@ -104,14 +106,14 @@ pub enum CharterError {
     /// The first charter lists removed members.
     #[error("the first charter has no removed members")]
     RemovedAtGenesis,
+    /// The workflow is refused.
+    #[error(transparent)]
+    Workflow(#[from] WorkflowError),
 }
 
 impl RawCharter {
     /// Checks the charter, and returns its threshold.
-    pub(super) fn validate(&self) -> Result<Threshold, CharterError> {
-        if self.v != FORMAT_VERSION {
-            return Err(CharterError::Version(self.v));
-        }
+    pub(super) fn validate(&self, version: Version) -> Result<Threshold, CharterError> {
         self.check_sizes()?;
         self.check_order()?;
         self.check_keys()?;
@@ -119,7 +121,17 @@ impl RawCharter {
         self.check_domains(threshold)?;
         self.check_patience()?;
         self.check_conditions(threshold)?;
+        self.check_workflow(version, threshold)?;
         Ok(threshold)
+    }
+
+    fn check_workflow(&self, version: Version, threshold: Threshold) -> Result<(), WorkflowError> {
+        match (&self.workflow, version.has_workflow) {
+            (Some(workflow), true) => workflow.validate(&self.rules, &self.members, threshold),
+            (Some(_), false) => Err(WorkflowError::NeedsUpgrade),
+            (None, true) => Err(WorkflowError::Form),
+            (None, false) => Ok(()),
+        }
     }
 
     fn check_sizes(&self) -> Result<(), CharterError> {

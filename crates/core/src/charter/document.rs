@@ -7,28 +7,30 @@ use serde_json::Value;
 
 use super::check::RawCharter;
 use super::domains::{concentrated_domain, domain_loads};
+use super::paths::SplitPath;
 use super::{
     CharterError, CharterRules, Condition, DomainLoad, FORMAT_VERSION, Member, MemberName, RefName,
-    RefPattern, Removal, Threshold,
+    RefPattern, Removal, Threshold, Version, Workflow,
 };
 
 /// A charter: members, protected refs and rules.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "RawCharter", into = "RawCharter")]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Charter {
     members: Vec<Member>,
     protect: Vec<RefPattern>,
     removed: Vec<Removal>,
     rules: CharterRules,
     threshold: Threshold,
+    version: Version,
+    workflow: Workflow,
 }
 
 /// A charter in a proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ProposedCharter {
-    /// A charter of this format version.
+    /// A charter that this program can read.
     Known(Box<Charter>),
-    /// A charter of a later format version. This program cannot read it.
+    /// A charter of a later format version than its entry, which this program cannot read.
     Newer {
         /// The format version.
         version: u64,
@@ -41,31 +43,36 @@ impl TryFrom<RawCharter> for Charter {
     type Error = CharterError;
 
     fn try_from(raw: RawCharter) -> Result<Self, CharterError> {
-        let threshold = raw.validate()?;
+        let version = Version::of(raw.v).ok_or(CharterError::Version(raw.v))?;
+        let threshold = raw.validate(version)?;
         Ok(Self {
             members: raw.members,
             protect: raw.protect,
             removed: raw.removed,
             rules: raw.rules,
             threshold,
+            version,
+            workflow: raw.workflow.unwrap_or_default(),
         })
     }
 }
 
 impl From<Charter> for RawCharter {
     fn from(charter: Charter) -> Self {
+        let has_workflow = charter.version.has_workflow || charter.workflow != Workflow::default();
         Self {
             members: charter.members,
             protect: charter.protect,
             removed: charter.removed,
             rules: charter.rules,
-            v: FORMAT_VERSION,
+            v: charter.version.number,
+            workflow: has_workflow.then_some(charter.workflow),
         }
     }
 }
 
 impl Charter {
-    /// Checks the parts of a charter, and returns the charter.
+    /// Checks the parts of a charter, and returns a charter of format version 1.
     pub fn new(
         members: Vec<Member>,
         protect: Vec<RefPattern>,
@@ -78,8 +85,37 @@ impl Charter {
             removed,
             rules,
             v: FORMAT_VERSION,
+            workflow: None,
         };
         raw.try_into()
+    }
+
+    /// Returns this charter with another format version and workflow, if it passes its checks.
+    pub fn with_workflow(self, version: Version, workflow: Workflow) -> Result<Self, CharterError> {
+        RawCharter::from(Self {
+            version,
+            workflow,
+            ..self
+        })
+        .try_into()
+    }
+
+    /// Returns the same charter in the latest format version.
+    pub fn upgraded(&self) -> Self {
+        Self {
+            version: Version::LATEST,
+            ..self.clone()
+        }
+    }
+
+    /// Returns the format version.
+    pub fn version(&self) -> Version {
+        self.version
+    }
+
+    /// Returns the workflow. It is empty if the format version has none.
+    pub fn workflow(&self) -> &Workflow {
+        &self.workflow
     }
 
     /// Returns all members, by name.
@@ -159,9 +195,17 @@ impl Charter {
             .partition(|condition| !condition.paths.is_empty());
         let mut touched: BTreeSet<_> = always.into_iter().map(|c| c.name.clone()).collect();
         if !by_path.is_empty() {
-            let paths = paths()?;
+            let changed = paths()?;
+            let split: Vec<_> = changed
+                .iter()
+                .map(|path| SplitPath::new(path, self.version))
+                .collect();
             for condition in by_path {
-                if paths.iter().any(|path| condition.covers(path)) {
+                if condition
+                    .paths
+                    .iter()
+                    .any(|pattern| pattern.covers_any(&split))
+                {
                     touched.insert(condition.name.clone());
                 }
             }
@@ -172,7 +216,18 @@ impl Charter {
     /// Returns whether requirements and checks of the same names are for the same changes in both
     /// charters. Then a change touches the same ones under both.
     pub fn has_the_scopes_of(&self, other: &Charter) -> bool {
-        have_same_scopes(&self.rules.requirements, &other.rules.requirements)
+        let match_paths_alike = self.version.folds_paths == other.version.folds_paths
+            || self
+                .rules
+                .conditions()
+                .all(|condition| condition.paths.is_empty());
+        match_paths_alike
+            && self.workflow.lines == other.workflow.lines
+            && self
+                .workflow
+                .asking_for_answer()
+                .eq(other.workflow.asking_for_answer())
+            && have_same_scopes(&self.rules.requirements, &other.rules.requirements)
             && have_same_scopes(&self.rules.checks, &other.rules.checks)
     }
 }
@@ -183,6 +238,54 @@ fn have_same_scopes(ours: &[Condition], theirs: &[Condition]) -> bool {
             .iter()
             .zip(theirs)
             .all(|(a, b)| a.is_for_the_same_as(b))
+}
+
+/// The bytes of a snapshot name no fields. So a snapshot has the workflow of every version.
+type StoredCharter = (
+    Vec<Member>,
+    Vec<RefPattern>,
+    Vec<Removal>,
+    CharterRules,
+    u64,
+    Option<Workflow>,
+);
+
+impl Serialize for Charter {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let raw = RawCharter::from(self.clone());
+        if serializer.is_human_readable() {
+            return raw.serialize(serializer);
+        }
+        let stored: StoredCharter = (
+            raw.members,
+            raw.protect,
+            raw.removed,
+            raw.rules,
+            raw.v,
+            raw.workflow,
+        );
+        stored.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Charter {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let raw = if deserializer.is_human_readable() {
+            RawCharter::deserialize(deserializer)?
+        } else {
+            let (members, protect, removed, rules, v, workflow) =
+                StoredCharter::deserialize(deserializer)?;
+            RawCharter {
+                members,
+                protect,
+                removed,
+                rules,
+                v,
+                workflow,
+            }
+        };
+        raw.try_into().map_err(serde::de::Error::custom)
+    }
 }
 
 impl Serialize for ProposedCharter {
@@ -208,11 +311,20 @@ impl<'de> Deserialize<'de> for ProposedCharter {
             return serde_json::from_str(json).map_err(Error::custom);
         }
         let value = Value::deserialize(deserializer)?;
-        let version = value.get("v").and_then(Value::as_u64);
-        if let Some(version) = version.filter(|version| *version > FORMAT_VERSION) {
-            return Ok(Self::Newer { version, value });
+        let read = Charter::deserialize(&value);
+        let version = value
+            .get("v")
+            .and_then(Value::as_u64)
+            .unwrap_or(FORMAT_VERSION);
+        if version <= FORMAT_VERSION {
+            return Ok(Self::Known(Box::new(read.map_err(Error::custom)?)));
         }
-        let charter = Charter::deserialize(value).map_err(Error::custom)?;
-        Ok(Self::Known(Box::new(charter)))
+        // An entry of an older version may hold any object here. It must be written as it was read.
+        if let Ok(charter) = read
+            && serde_json::to_value(&charter).is_ok_and(|written| written == value)
+        {
+            return Ok(Self::Known(Box::new(charter)));
+        }
+        Ok(Self::Newer { version, value })
     }
 }

@@ -16,6 +16,8 @@ mod succession;
 mod tests;
 mod text;
 mod threshold;
+mod version;
+mod workflow;
 
 pub use check::CharterError;
 pub use condition::{Condition, Holders};
@@ -31,11 +33,14 @@ pub use rules::CharterRules;
 pub use succession::SuccessionError;
 pub(crate) use text::parsed;
 pub use threshold::Threshold;
+pub use version::Version;
+pub use workflow::{Step, Workflow, WorkflowError};
 
-/// The format version of this program. Each charter names its own version.
+/// The first format version, which [`Charter::new`] makes. An entry has the version of its
+/// charter: see [`Charter::version`].
 pub const FORMAT_VERSION: u64 = 1;
 
-/// The limits of format version 1. They are part of the format: another limit changes verdicts.
+/// The limits of charters. They are part of the format: another limit changes verdicts.
 pub mod limits {
     /// The members of a charter, voting or not.
     pub const MEMBERS: usize = 128;
@@ -55,6 +60,8 @@ pub mod limits {
     pub const PATTERNS: usize = 64;
     /// The bytes of a pattern of paths.
     pub const PATH_PATTERN_BYTES: usize = 255;
+    /// The bytes of the command of a check.
+    pub const COMMAND_BYTES: usize = 1000;
     /// The longest patience, in seconds.
     pub const PATIENCE_SECONDS: u64 = 600;
 }

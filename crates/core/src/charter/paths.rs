@@ -6,8 +6,10 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::Version;
 use super::limits::PATH_PATTERN_BYTES;
 use super::text::parsed;
+use crate::fold::fold;
 
 /// A pattern of paths, such as `src/crypto/`, `*.lock` or `/docs/**/*.md`.
 ///
@@ -17,8 +19,39 @@ pub struct PathPattern {
     text: String,
     /// The parts that the components of a whole path must match.
     parts: Vec<Part>,
-    /// Whether the pattern names folders only.
-    is_folder: bool,
+}
+
+/// The components of a path, ready to be compared with many patterns.
+pub(super) struct SplitPath<'a> {
+    components: Vec<&'a [u8]>,
+    /// The folded components. `None` if the format version does not fold paths.
+    folded: Option<Vec<Vec<u8>>>,
+    /// Whether folding changes nothing but the case of ASCII letters.
+    is_plain: bool,
+}
+
+impl<'a> SplitPath<'a> {
+    pub(super) fn new(path: &'a [u8], version: Version) -> Self {
+        let components = components(path);
+        let folded = components.iter().map(|name| fold_name(name));
+        Self {
+            folded: version.folds_paths.then(|| folded.collect()),
+            is_plain: is_plain(path),
+            components,
+        }
+    }
+}
+
+fn components(path: &[u8]) -> Vec<&[u8]> {
+    path.split(|byte| *byte == b'/').collect()
+}
+
+fn fold_name(name: &[u8]) -> Vec<u8> {
+    fold(&String::from_utf8_lossy(name)).into_bytes()
+}
+
+fn is_plain(path: &[u8]) -> bool {
+    path.is_ascii() && !components(path).iter().any(|name| name.ends_with(b"."))
 }
 
 /// A part of a pattern.
@@ -59,21 +92,34 @@ impl PathPattern {
     /// Returns whether the pattern covers the path of a file. A pattern that matches a folder
     /// covers everything in the folder.
     pub fn covers(&self, path: &[u8]) -> bool {
-        let components: Vec<&[u8]> = path.split(|byte| *byte == b'/').collect();
-        if !self.is_folder && parts_match(&self.parts, &components) {
-            return true;
+        parts_match(&self.parts, &components(path))
+    }
+
+    /// Returns whether the pattern covers one of the paths, as it is or folded.
+    pub(super) fn covers_any(&self, paths: &[SplitPath<'_>]) -> bool {
+        let folded_parts: Vec<_> = self.parts.iter().map(Part::folded).collect();
+        let is_plain = is_plain(self.text.as_bytes());
+        for path in paths {
+            if parts_match(&self.parts, &path.components) {
+                return true;
+            }
+            if let Some(folded) = &path.folded
+                && !(is_plain && path.is_plain)
+                && parts_match(&folded_parts, folded)
+            {
+                return true;
+            }
         }
-        let in_folder = [self.parts.as_slice(), &Part::below()].concat();
-        parts_match(&in_folder, &components)
+        false
     }
 }
 
-fn parts_match(parts: &[Part], components: &[&[u8]]) -> bool {
+fn parts_match(parts: &[Part], components: &[impl AsRef<[u8]>]) -> bool {
     wildcard(
         parts,
         components,
         |part| *part == Part::AnyDepth,
-        |part, name| part.matches(name),
+        |part, name| part.matches(name.as_ref()),
     )
 }
 
@@ -81,6 +127,13 @@ impl Part {
     /// Returns the parts that match everything in a folder, and not the folder itself.
     fn below() -> [Part; 2] {
         [Part::Name(b"*".to_vec()), Part::AnyDepth]
+    }
+
+    fn folded(&self) -> Self {
+        match self {
+            Part::AnyDepth => Part::AnyDepth,
+            Part::Name(name) => Part::Name(fold_name(name)),
+        }
     }
 
     fn matches(&self, name: &[u8]) -> bool {
@@ -164,10 +217,15 @@ impl FromStr for PathPattern {
             parts.pop();
             parts.extend(Part::below());
         }
+        // A pattern that matches a folder covers everything in it.
+        if text.ends_with('/') {
+            parts.extend(Part::below());
+        } else {
+            parts.push(Part::AnyDepth);
+        }
         Ok(Self {
             text: text.to_owned(),
             parts,
-            is_folder: text.ends_with('/'),
         })
     }
 }

@@ -22,6 +22,9 @@ pub enum SuccessionError {
     /// The list of removed members names somebody who was no member.
     #[error("{0} is listed as removed but was no member")]
     WasNoMember(MemberName),
+    /// The format version goes down, or goes up together with other changes.
+    #[error("the format version only goes up, in a change of its own")]
+    Version,
 }
 
 impl Charter {
@@ -36,6 +39,9 @@ impl Charter {
 
     /// Checks that this charter may follow `before`.
     pub fn check_follows(&self, before: &Charter) -> Result<(), SuccessionError> {
+        if self.version() != before.version() && *self != before.upgraded() {
+            return Err(SuccessionError::Version);
+        }
         for removal in before.removed() {
             if !self.removed().contains(removal) {
                 return Err(SuccessionError::RemovalChanged(removal.name.clone()));

@@ -2,12 +2,13 @@
 //! section 2). The quorum must approve it, and so must whoever the charter requires for such a
 //! change. The charter's checks must have passed.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
 use super::casts::Casts;
 use super::tally::{Proposal, Tally};
+use super::weakened::version_in_force;
 use super::words::Support;
 use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::id::EntryId;
@@ -60,14 +61,12 @@ impl Tally {
         charter: EntryId,
         proposal: &'a Proposal,
     ) -> Option<Conditions<'a>> {
-        let made_under = self.dag.charter(proposal.charter);
-        let author = made_under.and_then(|node| node.charter.member(&proposal.proposer));
         Some(Conditions {
             tally: self,
             charter,
             electorate: &self.dag.charter(charter)?.charter,
             proposal,
-            author: author.map(|author| &author.domain),
+            author: self.author_domain(proposal),
             must_stand: false,
         })
     }
@@ -116,12 +115,7 @@ impl<'a> Conditions<'a> {
     /// Returns whether all conditions are met, apart from those of the kind `left_out`.
     fn are_met_without(&self, left_out: Option<ConditionKind>, at: Option<Place>) -> bool {
         if self.is_batch() {
-            let Some(parts) = self.parts() else {
-                return false;
-            };
-            let mut parts = parts.iter();
-            return self.electorate.rules().carry_over
-                && parts.all(|part| part.are_met_without(left_out, at));
+            return self.are_met_by_batch(left_out, at);
         }
         let Some(touched) = self.touched() else {
             return false;
@@ -130,6 +124,46 @@ impl<'a> Conditions<'a> {
         self.can_be_met()
             && self.approvers(at).len() >= self.electorate.threshold().q
             && asked.all(|touched| Some(touched.kind) == left_out || self.is_met(touched, at))
+    }
+
+    fn are_met_by_batch(&self, left_out: Option<ConditionKind>, at: Option<Place>) -> bool {
+        let Some(parts) = self.parts() else {
+            return false;
+        };
+        if !self.electorate.rules().carry_over {
+            return false;
+        }
+        if !self.checks_batches() {
+            return parts.iter().all(|part| part.are_met_without(left_out, at));
+        }
+        let checks = Some(ConditionKind::Check);
+        self.can_be_met()
+            && parts.iter().all(|part| part.are_met_without(checks, at))
+            && (left_out == checks
+                || self
+                    .checks_of_batch()
+                    .into_iter()
+                    .all(|check| self.is_met(check, at)))
+    }
+
+    /// Returns whether checks must pass on a batch itself, and not on its parts.
+    pub(super) fn checks_batches(&self) -> bool {
+        version_in_force(self.electorate).checks_batches
+    }
+
+    /// Returns the checks that a batch or one of its parts touches, by name.
+    pub(super) fn checks_of_batch(&self) -> Vec<Touched<'a>> {
+        let id = self.proposal.id;
+        let ids = self.tally.parts(id).iter().chain([&id]);
+        let contents: Vec<_> = ids.filter_map(|id| self.tally.content_of(*id)).collect();
+        let mut checks = Vec::new();
+        for condition in &self.electorate.rules().checks {
+            if contents.iter().any(|content| touches(*content, condition)) {
+                let kind = ConditionKind::Check;
+                checks.push(Touched { kind, condition });
+            }
+        }
+        checks
     }
 
     pub(super) fn is_batch(&self) -> bool {
@@ -155,10 +189,16 @@ impl<'a> Conditions<'a> {
     /// under which it was made. If another charter has others, or has them for other paths, the
     /// names say nothing. So nobody can evade a new requirement with an old proposal.
     pub fn can_be_met(&self) -> bool {
-        if self.is_batch() {
-            let parts = self.parts();
-            return parts.is_some_and(|parts| parts.iter().all(Self::can_be_met));
+        if !self.is_batch() {
+            return self.has_same_scopes();
         }
+        let Some(parts) = self.parts() else {
+            return false;
+        };
+        parts.iter().all(Self::can_be_met) && (!self.checks_batches() || self.has_same_scopes())
+    }
+
+    fn has_same_scopes(&self) -> bool {
         if self.proposal.charter == self.charter {
             return true;
         }
@@ -175,7 +215,7 @@ impl<'a> Conditions<'a> {
             return of_parts.min_by_key(BTreeSet::len).unwrap_or_default();
         }
         let mut approvers = BTreeSet::new();
-        for member in self.known(self.approvals(), at, |member| member.vote) {
+        for member in self.known(self.approvals(), at, None) {
             let stands = !self.must_stand || self.approval_by(member).stands();
             if stands && self.counts_for_quorum(member) {
                 approvers.insert(&member.name);
@@ -211,6 +251,21 @@ impl<'a> Conditions<'a> {
     /// Returns whether the member's approval or report counts for the condition.
     pub(super) fn is_holder(&self, touched: Touched<'_>, member: &Member) -> bool {
         touched.condition.accepts(member, self.author)
+    }
+
+    /// Returns whether the condition leaves out what the member says at `at`, because its fault
+    /// domain proposed the same change before. `None` stands for the member's next statement.
+    pub(super) fn is_earlier_author(
+        &self,
+        condition: &Condition,
+        member: &Member,
+        at: Option<Place>,
+    ) -> bool {
+        condition.not_author
+            && version_in_force(self.electorate).knows_earlier_authors
+            && self
+                .tally
+                .is_earlier_author(&member.domain, self.proposal, at)
     }
 
     /// Returns the requirements and checks that the proposal touches. Returns `None` if the charter
@@ -256,7 +311,7 @@ impl<'a> Conditions<'a> {
             ConditionKind::Check => self.passes(&condition.name),
             ConditionKind::Quorum | ConditionKind::Requirement => self.approvals(),
         };
-        let mut members = self.known(casts, at, |member| condition.by.include(member));
+        let mut members = self.known(casts, at, Some(condition));
         members.retain(|member| {
             let stands = !self.must_stand || self.support_by(touched, member).stands();
             stands && self.is_holder(touched, member)
@@ -323,32 +378,38 @@ impl<'a> Conditions<'a> {
     }
 
     /// Returns the members behind the approvals or passes that are known to the statement at `at`.
-    /// Leaves out those that were not `able` under the charter of their approval. Returns each
-    /// member once, as the charter has it now.
+    /// Leaves out those that were no holders of the condition when they spoke. `None` stands for
+    /// the quorum. Returns each member once, as the charter has it now.
     fn known(
         &self,
         casts: Vec<CastsFor<'a>>,
         at: Option<Place>,
-        able: impl Fn(&Member) -> bool,
+        condition: Option<&Condition>,
     ) -> Vec<&'a Member> {
-        let mut names = BTreeSet::new();
+        let mut members = BTreeMap::new();
         for given in casts {
             for name in given.casts.supporters(given.version) {
-                let is_known = match at {
-                    Some(at) => given.casts.is_raised(&self.tally.dag, name, at, |version| {
-                        version == given.version
-                    }),
-                    None => true,
+                let (Some(then), Some(now)) =
+                    (given.charter.member(name), self.electorate.member(name))
+                else {
+                    continue;
                 };
-                if is_known && given.charter.member(name).is_some_and(&able) {
-                    names.insert(name);
+                let counts =
+                    given
+                        .casts
+                        .is_cast_at(&self.tally.dag, name, at, |place| match condition {
+                            None => then.vote,
+                            Some(condition) => {
+                                condition.by.include(then)
+                                    && !self.is_earlier_author(condition, now, Some(place))
+                            }
+                        });
+                if counts {
+                    members.insert(name, now);
                 }
             }
         }
-        let members = names.into_iter();
-        members
-            .filter_map(|name| self.electorate.member(name))
-            .collect()
+        members.into_values().collect()
     }
 }
 

@@ -36,6 +36,10 @@ impl<'a> Admission<'a> {
         let Some(in_force) = dag.charter(self.tally.charter_in_force()) else {
             return true;
         };
+        // No entry of the version in force could build on it.
+        if dag.version(dag.entry(index).charter) > in_force.charter.version() {
+            return false;
+        }
         let removed = in_force.charter.removed();
         if !removed.iter().any(|removal| removal.name == *author) {
             return true;

@@ -6,6 +6,7 @@
 use serde_json::{Value, json};
 
 use super::tally::{Proposal, Tally};
+use crate::charter::Version;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Content, Round, to_canonical};
 use crate::mutation::Mutation;
@@ -34,7 +35,13 @@ pub fn agreement_statement(
     });
     let mut subjects =
         vec![json!({"digest": {"sha256": proposal}, "name": format!("proposal/{proposal}")})];
-    describe(tally, proposed, &mut predicate, &mut subjects)?;
+    describe(
+        tally,
+        proposed,
+        electorate.charter.version(),
+        &mut predicate,
+        &mut subjects,
+    )?;
     let statement = json!({
         "_type": "https://in-toto.io/Statement/v1",
         "predicate": predicate,
@@ -50,13 +57,20 @@ pub fn agreement_statement(
 fn describe(
     tally: &Tally,
     proposed: &Proposal,
+    version: Version,
     predicate: &mut Value,
     subjects: &mut Vec<Value>,
 ) -> Option<()> {
     let added = match tally.content(proposed) {
         Content::Ref(change) => {
             if let Some(to) = change.to {
-                subjects.push(json!({"digest": {"gitCommit": to}, "name": change.name}));
+                let may_be_tag = !change.name.as_str().starts_with("refs/heads/");
+                let digest = if version.names_tags && may_be_tag {
+                    json!({"gitCommit": to, "gitTag": to})
+                } else {
+                    json!({"gitCommit": to})
+                };
+                subjects.push(json!({"digest": digest, "name": change.name}));
             }
             json!({
                 "change": change.change,

@@ -47,7 +47,7 @@ impl Tally {
             if has_lost_its_slot
                 && let Some(change) = self.content(proposal).as_ref_change()
                 && !change.is_renewal_or_batch()
-                && !touches_check(&node.charter, change)
+                && can_be_checked_in_batch(&node.charter, change)
                 && self.slot_for_renewal(proposal.id).as_ref() == Some(slot)
                 && self.is_reviewed(proposal.id)
             {
@@ -185,7 +185,7 @@ impl Tally {
             && part.root == root
             && !change.is_renewal_or_batch()
             && is_plain_move(change)
-            && !touches_check(charter, change)
+            && can_be_checked_in_batch(charter, change)
             && !self.rests_on_old_answers(change, Some(at))
             && part.slot != *slot
             && self.is_reached(slot, part)
@@ -207,9 +207,9 @@ impl Tally {
     }
 }
 
-/// Returns whether a change touches a check of the charter. A check that passed on one part says
+/// Returns whether a batch gets all checks that a change needs. A check that passed on one part says
 /// nothing about all parts together.
-fn touches_check(charter: &Charter, change: &RefProposal) -> bool {
+fn can_be_checked_in_batch(charter: &Charter, change: &RefProposal) -> bool {
     let mut checks = charter.rules().checks.iter();
-    checks.any(|check| change.touches.contains(&check.name))
+    charter.version().checks_batches || !checks.any(|check| change.touches.contains(&check.name))
 }

@@ -77,6 +77,24 @@ impl Casts {
             .is_some_and(|marks| dag.knows(at, marks, |(proposal, _)| wanted(*proposal)))
     }
 
+    /// Returns whether the statement at `at` knows a vote or approval of the member at a place that
+    /// `wanted` accepts. If `at` is `None`, all of them are known.
+    pub(super) fn is_cast_at(
+        &self,
+        dag: &Dag,
+        member: &MemberName,
+        at: Option<Place>,
+        wanted: impl Fn(Place) -> bool,
+    ) -> bool {
+        let Some(marks) = self.by_member.get(member) else {
+            return false;
+        };
+        match at {
+            Some(at) => dag.knows(at, marks, |(_, place)| wanted(*place)),
+            None => marks.iter().any(|(_, place)| wanted(*place)),
+        }
+    }
+
     /// Returns the members with any vote or approval.
     pub(super) fn members(&self) -> impl Iterator<Item = &MemberName> {
         self.by_member.keys()

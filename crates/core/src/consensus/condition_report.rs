@@ -30,7 +30,7 @@ pub struct ConditionReport {
 
 impl Conditions<'_> {
     /// Returns the report on each condition: the quorum, then requirements and checks by name. For
-    /// a batch, each report is about the part that has the least.
+    /// a batch, each report on approvals is about the part that has the least.
     pub(super) fn reports(&self) -> Vec<ConditionReport> {
         if !self.is_batch() {
             let mut reports = vec![self.quorum_report()];
@@ -48,7 +48,14 @@ impl Conditions<'_> {
                 *known = report;
             }
         }
-        least.into_values().collect()
+        let mut reports: Vec<_> = least.into_values().collect();
+        if self.checks_batches() {
+            reports.retain(|report| report.kind != ConditionKind::Check);
+            for check in self.checks_of_batch() {
+                reports.push(self.report(check));
+            }
+        }
+        reports
     }
 
     fn quorum_report(&self) -> ConditionReport {
@@ -77,8 +84,9 @@ impl Conditions<'_> {
         let domains: BTreeSet<_> = satisfying.iter().map(|member| &member.domain).collect();
         let mut missing = BTreeSet::new();
         for member in self.electorate.members() {
-            let may_help =
-                self.is_holder(touched, member) && !self.support_by(touched, member).is_over();
+            let may_help = self.is_holder(touched, member)
+                && !self.is_earlier_author(touched.condition, member, None)
+                && !self.support_by(touched, member).is_over();
             if may_help && !domains.contains(&member.domain) {
                 missing.insert(member.name.clone());
             }

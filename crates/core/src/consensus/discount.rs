@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::charter::SuccessionError;
+use crate::charter::{MemberName, SuccessionError};
 use crate::id::EntryId;
 use crate::ledger::Round;
 
@@ -55,6 +55,8 @@ discounts! {
     "BASE_NOT_DECIDED" BaseNotDecided,
     /// The cited answer that is not decided.
     "ANSWER_NOT_DECIDED" AnswerNotDecided(EntryId),
+    /// The requirement that asks for an answer.
+    "NO_ANSWER_CITED" NoAnswerCited(MemberName),
     "NOT_A_RENEWAL" NotARenewal,
     "NOT_A_BATCH" NotABatch,
     "NOT_A_SUCCESSOR" NotASuccessor(SuccessionError),

@@ -37,7 +37,7 @@ impl Draft {
             parents: parents.iter().map(|p| tally.dag.entry(*p).id).collect(),
             seq: u64::MAX,
             statements: Vec::new(),
-            v: crate::charter::FORMAT_VERSION,
+            v: tally.dag.version(charter).number,
         };
         let entry = tally.draft(payload, parents);
         Self {

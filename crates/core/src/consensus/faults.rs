@@ -89,6 +89,7 @@ impl FaultKind {
             Code::CharterNotDecided => return None,
             Code::UnknownQuestion
             | Code::AnswerNotDecided
+            | Code::NoAnswerCited
             | Code::NotARenewal
             | Code::NotABatch
             | Code::NotASuccessor

@@ -8,7 +8,7 @@ use super::tally::{Proposal, Tally};
 use super::weakened::in_force;
 use crate::charter::{Charter, ProposedCharter};
 use crate::id::EntryId;
-use crate::ledger::{CharterProposal, CheckReport, Content, Place, Statement};
+use crate::ledger::{CharterProposal, CheckReport, Content, Place, RefProposal, Statement};
 
 impl Tally {
     /// Returns the valid proposal with this id, if it is among the ancestors of `at`. Returns
@@ -51,6 +51,7 @@ impl Tally {
             Content::Ref(change) => {
                 self.check_chain(&slot, root, at)?;
                 self.check_cited_answers(change, at)?;
+                in_force(check_answer_is_cited(electorate, change))?;
                 in_force(self.check_renewal(change, (&slot, root), at))?;
                 in_force(self.check_batch(change, (&slot, root), at))?;
             }
@@ -103,7 +104,7 @@ impl Tally {
         Ok(())
     }
 
-    /// Checks what every review needs: its charter is decided, and its proposal is valid and known.
+    /// Checks a review or comment: its charter is decided, and its proposal is valid and known.
     pub(super) fn judge_review(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
         self.electorate(self.dag.entry(at.entry).charter, at)?;
         self.known_proposal(proposal, at).map(|_| ())
@@ -147,10 +148,24 @@ impl Tally {
     }
 }
 
+/// Checks that a change cites an answer if a requirement that it touches asks for one.
+fn check_answer_is_cited(electorate: &Charter, change: &RefProposal) -> Result<(), Discount> {
+    if change.is_batch() || !change.because.is_empty() {
+        return Ok(());
+    }
+    let mut asking = electorate.workflow().asking_for_answer();
+    match asking.find(|name| change.touches.contains(name)) {
+        Some(name) => Err(Discount::NoAnswerCited(name.clone())),
+        None => Ok(()),
+    }
+}
+
 /// Checks that a proposed charter may follow the charter under which it is proposed. A charter of a
-/// newer format version cannot be checked.
+/// newer format version is not checked: a program of the entry's version could not check it.
 fn check_charter_proposal(electorate: &Charter, change: &CharterProposal) -> Result<(), Discount> {
-    if let ProposedCharter::Known(next) = &change.charter {
+    if let ProposedCharter::Known(next) = &change.charter
+        && next.version() <= electorate.version()
+    {
         next.check_follows(electorate)
             .map_err(Discount::NotASuccessor)?;
     }

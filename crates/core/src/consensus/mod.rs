@@ -5,6 +5,7 @@
 mod acceptance;
 mod admission;
 mod agreement;
+mod authors;
 mod batch;
 mod case;
 mod casts;

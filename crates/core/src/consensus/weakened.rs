@@ -8,6 +8,7 @@ use super::discount::Discount;
 use super::hand_over::Inheritance;
 use super::slot::Slot;
 use super::tally::Tally;
+use crate::charter::{Charter, Version};
 use crate::id::EntryId;
 use crate::ledger::{Place, Round};
 use crate::mutation::Mutation;
@@ -19,6 +20,7 @@ pub(super) fn in_force(verdict: Result<(), Discount>) -> Result<(), Discount> {
     };
     let rule = match discount {
         Discount::NotARenewal | Discount::NotABatch => Mutation::Carrying,
+        Discount::NoAnswerCited(_) => Mutation::CitedAnswer,
         Discount::Frozen => Mutation::Freeze,
         Discount::RoundWentBack { .. } => Mutation::MonotoneRounds,
         Discount::SecondVote => Mutation::OneVoteARound,
@@ -30,6 +32,14 @@ pub(super) fn in_force(verdict: Result<(), Discount>) -> Result<(), Discount> {
         _ => return verdict,
     };
     if rule.is_active() { Ok(()) } else { verdict }
+}
+
+/// Returns what a charter's format version allows, without what a test has taken away.
+pub(super) fn version_in_force(charter: &Charter) -> Version {
+    let mut version = charter.version();
+    version.checks_batches &= !Mutation::ChecksOnBatches.is_active();
+    version.knows_earlier_authors &= !Mutation::EarlierAuthors.is_active();
+    version
 }
 
 /// Returns the verdict on a lock, unless a test lets fewer or other prevotes release it.

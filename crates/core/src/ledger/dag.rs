@@ -16,7 +16,7 @@ use super::charter_tree::{CharterNode, CharterTree};
 use super::entry::Payload;
 use super::place::EntryIndex;
 use super::statement::{Content, Statement};
-use crate::charter::MemberName;
+use crate::charter::{MemberName, Version};
 use crate::id::{EntryId, ObjectFormat, Oid};
 use crate::lazy_table::{LazyList, LazyMap, TableReader, TableWriter};
 
@@ -298,6 +298,13 @@ impl Dag {
     /// Returns the charter with this id. Returns `None` if it could not follow its base.
     pub fn charter(&self, id: EntryId) -> Option<&CharterNode> {
         self.charters.get(id)
+    }
+
+    /// Returns the format version of a charter, and of the entries under it. Returns the first
+    /// version if the charter is not known.
+    pub fn version(&self, charter: EntryId) -> Version {
+        self.charter(charter)
+            .map_or(Version::ONE, |node| node.charter.version())
     }
 
     /// Returns a charter and all charters before it, up to the first one.

@@ -12,7 +12,7 @@ use super::reject::{Reject, RejectReason};
 use super::sshsig::armour;
 use super::statement::{Content, Statement};
 use super::succession::Succession;
-use crate::charter::{Charter, MemberName, PublicKey};
+use crate::charter::{Charter, MemberName, PublicKey, Version};
 use crate::id::{EntryId, LedgerNonce, ObjectFormat, Oid};
 
 /// The payload of an entry. In JSON it is an object whose `type` is `entry`.
@@ -66,6 +66,19 @@ impl Body {
         match self {
             Self::Genesis(genesis) => &genesis.member,
             Self::Entry(payload) => &payload.member,
+        }
+    }
+
+    /// Returns whether the format version is known, and has everything that the payload has.
+    pub(super) fn fits_its_version(&self) -> bool {
+        match self {
+            Self::Genesis(genesis) => genesis.v == genesis.charter.version().number,
+            Self::Entry(payload) => Version::of(payload.v).is_some_and(|version| {
+                payload
+                    .statements
+                    .iter()
+                    .all(|statement| statement.exists_in(version))
+            }),
         }
     }
 

@@ -108,6 +108,10 @@ impl Dag {
                 let found = format!("commit {oid}");
                 return Err(RejectReason::BadParent.because(found));
             };
+            if self.version(self.entry(parent).charter).number > payload.v {
+                let found = format!("commit {oid} has a later format version");
+                return Err(RejectReason::BadParent.because(found));
+            }
             if self.entry(parent).id != *id {
                 let found = format!("commit {oid} is not entry {id}");
                 return Err(RejectReason::ParentMismatch.because(found));
@@ -162,16 +166,15 @@ impl Dag {
         own_parents: &[&Entry],
     ) -> Result<(), Reject> {
         let id = payload.charter;
-        let node = match self.charter(id) {
-            Some(node)
-                if parents
-                    .iter()
-                    .any(|parent| self.reaches(node.entry, *parent)) =>
-            {
-                node
-            }
-            _ => return Err(RejectReason::UnknownCharter.because(id.to_string())),
+        let Some(node) = self.charter(id) else {
+            return Err(RejectReason::UnknownCharter.because(id.to_string()));
         };
+        let is_known = parents
+            .iter()
+            .any(|parent| self.reaches(node.entry, *parent));
+        if !is_known || node.charter.version().number != payload.v {
+            return Err(RejectReason::UnknownCharter.because(id.to_string()));
+        }
         for parent in own_parents {
             if !self.charters.has_in_lineage(id, parent.charter) {
                 let found = format!("entry {}", parent.id);

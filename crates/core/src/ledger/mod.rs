@@ -38,12 +38,12 @@ pub use reject::{Reject, RejectReason};
 pub use round::Round;
 pub use sshsig::{armour, signed_data, unarmour};
 pub use statement::{
-    AnswerProposal, Ask, CharterProposal, CheckReport, Content, Phase, Precommit, Prevote,
+    AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content, Phase, Precommit, Prevote,
     RefProposal, Review, Statement, Verdict, VoteStatement, Withdraw,
 };
 pub use succession::{LastDecision, Succession};
 
-/// The limits of format version 1. They are part of the format: another limit changes verdicts.
+/// The limits of entries. They are part of the format: another limit changes verdicts.
 pub mod limits {
     /// The bytes of an entry.
     pub const ENTRY_BYTES: usize = 262_144;

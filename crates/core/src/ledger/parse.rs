@@ -13,7 +13,7 @@ use super::entry::{
 use super::limits;
 use super::reject::{Reject, RejectReason};
 use super::sshsig::{signed_data, unarmour};
-use crate::charter::{FORMAT_VERSION, MemberName, PublicKey};
+use crate::charter::{MemberName, PublicKey, Version};
 use crate::id::{EntryId, ObjectFormat, Oid};
 
 /// Bytes that have the form of an entry. Neither their place in a ledger nor their signature is
@@ -289,7 +289,7 @@ fn time_of(author: &str) -> Option<u64> {
 fn parse_body(json: &str) -> Result<Body, Reject> {
     if let Ok(body) = serde_json::from_str::<Body>(json)
         && let Ok(value) = serde_json::to_value(&body)
-        && value.get("v").and_then(Value::as_u64) == Some(FORMAT_VERSION)
+        && body.fits_its_version()
         && is_canonical(json, &value)
     {
         return Ok(body);
@@ -305,7 +305,7 @@ fn why_invalid(json: &str) -> Reject {
         Err(error) => return bad_json(error),
     };
     match value.get("v").and_then(Value::as_u64) {
-        Some(FORMAT_VERSION) => {}
+        Some(known) if Version::of(known).is_some() => {}
         Some(other) => {
             let found = format!("version {other}");
             return RejectReason::UnknownVersion.because(found);

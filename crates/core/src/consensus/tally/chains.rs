@@ -167,7 +167,9 @@ impl Tally {
             .filter(|id| self.is_decided(**id))
             .find_map(|id| match &self.charter_change(*id)?.charter {
                 ProposedCharter::Newer { version, .. } => Some(*version),
-                ProposedCharter::Known(_) => None,
+                ProposedCharter::Known(_) if self.dag.charter(*id).is_some() => None,
+                // It changes more than the version, so it is no upgrade.
+                ProposedCharter::Known(charter) => Some(charter.version().number),
             })
     }
 }

@@ -15,7 +15,7 @@ use super::casts::Casts;
 use super::slot::{Slot, Subject};
 use super::words::Words;
 use crate::charter::{MemberName, RefName};
-use crate::id::{EntryId, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::lazy_table::{
     LazyList, LazyMap, Stored, TableReader, TableWriter, read_whole, write_whole,
 };
@@ -78,6 +78,10 @@ tally! {
     pub(super) renewals: LazyMap<EntryId, BTreeSet<EntryId>>,
     /// The valid batches that carry each proposal.
     pub(super) batches: LazyMap<EntryId, BTreeSet<EntryId>>,
+    /// Where members of each fault domain proposed each change first.
+    pub(super) authors: LazyMap<(Digest, MemberName), Marks<Place>>,
+    /// The valid comments on each proposal, in the order of insertion.
+    comments: LazyMap<EntryId, Vec<Place>>,
     broken: BTreeSet<Slot>,
     /// The approvals that count, by charter and proposal.
     pub(super) approvals: LazyMap<(EntryId, EntryId), Casts>,

@@ -9,7 +9,7 @@ use super::items::Proposal;
 use crate::charter::{MemberName, RefName};
 use crate::consensus::slot::{Slot, Subject};
 use crate::id::EntryId;
-use crate::ledger::{CharterProposal, Content, EntryIndex, RefProposal, Statement};
+use crate::ledger::{CharterProposal, Comment, Content, Entry, EntryIndex, RefProposal, Statement};
 
 /// A member's last report on a check of a proposal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -147,6 +147,19 @@ impl Tally {
             }
         }
         results
+    }
+
+    /// Returns the valid comments on one version of a proposal, each with its entry, in the order of
+    /// insertion.
+    pub fn comments(&self, proposal: EntryId) -> Vec<(&Entry, &Comment)> {
+        let mut comments = Vec::new();
+        for place in self.comments.get(&proposal).into_iter().flatten() {
+            let entry = self.dag.entry(place.entry);
+            if let Some(Statement::Comment(comment)) = entry.statements.get(place.statement) {
+                comments.push((entry, comment));
+            }
+        }
+        comments
     }
 
     /// Returns the entries that review or check a proposal, whether or not that counts, in the

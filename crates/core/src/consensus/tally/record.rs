@@ -99,6 +99,11 @@ impl Tally {
                 self.record_judging(report.proposal, place.entry);
                 self.record_check(&report, place)
             }
+            Statement::Comment(comment) => {
+                self.judge_review(comment.proposal, place)?;
+                self.comments.or_default(comment.proposal).push(place);
+                Ok(())
+            }
             Statement::Withdraw(withdraw) => self.record_withdrawal(withdraw.proposal, place),
             Statement::Prevote(vote) => {
                 let verdict = self.judge_prevote(&vote, place);
@@ -128,6 +133,7 @@ impl Tally {
         let (id, seq) = (proposal.id, self.dag.entry(place.entry).seq);
         let key = (proposal.proposer.clone(), seq, id);
         self.by_proposer.insert(key, ());
+        self.record_author(&proposal);
         self.proposals.insert(id, proposal);
         self.unsettled.insert(id);
         self.settle(id);

@@ -1,6 +1,7 @@
 //! What every statement kind provides.
 
 use super::vote::VoteStatement;
+use crate::charter::Version;
 use crate::id::EntryId;
 use crate::ledger::reject::Reject;
 
@@ -9,6 +10,11 @@ pub(super) trait Form {
     /// Returns the words of the commit's subject line for this statement. The words are ASCII and
     /// contain no free text.
     fn subject_words(&self) -> String;
+
+    /// Returns whether an entry of this format version can have the statement.
+    fn exists_in(&self, _: Version) -> bool {
+        true
+    }
 
     /// Checks texts, counts and values, and that the statement does not contradict itself.
     fn check_form(&self) -> Result<(), Reject> {

@@ -4,6 +4,7 @@
 
 mod ask;
 mod check;
+mod comment;
 mod content;
 mod form;
 mod precommit;
@@ -20,11 +21,13 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::reject::Reject;
 use super::round::Round;
+use crate::charter::Version;
 use crate::id::{EntryId, Oid};
 use form::Form;
 
 pub use ask::Ask;
 pub use check::CheckReport;
+pub use comment::Comment;
 pub use content::Content;
 pub use precommit::Precommit;
 pub use prevote::Prevote;
@@ -94,12 +97,19 @@ statement_kinds! {
     Prevote(Prevote),
     /// Casts a vote of the second phase.
     Precommit(Precommit),
+    /// Says something about a proposal, without a verdict.
+    Comment(Comment),
 }
 
 impl Statement {
     /// Returns the words of the commit's subject line for this statement.
     pub(super) fn subject_words(&self) -> String {
         self.form().subject_words()
+    }
+
+    /// Returns whether an entry of this format version can have the statement.
+    pub(super) fn exists_in(&self, version: Version) -> bool {
+        self.form().exists_in(version)
     }
 
     /// Checks texts, counts and values, and that the statement does not contradict itself.
@@ -134,6 +144,7 @@ impl Statement {
             | Self::Review(_)
             | Self::Check(_)
             | Self::Withdraw(_)
+            | Self::Comment(_)
             | Self::Prevote(_)
             | Self::Precommit(_) => None,
         }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::form::Form;
 use super::text::{check_text, check_title};
-use crate::charter::ProposedCharter;
+use crate::charter::{ProposedCharter, Version};
 use crate::id::EntryId;
 use crate::ledger::reject::Reject;
 
@@ -25,6 +25,13 @@ pub struct CharterProposal {
 impl Form for CharterProposal {
     fn subject_words(&self) -> String {
         "propose charter".to_owned()
+    }
+
+    fn exists_in(&self, of_entry: Version) -> bool {
+        match self.charter {
+            ProposedCharter::Known(_) => true,
+            ProposedCharter::Newer { version, .. } => version > of_entry.number,
+        }
     }
 
     fn check_form(&self) -> Result<(), Reject> {

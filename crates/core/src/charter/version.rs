@@ -1,0 +1,59 @@
+//! Format versions (`ledger-spec/version-2.md`). Only this file knows what a version number means.
+//! A rule asks for a property of the version, never for its number.
+
+/// A format version that this program knows, and what it allows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub struct Version {
+    /// The `v` of charters and entries.
+    pub number: u64,
+    /// Whether a charter has a workflow.
+    pub has_workflow: bool,
+    /// Whether an entry may have comments.
+    pub has_comments: bool,
+    /// Whether checks run on a batch. Otherwise no part of a batch may touch a check.
+    pub checks_batches: bool,
+    /// Whether `not_author` also holds for whoever proposed the same change before.
+    pub knows_earlier_authors: bool,
+    /// Whether patterns of requirements and checks also cover folded paths.
+    pub folds_paths: bool,
+    /// Whether agreement statements name a value that may be a tag as one.
+    pub names_tags: bool,
+}
+
+impl Version {
+    /// The first version.
+    pub const ONE: Self = Self {
+        number: 1,
+        has_workflow: false,
+        has_comments: false,
+        checks_batches: false,
+        knows_earlier_authors: false,
+        folds_paths: false,
+        names_tags: false,
+    };
+
+    /// The version that merges lines.
+    pub const TWO: Self = Self {
+        number: 2,
+        has_workflow: true,
+        has_comments: true,
+        checks_batches: true,
+        knows_earlier_authors: true,
+        folds_paths: true,
+        names_tags: true,
+    };
+
+    /// The version of new ledgers.
+    pub const LATEST: Self = Self::TWO;
+
+    /// All known versions, the oldest first.
+    pub const ALL: [Self; 2] = [Self::ONE, Self::TWO];
+
+    /// Returns the version with this number. Returns `None` if this program does not know it.
+    pub fn of(number: u64) -> Option<Self> {
+        Self::ALL
+            .into_iter()
+            .find(|version| version.number == number)
+    }
+}

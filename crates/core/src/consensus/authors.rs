@@ -1,0 +1,61 @@
+//! Authors of a change: its proposer, and whoever proposed the same change before
+//! (`ledger-spec/version-2.md`, section 5).
+
+use super::renewal::is_plain_move;
+use super::tally::{Proposal, Tally};
+use crate::charter::MemberName;
+use crate::id::Digest;
+use crate::ledger::Place;
+
+impl Tally {
+    /// Returns the fault domain of the proposer, as the proposal's own charter has it.
+    pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&MemberName> {
+        let charter = &self.dag.charter(proposal.charter)?.charter;
+        Some(&charter.member(&proposal.proposer)?.domain)
+    }
+
+    /// Notes that the proposer's fault domain has proposed this change.
+    pub(super) fn record_author(&mut self, proposal: &Proposal) {
+        let Some(change) = self.content(proposal).as_ref_change() else {
+            return;
+        };
+        let is_empty = change.change == Digest::of(b"");
+        if is_empty || !is_plain_move(change) || change.is_renewal_or_batch() {
+            return;
+        }
+        let Some(domain) = self.author_domain(proposal) else {
+            return;
+        };
+        let key = (change.change, domain.clone());
+        let places = self.authors.or_default(key);
+        // Whoever knows the new proposal also knows the earlier one.
+        if !self.dag.knows(proposal.place, places, |_| true) {
+            self.dag.mark(places, proposal.place, proposal.place);
+        }
+    }
+
+    /// Returns whether the statement at `at` knows an earlier proposal of the same change from this
+    /// fault domain. If `at` is `None`, all proposals are known.
+    pub(super) fn is_earlier_author(
+        &self,
+        domain: &MemberName,
+        proposal: &Proposal,
+        at: Option<Place>,
+    ) -> bool {
+        let id = self.first_version(proposal.id);
+        let (Some(first), Some(change)) = (self.proposal(id), self.ref_change(id)) else {
+            return false;
+        };
+        if change.is_batch() {
+            return false;
+        }
+        let Some(places) = self.authors.get(&(change.change, domain.clone())) else {
+            return false;
+        };
+        let is_earlier = |other: &Place| !self.dag.reaches(first.place.entry, other.entry);
+        match at {
+            Some(at) => self.dag.knows(at, places, is_earlier),
+            None => places.iter().any(is_earlier),
+        }
+    }
+}

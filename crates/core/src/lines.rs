@@ -1,0 +1,153 @@
+//! Merges a change of a file with the decisions since, line by line (`ledger-spec/version-2.md`,
+//! section 3). The merge breaks no ties, so every verifier gets the same bytes. Knows nothing of
+//! paths, modes or Git.
+
+use std::collections::HashMap;
+use std::ops::Range;
+
+use crate::mutation::Mutation;
+
+/// The most bytes of a file that is merged.
+pub const FILE_BYTES: usize = 1 << 22;
+
+/// The most bytes that all merges of one renewal or batch read together.
+pub const TOTAL_BYTES: usize = 1 << 26;
+
+/// A piece of a file that both the change and a decision since have changed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Conflict {
+    /// The lines in the changed file, counted from 1. The range is empty if the change removes them.
+    pub lines: Range<usize>,
+}
+
+/// Returns whether a file can be merged: it has no NUL byte, and is small enough.
+pub fn is_mergeable(file: &[u8]) -> bool {
+    file.len() <= FILE_BYTES && !file.contains(&0)
+}
+
+/// Applies the change from `old` to `new` to the last file of `since`.
+///
+/// `since` has each content that the file had after `old`. Only the place of the last one matters.
+/// Returns all conflicts if there is one.
+pub fn merge(old: &[u8], new: &[u8], since: &[&[u8]]) -> Result<Vec<u8>, Vec<Conflict>> {
+    let Some((latest, between)) = since.split_last() else {
+        return Ok(new.to_vec());
+    };
+    let mut files = vec![old, new, latest];
+    if !Mutation::EachDecisionSince.is_active() {
+        files.extend(between);
+    }
+    let anchors = anchors(old, &files);
+    let mut merged = Vec::new();
+    let mut conflicts = Vec::new();
+    let mut line = 1;
+    // No line is empty, so the last piece ends with its file.
+    for anchor in anchors.into_iter().chain([&[][..]]) {
+        let pieces: Vec<_> = files
+            .iter_mut()
+            .map(|rest| take_piece(rest, anchor))
+            .collect();
+        let [before, changed, now, earlier @ ..] = pieces.as_slice() else {
+            break;
+        };
+        let end = line + lines(changed).count();
+        if changed == before {
+            merged.extend_from_slice(now);
+        } else if now == before && earlier.iter().all(|piece| piece == before) {
+            merged.extend_from_slice(changed);
+        } else {
+            conflicts.push(Conflict { lines: line..end });
+        }
+        merged.extend_from_slice(anchor);
+        line = end + 1;
+    }
+    if conflicts.is_empty() {
+        Ok(merged)
+    } else {
+        Err(conflicts)
+    }
+}
+
+fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
+    file.split_inclusive(|byte| *byte == b'\n')
+}
+
+/// Returns the bytes before the anchor, and leaves those after it in `rest`.
+fn take_piece<'a>(rest: &mut &'a [u8], anchor: &[u8]) -> &'a [u8] {
+    let length = lines(rest)
+        .take_while(|line| *line != anchor)
+        .map(<[u8]>::len)
+        .sum();
+    let (piece, after) = rest.split_at(length);
+    *rest = after.strip_prefix(anchor).unwrap_or(after);
+    piece
+}
+
+/// Returns the lines that occur exactly once in each file, in the order of `old`.
+fn common_lines<'a>(old: &'a [u8], files: &[&[u8]]) -> Vec<&'a [u8]> {
+    let mut common: Vec<_> = lines(old).collect();
+    for file in files {
+        let mut counts: HashMap<&[u8], usize> = HashMap::new();
+        for line in lines(file) {
+            *counts.entry(line).or_default() += 1;
+        }
+        common.retain(|line| counts.get(line) == Some(&1));
+    }
+    common
+}
+
+/// Returns the common lines that have the same common lines before them in each file.
+fn anchors<'a>(old: &'a [u8], files: &[&[u8]]) -> Vec<&'a [u8]> {
+    let common = common_lines(old, files);
+    let rank_in_old: HashMap<&[u8], usize> = common.iter().copied().zip(0..).collect();
+    let mut anchors: Vec<_> = common.into_iter().map(Some).collect();
+    for file in files {
+        let ranks = lines(file).filter_map(|line| rank_in_old.get(line));
+        let mut highest = 0;
+        for (place, (rank, anchor)) in ranks.zip(&mut anchors).enumerate() {
+            highest = highest.max(*rank);
+            // The line has moved, or a line that came after it now stands before it.
+            if *rank != place || highest != place {
+                *anchor = None;
+            }
+        }
+    }
+    anchors.into_iter().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Merges files in which each letter stands for a line.
+    fn merged(old: &str, new: &str, since: &[&str]) -> Result<String, Vec<Conflict>> {
+        let file =
+            |text: &str| -> Vec<u8> { text.bytes().flat_map(|byte| [byte, b'\n']).collect() };
+        let files: Vec<_> = since.iter().map(|text| file(text)).collect();
+        let since: Vec<_> = files.iter().map(Vec::as_slice).collect();
+        let bytes = merge(&file(old), &file(new), &since)?;
+        Ok(String::from_utf8(bytes).unwrap().replace('\n', ""))
+    }
+
+    #[test]
+    fn changes_with_an_anchor_between_them_merge() {
+        assert_eq!(
+            merged("abcde", "aXcde", &["abcYe", "abcYeZ"]).unwrap(),
+            "aXcYeZ"
+        );
+    }
+
+    #[test]
+    fn changes_without_an_anchor_between_them_conflict() {
+        assert_eq!(
+            merged("abcd", "aXcd", &["abYd"]),
+            Err(vec![Conflict { lines: 2..4 }])
+        );
+        assert!(merged("abbc", "Xbbc", &["abbY"]).is_err());
+    }
+
+    #[test]
+    fn a_change_that_was_taken_back_does_not_return() {
+        assert!(merged("abc", "aXc", &["aXc", "abc"]).is_err());
+    }
+}
