@@ -13,7 +13,8 @@ use super::input::{parse_key, parse_name, public_key};
 use super::next_step::NextStep;
 use crate::charter::{
     Charter, CharterError, CharterRules, Condition, Holders, Member, MemberKind, MemberName,
-    PathPattern, PathPatternError, RefNameError, RefPattern, Removal, Threshold, limits,
+    PathPattern, PathPatternError, RefNameError, RefPattern, Removal, Threshold, Version, Workflow,
+    limits,
 };
 use crate::id::EntryId;
 use crate::reader::read_text;
@@ -159,6 +160,13 @@ pub fn assemble(
         requirements,
     };
     Charter::new(members, protect, removed, rules).map_err(|error| broken_rule(&error))
+}
+
+/// Returns the charter in this format version and with this workflow.
+pub fn with_workflow(charter: Charter, version: Version, workflow: Workflow) -> Result<Charter> {
+    charter
+        .with_workflow(version, workflow)
+        .map_err(|error| broken_rule(&error))
 }
 
 fn broken_rule(error: &CharterError) -> Error {

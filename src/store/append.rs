@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::loaded::Loaded;
-use crate::charter::{FORMAT_VERSION, MemberName, PublicKey};
+use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
 use crate::fault;
 use crate::id::{EntryId, Oid};
@@ -346,7 +346,7 @@ impl Author {
             parents: parents.iter().map(|parent| parent.id).collect(),
             seq,
             statements: entry.statements,
-            v: FORMAT_VERSION,
+            v: dag.version(entry.charter).number,
         };
         let oids: Vec<_> = parents.iter().map(|parent| parent.oid).collect();
         let unsigned = encode(&payload, &oids, entry.time)?;

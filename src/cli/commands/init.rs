@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::charter::{Charter, Member, MemberKind};
+use crate::charter::{Charter, Member, MemberKind, Version, Workflow};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -11,7 +11,9 @@ use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
 use crate::client::actions::init::{Founded, Init, init};
 use crate::client::actions::succeed::found_successor;
-use crate::client::charter_file::{CharterFile, RulesInput, assemble, parse_pattern};
+use crate::client::charter_file::{
+    CharterFile, RulesInput, assemble, parse_pattern, with_workflow,
+};
 use crate::client::{Code, Result, parse_name, public_key};
 use crate::quote;
 
@@ -57,6 +59,10 @@ pub struct InitArgs {
     /// Read the first charter from a TOML file, instead of the options above.
     #[arg(long, value_name = "FILE.toml")]
     charter: Option<PathBuf>,
+    /// The format version [default: the latest]. Choose 1 while a member or the server has a
+    /// program that knows no other. `git quorum charter upgrade` moves on later.
+    #[arg(long, value_name = "VERSION", value_parser = parse_version)]
+    format: Option<Version>,
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
     /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
@@ -98,8 +104,9 @@ pub const DATA: Data = Data::of::<Founded>();
 
 pub fn run(args: InitArgs) -> CommandResult {
     let repo = shell::open_repo()?;
+    let version = args.format.unwrap_or(Version::LATEST);
     let request = Init {
-        charter: first_charter(&args)?,
+        charter: with_workflow(first_charter(&args)?, version, Workflow::default())?,
         founder: parse_name(&args.founder)?,
         key: shell::absolute(&args.key)?,
         agent: args.agent,
@@ -117,6 +124,16 @@ pub fn run(args: InitArgs) -> CommandResult {
             reply(founded, text_for_members, never)
         }
     }
+}
+
+fn parse_version(text: &str) -> std::result::Result<Version, String> {
+    let version = text.parse().ok().and_then(Version::of);
+    version.ok_or_else(|| {
+        format!(
+            "this program knows the versions 1 to {}",
+            Version::LATEST.number
+        )
+    })
 }
 
 fn first_charter(args: &InitArgs) -> std::result::Result<Charter, Failure> {

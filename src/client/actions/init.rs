@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::remember::{Membership, remember, remember_remote};
-use crate::charter::{Charter, FORMAT_VERSION, MemberName, PublicKey, RefPattern};
+use crate::charter::{Charter, MemberName, PublicKey, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::charter_warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
@@ -24,7 +24,7 @@ use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 /// What to found.
 #[derive(Debug, Clone)]
 pub struct Init {
-    /// The first charter.
+    /// The first charter. The ledger gets its format version: see [`Charter::upgraded`].
     pub charter: Charter,
     /// The member that founds the ledger.
     pub founder: MemberName,
@@ -196,7 +196,7 @@ impl<'a> Founder<'a> {
             charter: request.charter.clone(),
             member: self.name.clone(),
             nonce: request.nonce,
-            v: FORMAT_VERSION,
+            v: request.charter.version().number,
         };
         let time = context.clock.entry_time();
         let unsigned = encode_genesis(&payload, repo.object_format(), time).map_err(bad_charter)?;
@@ -215,14 +215,17 @@ fn bad_charter(reject: Reject) -> Error {
     Error::new(Code::BadCharter, reject.to_string())
 }
 
-/// Whether the ledger here has the founder and the charter of this request.
+/// Whether the ledger here has the founder and the charter of this request. An older program may
+/// have founded it in an older format version.
 fn is_founded_so(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
     let dag = loaded.tally.dag();
     let genesis = dag.find(ledger);
     let same_founder = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
-    let charter = dag.charter(ledger);
-    Ok(same_founder && charter.is_some_and(|node| node.charter == request.charter))
+    let same_charter = dag.charter(ledger).is_some_and(|node| {
+        node.charter == request.charter || node.charter.upgraded() == request.charter
+    });
+    Ok(same_founder && same_charter)
 }
 
 /// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::cue::Cue;
 use super::play::Play;
-use crate::charter::{FORMAT_VERSION, MemberName, PublicKey};
+use crate::charter::{MemberName, PublicKey, Version};
 use crate::cli::{Failure, shell};
 use crate::client::parse_name;
 use crate::id::{EntryId, Oid};
@@ -85,7 +85,7 @@ impl Liar {
             seq: 1 + parents.first().map_or(0, |own| own.seq),
             member,
             statements,
-            v: FORMAT_VERSION,
+            v: Version::LATEST.number,
         };
         let oids: Vec<_> = parents.iter().map(|p| p.oid).collect();
         let unsigned = encode(&payload, &oids, shell::context().clock.entry_time())
