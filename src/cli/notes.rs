@@ -140,7 +140,13 @@ pub fn describe(note: &Note) -> String {
             "{name} is protected, but no such ref is here or on a remote. If the name is wrong, \
              docs/start-over.md says how to correct it."
         ),
-        Note::NeedsGate => {
+        Note::NoLines(patterns) => {
+let mut words: Vec<_> = patterns.iter().map(|pattern| shell_word(pattern)).collect();
+if words.is_empty() { words.push("PATTERN".to_owned()); }
+format!("A change loses its approvals when another one changes the same file first. To keep \
+                 them where lines merge: git quorum charter set --lines {}", words.join(" "))
+}
+Note::NeedsGate => {
             "Nothing is protected before the server has the gate. Its operator runs in the server's \
              repository: git quorum install --server"
                 .to_owned()

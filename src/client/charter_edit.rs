@@ -1,12 +1,14 @@
 //! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
-use super::charter_file::{RulesInput, assemble};
+use super::charter_file::{RulesInput, assemble, with_workflow};
+use super::charter_workflow::{drop_step, edit_step, normalized};
 use super::code::Code;
 use super::error::{Error, Result};
 use super::next_step::NextStep;
 use crate::charter::{
-    Charter, Condition, Holders, Member, MemberName, PublicKey, RefPattern, Removal, Threshold,
+    Charter, Condition, Holders, Member, MemberName, PathPattern, PublicKey, RefPattern, Removal,
+    Threshold, Workflow,
 };
 
 /// One change of the charter.
@@ -47,6 +49,18 @@ pub enum CharterEdit {
         /// The unit of patience, in seconds.
         patience_seconds: Option<u64>,
     },
+    /// Sets the shell command of a check.
+    Run(MemberName, String),
+    /// Sets the steps that come before a requirement or check.
+    After(MemberName, Vec<MemberName>),
+    /// Makes changes that touch this requirement cite a decided answer.
+    AskForAnswer(MemberName),
+    /// Sets the paths that are merged line by line.
+    Lines(Vec<PathPattern>),
+    /// Sets the steps that come before the reviews of the quorum.
+    ReviewAfter(Vec<MemberName>),
+    /// Makes several changes in this order. Only the result must be a valid charter.
+    Several(Vec<CharterEdit>),
 }
 
 /// The parts of a charter while they change.
@@ -54,6 +68,7 @@ struct Draft {
     members: Vec<Member>,
     protect: Vec<RefPattern>,
     rules: RulesInput,
+    workflow: Workflow,
 }
 
 impl CharterEdit {
@@ -68,7 +83,10 @@ impl CharterEdit {
             Self::Require(condition) => format!("Require {}", condition.name),
             Self::Check(condition) => format!("Ask for the check {}", condition.name),
             Self::Drop(name) => format!("No longer ask for {name}"),
-            Self::Set { .. } => "Change rules".to_owned(),
+            Self::Set { .. } | Self::Lines(_) | Self::ReviewAfter(_) => "Change rules".to_owned(),
+            Self::Run(name, _) => format!("Change the command of {name}"),
+            Self::After(name, _) | Self::AskForAnswer(name) => format!("Change the step {name}"),
+            Self::Several(edits) => edits.first().map(Self::title).unwrap_or_default(),
         }
     }
 
@@ -85,11 +103,13 @@ impl CharterEdit {
             members: charter.members().to_vec(),
             protect: charter.protected().to_vec(),
             rules: RulesInput::of(charter),
+            workflow: charter.workflow().clone(),
         };
         draft.change(self)?;
         draft.rules.quorum = quorum.or(draft.rules.quorum);
         let removed = removed(&draft.members);
-        assemble(draft.members, draft.protect, removed, draft.rules)
+        let next = assemble(draft.members, draft.protect, removed, draft.rules)?;
+        with_workflow(next, charter.version(), normalized(draft.workflow))
     }
 }
 
@@ -132,7 +152,28 @@ impl Draft {
                 replace(&mut self.rules.requirements, condition);
             }
             CharterEdit::Check(condition) => replace(&mut self.rules.checks, condition),
+            CharterEdit::Run(name, command) => {
+                edit_step(&mut self.workflow, name, |step| {
+                    step.run = Some(command.clone())
+                });
+            }
+            CharterEdit::After(name, before) => {
+                edit_step(&mut self.workflow, name, |step| {
+                    step.after.clone_from(before)
+                });
+            }
+            CharterEdit::AskForAnswer(name) => {
+                edit_step(&mut self.workflow, name, |step| step.answer = true);
+            }
+            CharterEdit::Lines(paths) => self.workflow.lines.clone_from(paths),
+            CharterEdit::ReviewAfter(before) => self.workflow.review_after.clone_from(before),
+            CharterEdit::Several(edits) => {
+                for edit in edits {
+                    self.change(edit)?;
+                }
+            }
             CharterEdit::Drop(name) => {
+                drop_step(&mut self.workflow, name);
                 let rules = &mut self.rules;
                 let before = rules.requirements.len() + rules.checks.len();
                 for list in [&mut rules.requirements, &mut rules.checks] {
@@ -176,7 +217,7 @@ impl Draft {
 
 impl RulesInput {
     /// The rules of a charter. Leaves the quorum to its default if it is the smallest one.
-    fn of(charter: &Charter) -> Self {
+    pub(super) fn of(charter: &Charter) -> Self {
         let (rules, threshold) = (charter.rules(), charter.threshold());
         let is_smallest = Threshold::of(threshold.n).q == threshold.q;
         Self {

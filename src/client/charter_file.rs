@@ -7,14 +7,14 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::charter_mistake::{List, Mistake, Source, parse_error};
+use super::charter_workflow::{normalized, parse_names, parse_paths};
 use super::code::Code;
 use super::error::{Error, Result};
 use super::input::{parse_key, parse_name, public_key};
 use super::next_step::NextStep;
 use crate::charter::{
     Charter, CharterError, CharterRules, Condition, Holders, Member, MemberKind, MemberName,
-    PathPattern, PathPatternError, RefNameError, RefPattern, Removal, Threshold, Version, Workflow,
-    limits,
+    RefNameError, RefPattern, Removal, Step, Threshold, Version, Workflow, WorkflowError, limits,
 };
 use crate::id::EntryId;
 use crate::reader::read_text;
@@ -34,9 +34,9 @@ pub struct CharterFile {
     rules: RulesTable,
     members: Vec<MemberTable>,
     #[serde(default)]
-    requirements: Vec<ConditionTable>,
+    requirements: Vec<StepTable>,
     #[serde(default)]
-    checks: Vec<ConditionTable>,
+    checks: Vec<StepTable>,
     #[serde(skip)]
     source: Source,
 }
@@ -49,6 +49,10 @@ struct RulesTable {
     allow_concentrated_domains: Option<bool>,
     carry_over: Option<bool>,
     patience_seconds: Option<u64>,
+    #[serde(default)]
+    lines: Vec<String>,
+    #[serde(default)]
+    review_after: Vec<String>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -87,6 +91,29 @@ pub struct ConditionTable {
     /// The refs that it is about, in full or as branches. Empty means all.
     #[serde(default)]
     pub refs: Vec<String>,
+}
+
+/// A requirement or check with its part of the workflow.
+// A flattened `ConditionTable` would lose the place and the known keys in errors.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StepTable {
+    name: String,
+    by: Holders,
+    count: Option<usize>,
+    #[serde(default)]
+    not_author: bool,
+    #[serde(default)]
+    charter: bool,
+    #[serde(default)]
+    paths: Vec<String>,
+    #[serde(default)]
+    refs: Vec<String>,
+    #[serde(default)]
+    after: Vec<String>,
+    #[serde(default)]
+    answer: bool,
+    run: Option<String>,
 }
 
 fn yes() -> bool {
@@ -169,6 +196,12 @@ pub fn with_workflow(charter: Charter, version: Version, workflow: Workflow) -> 
         .map_err(|error| broken_rule(&error))
 }
 
+/// Returns the same charter in this format version. Fails if the version cannot hold its workflow.
+pub fn in_version(charter: Charter, version: Version) -> Result<Charter> {
+    let workflow = charter.workflow().clone();
+    with_workflow(charter, version, workflow)
+}
+
 fn broken_rule(error: &CharterError) -> Error {
     let message = format!("The charter breaks a rule: {error}.");
     let failure = Error::new(Code::BadCharter, message);
@@ -194,6 +227,10 @@ fn remedy(error: &CharterError) -> Option<String> {
             format!("name a quorum from {least} to {n}, or none: the smallest one is {least}")
         }
         CharterError::Limit { what, .. } => format!("list fewer {what}"),
+        CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => format!(
+            "ask for such a check first: git quorum charter require-check tests --role ROLE \
+             --not-author --count {count} --run COMMAND"
+        ),
         CharterError::NameReturns(_)
         | CharterError::Version(_)
         | CharterError::Order(_)
@@ -282,10 +319,7 @@ impl ConditionTable {
                 return Err(Mistake { key, error });
             }
         }
-        let mut paths = Vec::new();
-        for text in &self.paths {
-            paths.push(parse_path_pattern(text).map_err(Mistake::at("paths"))?);
-        }
+        let mut paths = parse_paths(&self.paths).map_err(Mistake::at("paths"))?;
         let mut refs = Vec::new();
         for text in &self.refs {
             refs.push(parse_pattern(text).map_err(Mistake::at("refs"))?);
@@ -306,9 +340,40 @@ impl ConditionTable {
     }
 }
 
-fn parse_path_pattern(text: &str) -> Result<PathPattern> {
-    text.parse()
-        .map_err(|error: PathPatternError| Error::new(Code::BadCharter, format!("{error}.")))
+impl StepTable {
+    fn condition_table(&self) -> ConditionTable {
+        ConditionTable {
+            name: self.name.clone(),
+            by: self.by.clone(),
+            count: self.count,
+            not_author: self.not_author,
+            charter: self.charter,
+            paths: self.paths.clone(),
+            refs: self.refs.clone(),
+        }
+    }
+
+    fn step(&self) -> std::result::Result<Step, Mistake> {
+        Ok(Step {
+            after: parse_names(&self.after).map_err(Mistake::at("after"))?,
+            answer: self.answer,
+            name: parse_name(&self.name).map_err(Mistake::at("name"))?,
+            run: self.run.clone(),
+        })
+    }
+
+    /// The key of this table that causes an error. `None` if the error is about another table.
+    fn key_causing(&self, error: &WorkflowError) -> Option<&'static str> {
+        match error {
+            WorkflowError::UnknownStep(name) if self.after.contains(&name.to_string()) => {
+                Some("after")
+            }
+            WorkflowError::Circle(name) if name.as_str() == self.name => Some("after"),
+            WorkflowError::Answer(name) if name.as_str() == self.name => Some("answer"),
+            WorkflowError::Command(name) if name.as_str() == self.name => Some("run"),
+            _ => None,
+        }
+    }
 }
 
 impl CharterFile {
@@ -350,6 +415,8 @@ impl CharterFile {
 
     /// Builds the charter that the file describes. Key files are looked up from `folder`.
     /// `removed` lists former members, given the members of the file.
+    ///
+    /// The charter has the first format version, or the latest one if the file has a workflow.
     pub fn charter(
         &self,
         folder: &Path,
@@ -386,13 +453,65 @@ impl CharterFile {
             checks,
         };
         let removed = removed(&members);
-        assemble(members, protect, removed, rules)
+        let charter = assemble(members, protect, removed, rules)?;
+        let workflow = self.workflow()?;
+        if workflow == Workflow::default() {
+            return Ok(charter);
+        }
+        charter
+            .with_workflow(Version::LATEST, workflow)
+            .map_err(|error| self.located(&error))
     }
 
-    fn conditions(&self, list: List, tables: &[ConditionTable]) -> Result<Vec<Condition>> {
+    fn step_tables(&self) -> [(List, &[StepTable]); 2] {
+        [
+            (List::Requirements, &self.requirements),
+            (List::Checks, &self.checks),
+        ]
+    }
+
+    fn workflow(&self) -> Result<Workflow> {
+        let mut steps = Vec::new();
+        for (list, tables) in self.step_tables() {
+            for (index, table) in tables.iter().enumerate() {
+                match table.step() {
+                    Ok(step) => steps.push(step),
+                    Err(mistake) => return Err(self.source.in_table(list, index, mistake)),
+                }
+            }
+        }
+        Ok(normalized(Workflow {
+            lines: parse_paths(&self.rules.lines)
+                .map_err(|error| self.source.in_rules("lines", error))?,
+            review_after: parse_names(&self.rules.review_after)
+                .map_err(|error| self.source.in_rules("review_after", error))?,
+            steps,
+        }))
+    }
+
+    /// Says which value of the file breaks a rule of the workflow.
+    fn located(&self, broken: &CharterError) -> Error {
+        let error = broken_rule(broken);
+        let CharterError::Workflow(cause) = broken else {
+            return error;
+        };
+        for (list, tables) in self.step_tables() {
+            for (index, table) in tables.iter().enumerate() {
+                if let Some(key) = table.key_causing(cause) {
+                    return self.source.in_table(list, index, Mistake { key, error });
+                }
+            }
+        }
+        match cause {
+            WorkflowError::UnknownStep(_) => self.source.in_rules("review_after", error),
+            _ => self.source.in_rules("lines", error),
+        }
+    }
+
+    fn conditions(&self, list: List, tables: &[StepTable]) -> Result<Vec<Condition>> {
         let mut conditions = Vec::new();
         for (index, table) in tables.iter().enumerate() {
-            match table.checked() {
+            match table.condition_table().checked() {
                 Ok(condition) => conditions.push(condition),
                 Err(mistake) => return Err(self.source.in_table(list, index, mistake)),
             }
@@ -425,6 +544,9 @@ pub(super) fn to_toml_protecting(
         rules.carry_over,
         rules.patience_seconds
     );
+    let workflow = charter.workflow();
+    text.push_str(&list_line("lines", &workflow.lines));
+    text.push_str(&list_line("review_after", &workflow.review_after));
     for member in charter.members() {
         text.push_str(&format!(
             "\n[[members]]\nname = \"{}\"\nkey = \"{}\"\nkind = {}\nvote = {}\nroles = [{}]\ndomain = \"{}\"\n",
@@ -445,8 +567,35 @@ pub(super) fn to_toml_protecting(
         .flat_map(|(n, c)| c.iter().map(move |c| (n, c)))
     {
         text.push_str(&format!("\n{}", condition_table(list, condition)));
+        if let Some(step) = workflow.step(&condition.name) {
+            text.push_str(&step_lines(step));
+        }
     }
     text
+}
+
+/// Writes what the workflow says about a requirement or check.
+fn step_lines(step: &Step) -> String {
+    let mut text = list_line("after", &step.after);
+    if step.answer {
+        text.push_str("answer = true\n");
+    }
+    if let Some(command) = &step.run {
+        text.push_str(&format!("run = {}\n", toml_string(command)));
+    }
+    text
+}
+
+/// Writes a key with its list, or nothing if the list is empty.
+fn list_line(key: &str, items: &[impl ToString]) -> String {
+    if items.is_empty() {
+        return String::new();
+    }
+    let texts: Vec<_> = items.iter().map(ToString::to_string).collect();
+    format!(
+        "{key} = [{}]\n",
+        toml_list(texts.iter().map(String::as_str))
+    )
 }
 
 /// Writes the line with the protected refs.

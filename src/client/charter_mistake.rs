@@ -28,6 +28,8 @@ const KEYS: [(&str, &[&str]); 4] = [
             "allow_concentrated_domains",
             "carry_over",
             "patience_seconds",
+            "lines",
+            "review_after",
         ],
     ),
     (
@@ -36,7 +38,17 @@ const KEYS: [(&str, &[&str]); 4] = [
     ),
     (
         "under [[requirements]] or [[checks]]",
-        &["by", "count", "not_author", "charter", "paths", "refs"],
+        &[
+            "by",
+            "count",
+            "not_author",
+            "charter",
+            "paths",
+            "refs",
+            "after",
+            "answer",
+            "run",
+        ],
     ),
 ];
 
@@ -53,6 +65,7 @@ pub struct Source {
 #[serde(default)]
 struct Values {
     protect: Vec<Spanned<Value>>,
+    rules: Table,
     members: Vec<Table>,
     requirements: Vec<Table>,
     checks: Vec<Table>,
@@ -112,6 +125,11 @@ impl Source {
     /// Says where a mistake in the list of protected refs is.
     pub fn in_protect(&self, index: usize, error: Error) -> Error {
         self.at(self.values.protect.get(index).map(Spanned::span), error)
+    }
+
+    /// Says where a mistake under `[rules]` is.
+    pub fn in_rules(&self, key: &str, error: Error) -> Error {
+        self.at(self.values.rules.get(key).map(Spanned::span), error)
     }
 
     fn at(&self, span: Option<Range<usize>>, mut error: Error) -> Error {

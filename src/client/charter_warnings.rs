@@ -54,8 +54,10 @@ pub fn spelling_warning<'a>(
 /// Returns all warnings for those who write, read or propose a charter.
 pub fn all_charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     let mut warnings = charter_warnings(charter);
-    let conditions = charter.rules().conditions();
-    warnings.extend(spelling_warning(conditions.flat_map(|c| &c.paths)));
+    if !charter.version().folds_paths {
+        let conditions = charter.rules().conditions();
+        warnings.extend(spelling_warning(conditions.flat_map(|c| &c.paths)));
+    }
     warnings
 }
 

@@ -1,5 +1,6 @@
 //! What a change of the charter changes, in words.
 
+use super::workflow::workflow_changes;
 use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
 
 /// Returns what differs between two charters, one sentence part for each difference. What decides
@@ -16,6 +17,7 @@ pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let no_longer = old.iter().filter(|p| !new.contains(p));
     changes.extend(no_longer.map(|p| format!("NO LONGER protects {p}")));
     changes.extend(rule_changes(before, after));
+    changes.extend(workflow_changes(before.workflow(), after.workflow()));
     changes
 }
 

@@ -6,8 +6,10 @@ mod approvals;
 mod charter;
 mod discount;
 mod fault;
+mod workflow;
 
 pub use approvals::approval_count;
 pub use charter::{charter_changes, describe_condition, kind_name};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
+pub use workflow::describe_workflow;

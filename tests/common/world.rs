@@ -595,16 +595,15 @@ impl Team {
 
     /// Creates a ledger where each decision ends the approvals of all other proposals.
     pub fn without_carry_over(members: &[&str]) -> Team {
+        Team::with_options(members, &["--no-carry-over"])
+    }
+
+    /// Creates a ledger with these options of `init`.
+    pub fn with_options(members: &[&str], options: &[&str]) -> Team {
         let world = World::new();
         let server = world.server("server.git");
         let url = server.to_str().unwrap().to_owned();
-        Team::founded(
-            (world, server, &url),
-            "main",
-            &["--no-carry-over"],
-            members,
-            members,
-        )
+        Team::founded((world, server, &url), "main", options, members, members)
     }
 
     fn at(

@@ -5,6 +5,7 @@ mod audit;
 mod batches;
 mod causes;
 mod charter;
+mod charter_workflow;
 mod checks;
 mod conditions;
 mod daily;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::charter::{Charter, Member, MemberKind, Version, Workflow};
+use crate::charter::{Charter, Member, MemberKind, Version};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -11,9 +11,9 @@ use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
 use crate::client::actions::init::{Founded, Init, init};
 use crate::client::actions::succeed::found_successor;
-use crate::client::charter_file::{
-    CharterFile, RulesInput, assemble, parse_pattern, with_workflow,
-};
+use crate::client::charter_file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
+use crate::client::charter_first_check::{note_on_lines, with_tests};
+use crate::client::charter_workflow::parse_paths;
 use crate::client::{Code, Result, parse_name, public_key};
 use crate::quote;
 
@@ -56,6 +56,14 @@ pub struct InitArgs {
     /// Allow one fault domain more votes than may fail together.
     #[arg(long, conflicts_with = "charter")]
     allow_concentrated_domains: bool,
+    /// Ask for a check `tests` with this shell command. Members run it for each other with
+    /// `git quorum watch --checks`.
+    #[arg(long, value_name = "COMMAND", conflicts_with = "charter")]
+    check: Option<String>,
+    /// Paths whose changes keep their approvals when lines are merged and the tests pass, as in
+    /// .gitignore. Repeat for each.
+    #[arg(long, value_name = "PATTERN", requires = "check", conflicts_with_all = ["charter", "no_carry_over"])]
+    lines: Vec<String>,
     /// Read the first charter from a TOML file, instead of the options above.
     #[arg(long, value_name = "FILE.toml")]
     charter: Option<PathBuf>,
@@ -105,8 +113,14 @@ pub const DATA: Data = Data::of::<Founded>();
 pub fn run(args: InitArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let version = args.format.unwrap_or(Version::LATEST);
+    let mut charter = in_version(first_charter(&args)?, version)?;
+    let mut advice = None;
+    if let Some(command) = &args.check {
+        charter = with_tests(&charter, command, parse_paths(&args.lines)?)?;
+        advice = note_on_lines(&repo, &charter)?;
+    }
     let request = Init {
-        charter: with_workflow(first_charter(&args)?, version, Workflow::default())?,
+        charter,
         founder: parse_name(&args.founder)?,
         key: shell::absolute(&args.key)?,
         agent: args.agent,
@@ -117,11 +131,11 @@ pub fn run(args: InitArgs) -> CommandResult {
     match &args.succeeds {
         Some(why) => {
             let founded = found_successor(&repo, &shell::context(), &request, why)?;
-            reply(founded, text, never)
+            reply(founded.notes(advice), text, never)
         }
         None => {
             let founded = init(&repo, &shell::context(), &request)?;
-            reply(founded, text_for_members, never)
+            reply(founded.notes(advice), text_for_members, never)
         }
     }
 }

@@ -10,7 +10,7 @@ use super::propose::{Proposed, check_title};
 use crate::charter::{Charter, Member, ProposedCharter, Removal};
 use crate::client::answer::Answer;
 use crate::client::charter_edit::CharterEdit;
-use crate::client::charter_file::{CharterFile, with_workflow};
+use crate::client::charter_file::{CharterFile, in_version};
 use crate::client::charter_warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
 use crate::client::missing_refs::missing_refs;
@@ -114,7 +114,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
         NextCharter::File { file, folder, .. } => file.charter(folder, removed),
         NextCharter::Edited { edit, quorum } => edit.apply(in_force, *quorum, removed),
     }?;
-    let charter = with_workflow(edited, in_force.version(), in_force.workflow().clone())?;
+    let charter = in_version(edited, in_force.version())?;
     if charter == *in_force {
         let message = "The charter in force is the same already.";
         return Err(Error::new(Code::NothingToPropose, message));

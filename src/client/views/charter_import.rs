@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{Charter, RefPattern};
+use crate::charter::{Charter, RefPattern, Version};
 use crate::client::answer::Answer;
 use crate::client::charter_file::{CharterFile, condition_table, protect_line, to_toml_protecting};
 use crate::client::charter_warnings::spelling_warning;
@@ -110,7 +110,7 @@ pub fn import_charter(
     if let Some(file) = &request.output {
         write_new(file, toml.as_bytes())?;
     }
-    let notes = notes(&draft);
+    let notes = notes(&draft, in_force.map_or(Version::LATEST, Charter::version));
     let next = request.output.as_ref().map(|file| {
         if in_force.is_some_and(|charter| can_be_proposed(&toml, charter)) {
             NextStep::ProposeCharter { file: file.clone() }
@@ -164,7 +164,7 @@ fn can_be_proposed(toml: &str, in_force: &Charter) -> bool {
         return false;
     };
     let next = file.charter(Path::new("."), |_| in_force.removed().to_vec());
-    next.is_ok_and(|next| next != *in_force)
+    next.is_ok_and(|next| next.upgraded() != in_force.upgraded())
 }
 
 /// The next step for a draft that would be refused as it is.
@@ -389,13 +389,17 @@ fn comment(text: &str) -> String {
 }
 
 /// The first notes of a draft, and how many more the draft itself has.
-fn notes(draft: &Draft) -> Vec<Note> {
+fn notes(draft: &Draft, version: Version) -> Vec<Note> {
     let to_do = draft.to_do.iter().cloned().map(Note::ToDo);
     let patterns = draft
         .requirements
         .iter()
         .flat_map(|table| &table.condition.paths);
-    let spellings = spelling_warning(patterns).map(Note::Charter);
+    let spellings = if version.folds_paths {
+        None
+    } else {
+        spelling_warning(patterns).map(Note::Charter)
+    };
     // What the draft does not ask for comes first, because nobody notices it later.
     let (laxer, others): (Vec<_>, Vec<_>) = draft
         .remarks

@@ -3,13 +3,14 @@
 use std::path::Path;
 
 use super::propose::{DraftArgs, propose_next};
-use crate::charter::{Condition, Holders, MemberKind, PublicKey};
+use crate::charter::{Condition, Holders, MemberKind, MemberName, PublicKey};
 use crate::cli::commands::init::parse_kind;
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
 use crate::client::actions::charter::NextCharter;
 use crate::client::charter_edit::CharterEdit;
 use crate::client::charter_file::ConditionTable;
+use crate::client::charter_workflow::parse_names;
 use crate::client::{Code, parse_key, parse_name, public_key};
 
 /// How to propose a change of the charter.
@@ -51,6 +52,9 @@ pub struct ConditionArgs {
     /// Members of the author's fault domain do not count.
     #[arg(long)]
     not_author: bool,
+    /// A requirement or check that comes first. Repeat for each.
+    #[arg(long, value_name = "NAME")]
+    after: Vec<String>,
 }
 
 pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
@@ -76,6 +80,32 @@ pub fn kind_of(text: &str) -> MemberKind {
 }
 
 impl ConditionArgs {
+    pub fn name(&self) -> Result<MemberName, Failure> {
+        Ok(parse_name(&self.name)?)
+    }
+
+    /// The change of the order of steps. `None` if the order stays.
+    pub fn order(&self) -> Result<Option<CharterEdit>, Failure> {
+        if self.after.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(CharterEdit::After(
+            self.name()?,
+            parse_names(&self.after)?,
+        )))
+    }
+
+    /// Whether an option says who satisfies the condition, or for which changes it is.
+    pub fn is_described(&self) -> bool {
+        self.of_role.is_some()
+            || self.of_kind.is_some()
+            || self.of_member.is_some()
+            || self.count != 1
+            || self.not_author
+            || !self.path.is_empty()
+            || !self.on.is_empty()
+    }
+
     fn holders(&self) -> Result<Holders, Failure> {
         if let Some(role) = &self.of_role {
             return Ok(Holders::Role(parse_name(role)?));

@@ -16,6 +16,9 @@ pub struct RequireArgs {
     /// Only for changes of the charter.
     #[arg(long = "charter", conflicts_with_all = ["path", "on"])]
     is_for_charter: bool,
+    /// A change that touches it must cite a decided answer.
+    #[arg(long, conflicts_with = "is_for_charter")]
+    answer: bool,
     #[command(flatten)]
     edit: EditArgs,
 }
@@ -28,9 +31,14 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RequireArgs) -> CommandResult {
+    let mut edits = Vec::from_iter(args.condition.order()?);
+    if args.answer {
+        edits.push(CharterEdit::AskForAnswer(args.condition.name()?));
+    }
     let condition = Condition {
         charter: args.is_for_charter,
         ..args.condition.condition()?
     };
-    propose(CharterEdit::Require(condition), args.edit)
+    edits.insert(0, CharterEdit::Require(condition));
+    propose(CharterEdit::Several(edits), args.edit)
 }

@@ -12,17 +12,34 @@ use crate::client::charter_edit::CharterEdit;
 pub struct RequireCheckArgs {
     #[command(flatten)]
     condition: ConditionArgs,
+    /// The shell command of the check, which `check` and `watch --checks` run. Without other
+    /// options, only the command of an existing check changes.
+    #[arg(long, value_name = "COMMAND")]
+    run: Option<String>,
     #[command(flatten)]
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum charter require-check tests --kind ci",
-    "Ask a CI member for a report on every change.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter require-check tests --kind ci",
+        "Ask a CI member for a report on every change.",
+    ),
+    (
+        "git quorum charter require-check tests --run 'cargo test'",
+        "Change the command of that check.",
+    ),
+];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RequireCheckArgs) -> CommandResult {
-    propose(CharterEdit::Check(args.condition.condition()?), args.edit)
+    let mut edits = Vec::from_iter(args.condition.order()?);
+    if let Some(command) = args.run {
+        edits.push(CharterEdit::Run(args.condition.name()?, command));
+    }
+    if edits.is_empty() || args.condition.is_described() {
+        edits.insert(0, CharterEdit::Check(args.condition.condition()?));
+    }
+    propose(CharterEdit::Several(edits), args.edit)
 }

@@ -6,10 +6,11 @@ use crate::cli::table::{Data, Examples};
 use crate::client::actions::charter::CharterPlan;
 use crate::client::actions::propose::Proposed;
 use crate::client::charter_edit::CharterEdit;
+use crate::client::charter_workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
 #[derive(Debug, clap::Args)]
-#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum"])]
+#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum", "lines", "review_after"])]
 pub struct SetArgs {
     /// Whether approvals from the author's own fault domain count.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
@@ -23,6 +24,13 @@ pub struct SetArgs {
     /// How long tools wait for others in the first round of votes, in seconds.
     #[arg(long, value_name = "S")]
     patience: Option<u64>,
+    /// All paths whose changes keep their approvals when lines are merged, as in .gitignore.
+    /// Without a pattern: none.
+    #[arg(long, value_name = "PATTERN", num_args = 0..)]
+    lines: Option<Vec<String>>,
+    /// All requirements and checks that come before the reviews. Without a name: none.
+    #[arg(long, value_name = "NAME", num_args = 0..)]
+    review_after: Option<Vec<String>>,
     #[command(flatten)]
     edit: EditArgs,
 }
@@ -35,11 +43,17 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: SetArgs) -> CommandResult {
-    let edit = CharterEdit::Set {
+    let mut edits = vec![CharterEdit::Set {
         own_approval_counts: args.own_approval,
         carry_over: args.carry_over,
         allow_concentrated_domains: args.concentrated_domains,
         patience_seconds: args.patience,
-    };
-    propose(edit, args.edit)
+    }];
+    if let Some(patterns) = &args.lines {
+        edits.push(CharterEdit::Lines(parse_paths(patterns)?));
+    }
+    if let Some(names) = &args.review_after {
+        edits.push(CharterEdit::ReviewAfter(parse_names(names)?));
+    }
+    propose(CharterEdit::Several(edits), args.edit)
 }

@@ -6,7 +6,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter_file::to_toml;
 use crate::client::views::charter::{CharterView, show_charter};
-use crate::wording::{describe_condition, kind_name};
+use crate::wording::{describe_condition, describe_workflow, kind_name};
 
 /// Show the charter in force, or another one.
 #[derive(Debug, clap::Args)]
@@ -80,6 +80,7 @@ fn describe(view: &CharterView) -> String {
     for check in &rules.checks {
         lines.push(format!("check {}", describe_condition(check)));
     }
+    lines.extend(describe_workflow(charter.workflow()));
     lines.extend(
         charter
             .removed()
