@@ -17,6 +17,7 @@ mod charter_mistake;
 mod charter_warnings;
 pub mod charter_workflow;
 mod clock;
+mod closing;
 mod code;
 mod context;
 mod error;

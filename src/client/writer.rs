@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::clock::Clock;
+use super::closing::{Closing, closing, not_closed};
 use super::context::{Context, WriteOptions};
 use super::error::{Error, Result};
 use super::identity::{Identity, not_a_member};
@@ -22,8 +23,8 @@ use crate::consensus::{
     Admission, Discount, Draft, DueVote, Slot, Timer, TimerEvent, Waiting, own_tips, parents_for,
 };
 use crate::id::{EntryId, Oid};
-use crate::ledger::{LedgerRefs, Prevote, Round, Statement, limits};
-use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
+use crate::ledger::{Prevote, Round, Statement, limits};
+use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
 /// A member that signs: a workspace, a remote to exchange entries with, and timers.
@@ -188,8 +189,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             _ if !self.reaches_home => Home::OutOfReach,
             None => Home::Here,
             Some(remote) => {
-                let refs = LedgerRefs::of(self.workspace.tally().dag().ledger());
-                Home::Remote(remote.value(&refs.lane(self.member())))
+                let tally = self.workspace.tally();
+                Home::Remote(lane_end(tally, self.member(), |name| remote.value(name)))
             }
         }
     }
@@ -358,6 +359,13 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             // that may have to be buried.
             self.finish(&[])?;
         }
+        if !self.close_old_lane()? {
+            return if statements.is_empty() {
+                Ok(None)
+            } else {
+                Err(not_closed())
+            };
+        }
         let tally = self.workspace.tally();
         let charter = tally.charter_in_force();
         let parents = parents_for(tally, self.member());
@@ -397,6 +405,44 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let judged = judgements.into_iter().map(|judgement| (id, judgement));
         self.judged.extend(judged);
         Ok(Some(id))
+    }
+
+    /// Closes `lane/` on the home remote, if an upgrade asks for it. Returns whether the member may
+    /// sign under the charter in force.
+    fn close_old_lane(&mut self) -> Result<bool> {
+        let mut last = PushReply::default();
+        for _ in 0..PUSH_TRIES {
+            match closing(self.workspace.tally(), self.member(), self.home()) {
+                Closing::Done => return Ok(true),
+                Closing::Push => {}
+                Closing::Sign { .. } if !self.reaches_home => {
+                    self.workspace.note(Note::VotesWait);
+                    return Ok(false);
+                }
+                Closing::Sign { charter, parents } => {
+                    let id = self.workspace.append(NewEntry {
+                        charter,
+                        parents: &parents,
+                        is_shown: !self.workspace.has_unshown(),
+                        statements: Vec::new(),
+                        time: self.clock.entry_time(),
+                        keep: None,
+                    })?;
+                    self.appended.push(id);
+                }
+            }
+            match self.push(&[])? {
+                PushOutcome::Behind { reasons, lines } => {
+                    last = PushReply::new(reasons, lines);
+                    self.refresh()?;
+                }
+                outcome => {
+                    PushReply::require_done(outcome, self.remote_name())?;
+                    return Ok(true);
+                }
+            }
+        }
+        Err(last.busy(self.remote_name()))
     }
 
     /// Fails if a statement by the member would not count now. Signs nothing.

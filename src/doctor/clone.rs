@@ -13,11 +13,10 @@ use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::install::{is_installed, why_not_run};
-use crate::ledger::LedgerRefs;
+use crate::install::{is_installed, lacks_lane2, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{Expect, RefEdit, RefError, Repo, RepoError, TransportError};
-use crate::store::{Trust, load};
+use crate::store::{Loaded, Trust, is_upgraded, load};
 
 const INSTALL: &str = "git quorum install";
 
@@ -141,7 +140,7 @@ fn examine_ledger(
     match remote {
         Some(remote) => {
             tests.try_push(remote, findings)?;
-            examine_refspec(repo, ledger, remote, findings)
+            examine_refspec(repo, &loaded, remote, findings)
         }
         // The hooks take this name for the ledger's remote until there is one.
         None if repo.remotes()?.is_empty() => tests.try_push("origin", findings),
@@ -258,13 +257,15 @@ impl CloneTests<'_> {
 /// Examines whether `git fetch` and `git pull` bring the lanes.
 fn examine_refspec(
     repo: &Repo,
-    ledger: EntryId,
+    loaded: &Loaded,
     remote: &str,
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
-    let prefix = LedgerRefs::of(ledger).prefix().to_owned();
+    let (tally, refs) = (&loaded.tally, &loaded.refs);
+    let is_outdated =
+        is_upgraded(tally.dag(), tally.charter_in_force()) && lacks_lane2(repo, refs, remote)?;
     let specs = repo.config_all(&format!("remote.{remote}.fetch"))?;
-    let brings = specs.iter().any(|spec| fetches(spec, &prefix));
+    let brings = !is_outdated && specs.iter().any(|spec| fetches(spec, refs.prefix()));
     let wording = Wording {
         holds: "git fetch and git pull bring the lanes",
         missing: "git fetch and git pull do not bring the lanes",

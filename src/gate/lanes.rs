@@ -6,7 +6,7 @@ use super::scene::{Scene, status_command};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Entry, EntryIndex};
-use crate::store::LaneProblem;
+use crate::store::{LaneProblem, lane_of};
 
 /// Judges a push to a lane. Returns the new proposals in it whose objects must match, in order.
 pub(super) fn judge_lane(
@@ -27,9 +27,12 @@ pub(super) fn judge_lane(
     };
     check_forward(scene, owner, held, tip)?;
     check_owner(scene, owner, tip)?;
+    check_version(scene, &pushed.name, tip)?;
     let dag = scene.tally.dag();
+    // A new `lane2/` goes on from `lane/`, whose entries were judged when they came.
+    let judged = held.or_else(|| dag.find_oid(scene.value(&scene.refs.lane(owner))?));
     let mut proposals = Vec::new();
-    for index in dag.added(tip, held) {
+    for index in dag.added(tip, judged) {
         let entry = dag.entry(index);
         if entry.member == *owner && needs_review(scene, entry) {
             check_commit_is_here(scene, entry.id)?;
@@ -93,6 +96,19 @@ fn check_forward(
     );
     let help = "fetch the lane and join the two tips";
     Err(Refusal::new(RefusalCode::LaneWentBack, reason, help).then("git quorum sync"))
+}
+
+/// Refuses a tip that belongs on the other ref of its lane.
+fn check_version(scene: &Scene<'_>, name: &str, tip: EntryIndex) -> Result<(), Refusal> {
+    let dag = scene.tally.dag();
+    let lane = lane_of(dag, tip);
+    if lane == name {
+        return Ok(());
+    }
+    let version = dag.version(dag.entry(tip).charter).number;
+    let reason = format!("the entry has format version {version}, so it belongs on {lane}");
+    let help = "lane/ keeps the version of the genesis, so that older programs can read it";
+    Err(Refusal::new(RefusalCode::BadEntry, reason, help).then("git quorum sync"))
 }
 
 /// Refuses a tip that the charter in force does not let the owner have.

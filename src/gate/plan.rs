@@ -84,6 +84,7 @@ fn rank(scene: &Scene<'_>, name: &str) -> u8 {
     match scene.refs.read(name) {
         Some(LaneRef::Genesis) => 0,
         Some(LaneRef::Proposal(_)) => 1,
+        // The sort is stable, so `lane/` stays before `lane2/`.
         Some(LaneRef::Lane(_)) => 2,
         _ => 3,
     }

@@ -179,7 +179,7 @@ impl Refusal {
         }
         let reason = "no ref of this name is allowed under refs/quorum/";
         let help = format!(
-            "allowed are {ours}genesis, {ours}lane/<member> and {ours}proposal/<proposal id>"
+            "allowed are {ours}genesis, {ours}lane/<member> (lane2/ after an upgrade) and {ours}proposal/<proposal id>"
         );
         Self::new(RefusalCode::StrayName, reason, help)
     }

@@ -38,12 +38,14 @@ pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
 ///
 /// They are patterns, because a fetch of a single name fails if the name does not exist.
 pub(super) fn refspecs(refs: &LedgerRefs, remote: &str) -> Vec<String> {
-    let mut refspecs = Vec::new();
-    for kind in ["lane", "proposal"] {
-        let name = format!("{}{kind}/*", refs.prefix());
-        refspecs.push(format!("+{name}:{}", refs.incoming(remote, &name)));
-    }
-    refspecs
+    let folders = ["lane", "lane2", "proposal"];
+    folders.map(|folder| refspec(refs, remote, folder)).to_vec()
+}
+
+/// Returns the refspec for one folder of the ledger's refs.
+pub(super) fn refspec(refs: &LedgerRefs, remote: &str, folder: &str) -> String {
+    let name = format!("{}{folder}/*", refs.prefix());
+    format!("+{name}:{}", refs.incoming(remote, &name))
 }
 
 /// Whether [`refspecs`] makes this refspec for some ledger and remote.
@@ -54,7 +56,7 @@ pub(super) fn is_our_refspec(refspec: &str) -> bool {
         && let Some(incoming) = to.strip_prefix(&format!("{ledger}/incoming/"))
         && let Some((_remote, fetched_kind)) = incoming.split_once('/')
     {
-        return kind == fetched_kind && ["lane/*", "proposal/*"].contains(&kind);
+        return kind == fetched_kind && ["lane/*", "lane2/*", "proposal/*"].contains(&kind);
     }
     false
 }

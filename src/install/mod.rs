@@ -16,6 +16,7 @@ mod relay;
 mod script;
 mod server;
 mod uninstall;
+mod upgrade;
 
 pub use active::{is_installed, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
@@ -24,3 +25,4 @@ pub use manner::Manner;
 pub use script::lost_program;
 pub use server::{InstalledServer, ServerOptions, install_server, uninstall_server};
 pub use uninstall::{Uninstalled, uninstall_clone};
+pub(crate) use upgrade::{fetch_lane2, lacks_lane2};

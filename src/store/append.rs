@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 
 use super::loaded::Loaded;
+use super::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
 use crate::fault;
@@ -173,7 +174,7 @@ impl Author {
     ) -> Result<(), RefError> {
         let dag = loaded.tally.dag();
         let entry = dag.entry(restored);
-        let lane = loaded.refs.lane(&self.member);
+        let lane = lane_of(dag, restored);
         let continues_lane = match loaded.tips.get(&lane) {
             Some(oid) => {
                 let tip = dag.find_oid(*oid);
@@ -198,7 +199,9 @@ impl Author {
     /// there, or does not lead to a known entry of the member.
     fn end_of_lane(&self, loaded: &Loaded, home: Home) -> Option<EntryIndex> {
         let end = match home {
-            Home::Here => loaded.tips.get(&loaded.refs.lane(&self.member)).copied(),
+            Home::Here => lane_end(&loaded.tally, &self.member, |name| {
+                loaded.tips.get(name).copied()
+            }),
             Home::Remote(end) => end,
             Home::OutOfReach => None,
         };
@@ -215,18 +218,23 @@ impl Author {
         let [tip] = own_tips(&loaded.tally, &self.member)[..] else {
             return Ok(());
         };
-        let name = loaded.refs.lane(&self.member);
-        // A lane that leads to something unknown stays as it is.
-        let now = loaded.tips.get(&name);
-        let is_there = now.is_some_and(|oid| dag.find_oid(*oid).is_none_or(|index| index == tip));
-        if is_there || loaded.unshown.is_some() {
+        if loaded.unshown.is_some() {
             return Ok(());
         }
-        let mut edits = vec![RefEdit {
-            old: loaded.expected(&name),
-            name,
-            new: Some(dag.entry(tip).oid),
-        }];
+        let mut edits = Vec::new();
+        for (name, end) in lane_refs(loaded, tip) {
+            // A lane that leads to something unknown stays as it is.
+            let stays = loaded.tips.get(&name).is_some_and(|now| {
+                dag.find_oid(*now)
+                    .is_none_or(|index| dag.entry(index).oid == end)
+            });
+            if !stays {
+                edits.push(move_lane(loaded, name, end));
+            }
+        }
+        if edits.is_empty() {
+            return Ok(());
+        }
         edits.extend(self.joined_forks(loaded, &[tip]));
         Ok(loaded.move_refs(repo, edits)?)
     }
@@ -324,7 +332,8 @@ impl Author {
         });
         let mut edits: Vec<_> = kept.into_iter().collect();
         if is_shown {
-            edits.push(self.move_lane(loaded, &record));
+            let lane = lane_of(loaded.tally.dag(), index);
+            edits.push(move_lane(loaded, lane, record.oid));
             edits.extend(self.joined_forks(loaded, parents));
         } else {
             loaded.unshown = Some(record.oid);
@@ -360,15 +369,6 @@ impl Author {
         })
     }
 
-    fn move_lane(&self, loaded: &Loaded, record: &SignedRecord) -> RefEdit {
-        let name = loaded.refs.lane(&self.member);
-        RefEdit {
-            old: loaded.expected(&name),
-            name,
-            new: Some(record.oid),
-        }
-    }
-
     /// Returns edits that remove the refs of own forks that the lane holds from now on: those that
     /// lead to one of these entries or to an entry below them.
     fn joined_forks(&self, loaded: &Loaded, ends: &[EntryIndex]) -> Vec<RefEdit> {
@@ -388,5 +388,13 @@ impl Author {
             }
         }
         edits
+    }
+}
+
+fn move_lane(loaded: &Loaded, name: String, end: Oid) -> RefEdit {
+    RefEdit {
+        old: loaded.expected(&name),
+        name,
+        new: Some(end),
     }
 }

@@ -193,7 +193,7 @@ fn drop_gone(
     here: &BTreeMap<String, Oid>,
 ) -> Result<Vec<String>, ExchangeError> {
     let incoming = refs.incoming_prefix(remote);
-    let lanes = format!("{incoming}lane/");
+    let lanes = ["lane/", "lane2/"].map(|folder| format!("{incoming}{folder}"));
     let shown: BTreeSet<_> = remote_refs
         .keys()
         .map(|name| refs.incoming(remote, name))
@@ -201,7 +201,7 @@ fn drop_gone(
     let mut edits = Vec::new();
     let mut gone = Vec::new();
     for (name, oid) in here {
-        let always_stays = name.starts_with(&lanes)
+        let always_stays = lanes.iter().any(|folder| name.starts_with(folder))
             || *name == refs.address(remote)
             || refs.read_landed(name).is_some();
         if !name.starts_with(&incoming) || always_stays || shown.contains(name) {

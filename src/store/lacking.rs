@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::loaded::Loaded;
+use super::upgrade::{Upgrade, lane_refs};
 use crate::charter::MemberName;
-use crate::consensus::{ShownLanes, lanes_to_relay, leads_to};
+use crate::consensus::{Admission, ShownLanes, lanes_to_relay, leads_to, own_tips};
 use crate::id::Oid;
-use crate::ledger::LaneRef;
+use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
 
 /// Returns the genesis, the member's lane and the member's undecided proposals if the remote lacks
@@ -45,6 +46,7 @@ pub(super) fn others_refs_to_push(
 ) -> Result<BTreeMap<String, Oid>, RepoError> {
     let (tally, dag) = (&loaded.tally, loaded.tally.dag());
     let mut shown = ShownLanes::new();
+    // `lane2/` sorts after `lane/`, so it has the last word about a member.
     for (name, oid) in remote_refs {
         if let Some(LaneRef::Lane(owner)) = loaded.refs.read(name) {
             shown.insert(owner, dag.find_oid(*oid));
@@ -53,13 +55,27 @@ pub(super) fn others_refs_to_push(
     let tips = lanes_to_relay(tally, member, &shown);
     let mut lacking = BTreeMap::new();
     for tip in &tips {
-        let entry = dag.entry(*tip);
-        lacking.insert(loaded.refs.lane(&entry.member), entry.oid);
+        lacking.extend(lane_refs(loaded, *tip));
     }
     // The ends of all lanes on the remote after the push. It refuses a proposal without its entry.
     let ends: Vec<_> = shown.into_values().flatten().chain(tips).collect();
+    lacking.extend(proposals_to_push(loaded, remote_refs, &ends, |proposer| {
+        proposer != member
+    })?);
+    Ok(lacking)
+}
+
+/// Returns the refs of undecided proposals that the remote lacks, and that these entries lead to.
+fn proposals_to_push(
+    loaded: &Loaded,
+    remote_refs: &BTreeMap<String, Oid>,
+    ends: &[EntryIndex],
+    is_wanted: impl Fn(&MemberName) -> bool,
+) -> Result<BTreeMap<String, Oid>, RepoError> {
+    let (tally, dag) = (&loaded.tally, loaded.tally.dag());
+    let mut lacking = BTreeMap::new();
     for proposal in tally.unsettled() {
-        if proposal.proposer == *member || !tally.decided_in(&proposal.slot).is_empty() {
+        if !is_wanted(&proposal.proposer) || !tally.decided_in(&proposal.slot).is_empty() {
             continue;
         }
         let Some(commit) = tally.ref_change(proposal.id).and_then(|change| change.to) else {
@@ -67,11 +83,75 @@ pub(super) fn others_refs_to_push(
         };
         let name = loaded.refs.proposal(proposal.id);
         let entry = dag.find(proposal.id);
-        let is_entry_there = entry.is_some_and(|entry| leads_to(dag, &ends, entry));
+        let is_entry_there = entry.is_some_and(|entry| leads_to(dag, ends, entry));
         let is_lacking = is_entry_there && !remote_refs.contains_key(&name);
         if is_lacking && loaded.objects().contains(commit)? {
             lacking.insert(name, commit);
         }
     }
     Ok(lacking)
+}
+
+/// Corrects the `lane/` refs of a push in an upgraded ledger. No remote gets a `lane2/` ref unless
+/// its `lane/` refs show the upgrade to older programs.
+pub(super) fn fit_to_upgrade(
+    loaded: &Loaded,
+    remote_refs: &BTreeMap<String, Oid>,
+    wanted: &mut BTreeMap<String, Oid>,
+) -> Result<(), RepoError> {
+    let (tally, dag, refs) = (&loaded.tally, loaded.tally.dag(), &loaded.refs);
+    let Some(upgrade) = Upgrade::of(tally) else {
+        return Ok(());
+    };
+    let mut old_ends = Vec::new();
+    for member in dag.authors() {
+        let (lane, lane2) = (refs.lane(member), refs.lane2(member));
+        // A late entry of another machine forks `lane/` for good. `lane2/` joins the fork.
+        if (wanted.contains_key(&lane2) || remote_refs.contains_key(&lane2))
+            && wanted
+                .get(&lane)
+                .is_some_and(|new| !moves_forward(loaded, remote_refs.get(&lane), *new))
+        {
+            wanted.remove(&lane);
+        }
+        if let Some(end) = wanted.get(&lane).or(remote_refs.get(&lane)) {
+            old_ends.extend(dag.find_oid(*end));
+        }
+    }
+    if upgrade.is_shown_by(&old_ends) || !wanted.keys().any(|name| refs.is_after_upgrade(name)) {
+        return Ok(());
+    }
+    // A member that came after the upgrade has no `lane/`. One closed lane of another member is enough.
+    let admission = Admission::of(tally);
+    for member in dag.authors() {
+        let lane = refs.lane(member);
+        if let Some(tip) = own_tips(tally, member).first()
+            && let Some(end) = upgrade.old_end(loaded, *tip)
+            && upgrade.is_shown_by(&[end])
+            && admission.admits(end)
+            && moves_forward(loaded, remote_refs.get(&lane), dag.entry(end).oid)
+        {
+            wanted.insert(lane, dag.entry(end).oid);
+            wanted.extend(proposals_to_push(
+                loaded,
+                remote_refs,
+                &[end],
+                |proposer| proposer == member,
+            )?);
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Returns whether a lane is new, or moves to a later entry that builds on its old one.
+fn moves_forward(loaded: &Loaded, old: Option<&Oid>, new: Oid) -> bool {
+    let dag = loaded.tally.dag();
+    let Some(old) = old else {
+        return true;
+    };
+    match (dag.find_oid(*old), dag.find_oid(new)) {
+        (Some(from), Some(to)) => from != to && dag.reaches(from, to),
+        _ => false,
+    }
 }

@@ -8,7 +8,7 @@ use super::loaded::{LaneProblem, Loaded};
 use crate::charter::MemberName;
 use crate::consensus::Admission;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Dag, EntryIndex, LaneRef};
+use crate::ledger::{Dag, EntryIndex, LaneRef, Reject, RejectReason};
 use crate::repo::{Expect, RefEdit, RepoError};
 
 /// An irregularity in a remote's lanes that their owners or the remote should explain.
@@ -88,14 +88,14 @@ pub(super) fn adopt_lane(
 ) -> Result<Vec<RefEdit>, RepoError> {
     let FetchedLane { remote, member, .. } = *lane;
     let now = end_of_lane(loaded, lane, events)?;
-    if now.is_some_and(|index| !Admission::of(&loaded.tally).admits(index)) {
-        events.push(LaneEvent::AfterRemoval {
-            member: member.clone(),
-        });
+    if let Some(end) = now
+        && !Admission::of(&loaded.tally).admits(end)
+    {
+        events.push(not_admitted(loaded, lane, end));
         return Ok(Vec::new());
     }
     let dag = loaded.tally.dag();
-    let name = loaded.refs.remote(remote, member);
+    let name = loaded.refs.admitted(remote, lane.name, member);
     let seen_oid = loaded.tips.get(&name).copied();
     let seen = seen_oid.and_then(|oid| dag.find_oid(oid));
     let (now, seen) = match (now, seen) {
@@ -138,6 +138,24 @@ pub(super) fn adopt_lane(
         new: seen_oid,
     };
     Ok(vec![move_to_now, keep_seen])
+}
+
+/// Says why the last entry of a lane is not admitted.
+fn not_admitted(loaded: &Loaded, lane: &FetchedLane<'_>, end: EntryIndex) -> LaneEvent {
+    let dag = loaded.tally.dag();
+    let entry = dag.entry(end);
+    if dag.version(entry.charter) <= dag.version(loaded.tally.charter_in_force()) {
+        return LaneEvent::AfterRemoval {
+            member: lane.member.clone(),
+        };
+    }
+    LaneEvent::Bad(LaneProblem {
+        name: lane.name.to_owned(),
+        oid: lane.oid,
+        reject: Reject::new(RejectReason::UnknownCharter, "its upgrade is not decided"),
+        culprit: entry.oid,
+        last_good: None,
+    })
 }
 
 /// Adds the entries of a fetched lane, and returns the last one that is well formed. Reports a bad
@@ -196,8 +214,9 @@ pub(super) fn lost_lanes(
         let Some(LaneRef::Remote(_, member)) = loaded.refs.read(name) else {
             continue;
         };
-        let is_of_remote = *name == loaded.refs.remote(remote, &member);
-        if !is_of_remote || remote_refs.contains_key(&loaded.refs.lane(&member)) {
+        let lane = loaded.refs.admitted_from(name, &member);
+        let is_of_remote = *name == loaded.refs.admitted(remote, &lane, &member);
+        if !is_of_remote || remote_refs.contains_key(&lane) {
             continue;
         }
         if let Some(seen) = dag.find_oid(*oid) {
@@ -243,7 +262,9 @@ fn regression_at(
         return None;
     };
     let remote = kept.present(&part)?.to_owned();
-    let incoming = loaded.refs.incoming(&part, &loaded.refs.lane(&member));
+    let incoming = loaded
+        .refs
+        .incoming(&part, &loaded.refs.admitted_from(name, &member));
     let seen = dag.find_oid(checked)?;
     let now = dag.find_oid(*loaded.tips.get(&incoming)?)?;
     let event = regression(dag, &member, seen, now)?;

@@ -36,8 +36,8 @@ pub enum LoadError {
     },
     /// The ledger decided to use a format version that this program does not know.
     #[error(
-        "the ledger has moved on to format version {0}: this git-quorum knows version 1 and gives \
-         no verdict"
+        "the ledger has decided a charter of format version {0} that this git-quorum cannot \
+         follow, so it gives no verdict"
     )]
     UpgradeNeeded(u64),
 }

@@ -18,6 +18,7 @@ mod load;
 mod loaded;
 mod other_copy;
 mod portable;
+mod probe;
 mod push;
 mod push_outcome;
 mod read_ahead;
@@ -29,6 +30,7 @@ mod spill;
 #[cfg(test)]
 mod testing;
 mod tracking;
+mod upgrade;
 mod walk;
 
 pub use append::{AppendError, Author, Home, Lacking, NewEntry};
@@ -47,8 +49,10 @@ pub use load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load
 pub use loaded::{BadEntry, LaneProblem, Loaded};
 pub use other_copy::{OtherCopy, read_other_copy};
 pub use portable::portable_refs;
+pub(crate) use probe::{GateProbe, probe_gate};
 pub use push::{RefUpdate, push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};
 pub use read_ahead::processors;
 pub use renewal::RenewalCommit;
 pub use tracking::Untracked;
+pub(crate) use upgrade::{Upgrade, is_upgraded, lane_end, lane_of};

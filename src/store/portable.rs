@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::loaded::Loaded;
+use super::upgrade::lane_refs;
 use crate::id::{EntryId, Oid};
 
 /// Returns refs that lead to every entry of the ledger, and to the proposed commits that refs of
@@ -17,16 +18,15 @@ pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
         found.insert(refs.genesis(), *genesis);
     }
     for member in dag.authors() {
-        let ends = dag.tips(member);
-        let mut tips: Vec<_> = ends.into_iter().map(|end| dag.entry(end)).collect();
-        tips.sort_by_key(|tip| (Reverse(tip.seq), tip.id));
+        let mut tips = dag.tips(member);
+        tips.sort_by_key(|tip| (Reverse(dag.entry(*tip).seq), dag.entry(*tip).id));
         for (place, tip) in tips.into_iter().enumerate() {
-            let name = if place == 0 {
-                refs.lane(member)
+            if place == 0 {
+                found.extend(lane_refs(loaded, tip));
             } else {
-                refs.fork(member, tip.id)
-            };
-            found.insert(name, tip.oid);
+                let entry = dag.entry(tip);
+                found.insert(refs.fork(member, entry.id), entry.oid);
+            }
         }
     }
     for (name, oid) in &loaded.tips {

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::exchange::ExchangeError;
-use super::lacking::{others_refs_to_push, own_refs_to_push};
+use super::lacking::{fit_to_upgrade, others_refs_to_push, own_refs_to_push};
 use super::loaded::Loaded;
 use super::push_outcome::{Detour, PushOutcome};
+use super::upgrade::lane_of;
 use crate::charter::MemberName;
 use crate::id::Oid;
 use crate::ledger::{LaneRef, LedgerRefs};
@@ -43,8 +44,12 @@ pub fn push_own(
     updates: &[RefUpdate],
 ) -> Result<PushOutcome, ExchangeError> {
     let mut wanted = own_refs_to_push(loaded, remote_refs, member);
-    if let (Some(member), Some(end)) = (member, loaded.unshown) {
-        wanted.insert(loaded.refs.lane(member), end);
+    let dag = loaded.tally.dag();
+    if member.is_some()
+        && let Some(end) = loaded.unshown
+        && let Some(index) = dag.find_oid(end)
+    {
+        wanted.insert(lane_of(dag, index), end);
     }
     push_together(repo, loaded, remote, remote_refs, wanted, updates)
 }
@@ -80,9 +85,10 @@ fn push_together(
     loaded: &mut Loaded,
     remote: &str,
     remote_refs: &mut BTreeMap<String, Oid>,
-    wanted: BTreeMap<String, Oid>,
+    mut wanted: BTreeMap<String, Oid>,
     updates: &[RefUpdate],
 ) -> Result<PushOutcome, ExchangeError> {
+    fit_to_upgrade(loaded, remote_refs, &mut wanted)?;
     let old = |name: &str| match remote_refs.get(name) {
         Some(oid) => Expect::Is(*oid),
         None => Expect::Absent,
@@ -185,7 +191,10 @@ fn as_fetched(refs: &LedgerRefs, remote: &str, push: &RefPush) -> Vec<RefEdit> {
     let incoming = refs.incoming(remote, &push.name);
     match refs.read(&push.name) {
         Some(LaneRef::Genesis) => Vec::new(),
-        Some(LaneRef::Lane(member)) => vec![edit(refs.remote(remote, &member)), edit(incoming)],
+        Some(LaneRef::Lane(member)) => vec![
+            edit(refs.admitted(remote, &push.name, &member)),
+            edit(incoming),
+        ],
         _ => vec![edit(incoming)],
     }
 }

@@ -1,12 +1,15 @@
 //! What a change of the charter changes, in words.
 
 use super::workflow::workflow_changes;
+use std::cmp::Ordering;
+
 use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
 
 /// Returns what differs between two charters, one sentence part for each difference. What decides
 /// comes first: thresholds, members, protected refs, then rules.
 pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
-    let mut changes = threshold_changes(before, after);
+    let mut changes = Vec::from_iter(version_change(before, after));
+    changes.extend(threshold_changes(before, after));
     changes.extend(member_changes(before, after));
     let (old, new) = (before.protected(), after.protected());
     changes.extend(
@@ -19,6 +22,17 @@ pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     changes.extend(rule_changes(before, after));
     changes.extend(workflow_changes(before.workflow(), after.workflow()));
     changes
+}
+
+fn version_change(before: &Charter, after: &Charter) -> Option<String> {
+    let (old, new) = (before.version().number, after.version().number);
+    match new.cmp(&old) {
+        Ordering::Equal => None,
+        Ordering::Greater => Some(format!(
+            "UPGRADES the format from version {old} to {new}, for good: older programs stop working"
+        )),
+        Ordering::Less => Some(format!("the format is version {new} instead of {old}")),
+    }
 }
 
 fn threshold_changes(before: &Charter, after: &Charter) -> Vec<String> {

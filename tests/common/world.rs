@@ -286,7 +286,7 @@ impl World {
             parents,
             seq: own.unwrap_or(0) + 1,
             statements: said,
-            v: 1,
+            v: dag.version(charter).number,
         };
         let oids: Vec<_> = entries.iter().map(|e| e.oid).collect();
         let unsigned = encode(&payload, &oids, 1_700_000_000).unwrap();
@@ -604,6 +604,20 @@ impl Team {
         let server = world.server("server.git");
         let url = server.to_str().unwrap().to_owned();
         Team::founded((world, server, &url), "main", options, members, members)
+    }
+
+    /// Creates a ledger of format version 1.
+    pub fn of_version_1(members: &[&str]) -> Team {
+        let world = World::new();
+        let server = world.server("server.git");
+        let url = server.to_str().unwrap().to_owned();
+        Team::founded(
+            (world, server, &url),
+            "main",
+            &["--format", "1"],
+            members,
+            members,
+        )
     }
 
     fn at(

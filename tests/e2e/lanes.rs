@@ -367,7 +367,7 @@ fn due_votes_that_exceed_one_entry_go_into_several() {
             parents: vec![id],
             seq,
             statements,
-            v: 1,
+            v: git_quorum::charter::Version::LATEST.number,
         };
         let unsigned = encode(&payload, &[oid], 1_700_000_000).unwrap();
         let raw = crate::lab::sign(&unsigned, "alice");

@@ -101,6 +101,16 @@ fn decide_and_land(team: &Team, proposal: &str) {
     team.assert_honest();
 }
 
+/// Decides the upgrade, and checks that it is in force.
+fn upgrade(team: &Team) {
+    let proposal = id(&team.seats[0].ok(&["charter", "upgrade", "--yes"]));
+    for seat in &team.seats[1..] {
+        seat.approve(&proposal);
+    }
+    team.settle(&proposal);
+    assert_eq!(team.seats[0].verify()["charter"], proposal.as_str());
+}
+
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn every_member_can_read_the_old_ledgers() {
@@ -113,12 +123,18 @@ fn every_member_can_read_the_old_ledgers() {
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_goes_on_through_its_old_gate() {
     let team = unpack("team", &["alice", "bob", "carol", "dave"]);
-    let proposal = team.seats[1].propose("later");
+    check_and_land(&team, "later");
+    upgrade(&team);
+    check_and_land(&team, "upgraded");
+}
+
+fn check_and_land(team: &Team, title: &str) {
+    let proposal = team.seats[1].propose(title);
     let robot = team.world.path("team/keys/robot");
     let mut report = vec!["check", proposal.as_str(), "--name", "tests", "--pass"];
     report.extend(["--as", "robot", "--key", robot.to_str().unwrap()]);
     team.seats[0].ok(&report);
-    decide_and_land(&team, &proposal);
+    decide_and_land(team, &proposal);
 }
 
 #[test]
@@ -127,6 +143,8 @@ fn an_old_proposal_is_decided_by_new_votes() {
     let team = unpack("questions", &["alice", "bob", "carol"]);
     let open = team.seats[0].ok(&["status"])["proposals"]["shown"][0].clone();
     decide_and_land(&team, &id(&open));
+    upgrade(&team);
+    decide_and_land(&team, &team.seats[1].propose("upgraded"));
 }
 
 #[test]
@@ -135,4 +153,6 @@ fn an_old_team_with_sha256_objects_goes_on() {
     let team = unpack("sha256", &["alice", "bob", "carol", "dave"]);
     let proposal = team.seats[3].propose("later");
     decide_and_land(&team, &proposal);
+    upgrade(&team);
+    decide_and_land(&team, &team.seats[3].propose("upgraded"));
 }

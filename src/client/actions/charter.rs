@@ -162,7 +162,7 @@ fn append_charter_proposal(
 }
 
 /// The member's own open proposal of the same charter.
-fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<EntryId> {
+pub(super) fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
     for proposal in tally.proposals() {
         if proposal.proposer == *writer.member()

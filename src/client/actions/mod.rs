@@ -19,6 +19,7 @@ mod renew;
 pub mod review;
 pub mod succeed;
 pub mod sync;
+pub mod upgrade;
 pub mod watch;
 mod withdrawn;
 

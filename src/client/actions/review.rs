@@ -188,6 +188,12 @@ pub(super) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
             );
             Err(Error::new(Code::UpgradeNeeded, message))
         }
+        Some(ProposedCharter::Known(_)) if loaded.tally.dag().charter(id).is_none() => {
+            let message = "The proposed charter changes the format version and more. No program \
+                           could go on with the ledger after it, so it was not approved.";
+            let remedy = "reject it; `git quorum charter upgrade` proposes the upgrade alone";
+            Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())))
+        }
         Some(ProposedCharter::Known(_)) | None => Ok(()),
     }
 }

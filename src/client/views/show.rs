@@ -187,6 +187,11 @@ pub(in crate::client) fn charter_difference(tally: &Tally, id: EntryId) -> Vec<S
         return Vec::new();
     };
     match (tally.dag().charter(change.base), &change.charter) {
+        (Some(before), ProposedCharter::Known(after))
+            if after.version() > before.charter.version() && tally.dag().charter(id).is_none() =>
+        {
+            vec!["ENDS the ledger: an upgrade must change the format version alone".to_owned()]
+        }
         (Some(before), ProposedCharter::Known(after)) => charter_changes(&before.charter, after),
         _ => vec!["this program cannot read the proposed charter".to_owned()],
     }

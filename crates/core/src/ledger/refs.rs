@@ -8,7 +8,7 @@ use crate::id::{Digest, EntryId};
 pub enum LaneRef {
     /// The genesis.
     Genesis,
-    /// The last entry of a member's lane.
+    /// The last entry of a member's lane. In an upgraded ledger, its last entry of one version.
     Lane(MemberName),
     /// The commit of a proposal.
     Proposal(EntryId),
@@ -33,6 +33,9 @@ const INCOMING: &str = "incoming/";
 /// The folder of checked lanes. It has a folder for each remote.
 const REMOTE: &str = "remote/";
 
+/// The folder of checked lanes after an upgrade.
+const REMOTE2: &str = "remote2/";
+
 /// The folder below a remote's incoming refs for refs that do not belong to the ledger.
 const OTHERS: &str = "ref/";
 
@@ -47,7 +50,7 @@ pub struct LedgerRefs {
 
 /// The parts of a ref that belongs to a remote.
 struct RemoteRef<'a> {
-    /// [`INCOMING`] or [`REMOTE`].
+    /// [`INCOMING`], [`REMOTE`] or [`REMOTE2`].
     folder: &'static str,
     /// The remote, as [`remote_part`] writes it.
     remote: &'a str,
@@ -80,6 +83,17 @@ impl LedgerRefs {
         format!("{}lane/{member}", self.prefix)
     }
 
+    /// Returns the name of the ref on which a member's lane goes on after an upgrade.
+    pub fn lane2(&self, member: &MemberName) -> String {
+        format!("{}lane2/{member}", self.prefix)
+    }
+
+    /// Returns whether a ref is for entries after an upgrade: under `lane2/` or `remote2/`.
+    pub fn is_after_upgrade(&self, name: &str) -> bool {
+        let rest = name.strip_prefix(&self.prefix).unwrap_or_default();
+        rest.starts_with("lane2/") || rest.starts_with(REMOTE2)
+    }
+
     /// Returns the name of the ref that holds a proposed commit.
     pub fn proposal(&self, id: EntryId) -> String {
         format!("{}proposal/{id}", self.prefix)
@@ -88,6 +102,24 @@ impl LedgerRefs {
     /// Returns the name of the ref that holds a lane as it was admitted from a remote.
     pub fn remote(&self, remote: &str, member: &MemberName) -> String {
         format!("{}{REMOTE}{}/{member}", self.prefix, remote_part(remote))
+    }
+
+    /// Returns the name of the ref that holds what was admitted from the ref `lane` of a remote.
+    pub fn admitted(&self, remote: &str, lane: &str, member: &MemberName) -> String {
+        if self.is_after_upgrade(lane) {
+            format!("{}{REMOTE2}{}/{member}", self.prefix, remote_part(remote))
+        } else {
+            self.remote(remote, member)
+        }
+    }
+
+    /// Returns the name on the remote of a ref that [`LedgerRefs::admitted`] named.
+    pub fn admitted_from(&self, name: &str, member: &MemberName) -> String {
+        if self.is_after_upgrade(name) {
+            self.lane2(member)
+        } else {
+            self.lane(member)
+        }
     }
 
     /// Returns the name of the ref that keeps a tip of a forked lane.
@@ -134,9 +166,9 @@ impl LedgerRefs {
         let parts: Vec<_> = rest.split('/').collect();
         match parts.as_slice() {
             ["genesis"] => Some(LaneRef::Genesis),
-            ["lane", member] => Some(LaneRef::Lane(member.parse().ok()?)),
+            ["lane" | "lane2", member] => Some(LaneRef::Lane(member.parse().ok()?)),
             ["proposal", id] => Some(LaneRef::Proposal(id.parse().ok()?)),
-            ["remote", remote, member] => {
+            ["remote" | "remote2", remote, member] => {
                 Some(LaneRef::Remote((*remote).to_owned(), member.parse().ok()?))
             }
             ["fork", member, id] => Some(LaneRef::Fork(member.parse().ok()?, id.parse().ok()?)),
@@ -169,7 +201,10 @@ impl LedgerRefs {
     /// `None` for all other names.
     pub fn read_incoming_lane(&self, name: &str) -> Option<MemberName> {
         let incoming = self.split_incoming(name)?;
-        incoming.rest.strip_prefix("lane/")?.parse().ok()
+        match incoming.rest.split_once('/')? {
+            ("lane" | "lane2", member) => member.parse().ok(),
+            _ => None,
+        }
     }
 
     /// Returns the decision in a name that [`LedgerRefs::landed`] made. Returns `None` for all
@@ -200,7 +235,7 @@ impl LedgerRefs {
 
     fn split_at_remote<'a>(&self, name: &'a str) -> Option<RemoteRef<'a>> {
         let name = name.strip_prefix(&self.prefix)?;
-        [INCOMING, REMOTE].into_iter().find_map(|folder| {
+        [INCOMING, REMOTE, REMOTE2].into_iter().find_map(|folder| {
             let (remote, rest) = name.strip_prefix(folder)?.split_once('/')?;
             Some(RemoteRef {
                 folder,

@@ -16,6 +16,7 @@ mod set;
 mod show;
 mod unprotect;
 mod unrequire;
+mod upgrade;
 
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
@@ -45,6 +46,7 @@ command_table! {
     RequireCheck(require_check::RequireCheckArgs) "require-check" was "check";
     Unrequire(unrequire::UnrequireArgs) "unrequire";
     Set(set::SetArgs) "set";
+    Upgrade(upgrade::UpgradeArgs) "upgrade";
 }
 
 pub const EXAMPLES: Examples = &[

@@ -37,12 +37,12 @@ pub struct DraftArgs {
     pub(super) dry_run: bool,
     /// A description for reviewers, at most 16384 bytes.
     #[arg(long, value_name = "TEXT", default_value = "", value_parser = parse_text)]
-    description: String,
+    pub(super) description: String,
     /// Do not approve the proposal at once.
     #[arg(long)]
-    no_approve: bool,
+    pub(super) no_approve: bool,
     #[command(flatten)]
-    write: WriteArgs,
+    pub(super) write: WriteArgs,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -84,7 +84,7 @@ pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) ->
     reply(answer, proposed_text, never)
 }
 
-fn plan_text(plan: &CharterPlan) -> Text {
+pub(super) fn plan_text(plan: &CharterPlan) -> Text {
     let lines = plan.changes.iter().map(|change| format!("    {change}"));
     let first = "nothing was signed. The charter would change as follows:".to_owned();
     Text::lines(std::iter::once(first).chain(lines).map(Text::from))
