@@ -85,13 +85,9 @@ pub fn describe(note: &Note) -> String {
             proposal.short()
         ),
         Note::Renewed {
-            asked,
-            renewal,
-            onto,
-        } => format!(
-            "{} was renewed as {} on top of decision {}; the change is the same.",
+            asked, onto, .. } => format!(
+            "{} was renewed on top of {}; the change is the same.",
             asked.short(),
-            renewal.short(),
             onto.short()
         ),
         Note::Restored => {

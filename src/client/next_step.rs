@@ -63,6 +63,13 @@ pub enum NextStep {
         /// The name of the check.
         name: MemberName,
     },
+    /// The same with the command that the charter names.
+    RunCheck {
+        /// The proposal.
+        proposal: EntryId,
+        /// The name of the check.
+        name: MemberName,
+    },
     /// Propose the answer to this question.
     Answer(EntryId),
     /// List questions and their answers.

@@ -378,14 +378,29 @@ impl Session {
         Ok(tally.current_version(self.proposal(typed)?))
     }
 
-    /// The id of a change, by the first digits of any of its versions: the version that was decided,
-    /// or else the latest one. A change that a batch brought keeps its own id.
+    /// The latest version of a change, by the first digits of any of its versions.
     pub fn change(&self, typed: &str) -> Result<EntryId> {
-        let (tally, id) = (&self.loaded.tally, self.proposal(typed)?);
-        Ok(match tally.deciding_batch(id) {
+        Ok(self.latest_version(self.proposal(typed)?))
+    }
+
+    /// The version of a change that was decided, or else the latest one. A change that a batch
+    /// brought keeps its own id.
+    pub fn latest_version(&self, id: EntryId) -> EntryId {
+        let tally = &self.loaded.tally;
+        match tally.deciding_batch(id) {
             Some(_) => id,
             None => tally.current_version(id),
-        })
+        }
+    }
+
+    /// The name of a change in texts and hints: the id of its first version.
+    pub fn change_id(&self, id: EntryId) -> EntryId {
+        self.loaded.tally.first_version(id)
+    }
+
+    /// The change ids of several proposals.
+    pub(super) fn change_ids(&self, ids: &[EntryId]) -> Vec<EntryId> {
+        ids.iter().map(|id| self.change_id(*id)).collect()
     }
 
     /// The remotes that `tips` hold something of. `tips` are refs of the ledger in this clone.

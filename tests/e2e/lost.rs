@@ -328,7 +328,7 @@ fn a_lost_proposal_that_conflicts_is_merged_by_hand_as_the_next_step_says() {
 }
 
 #[test]
-fn an_approval_of_an_old_version_says_that_it_is_about_the_renewal() {
+fn a_renewed_change_keeps_its_name_and_an_approval_is_about_the_renewal() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -347,6 +347,19 @@ fn an_approval_of_an_old_version_says_that_it_is_about_the_renewal() {
     let (answer, notes) = dave.noted(&["approve", &two, "-m", "fine"]);
     let renewal = id(&answer);
     assert_ne!(renewal, two);
-    let words = format!("{} was renewed as {}", &two[..12], &renewal[..12]);
+    let words = format!("{} was renewed on top of {}", &two[..12], &one[..12]);
     assert!(notes.contains(&words), "{notes}");
+    assert_eq!(answer["proposal"]["change_id"], json!(two));
+    for command in [
+        &["status"][..],
+        &["status", &renewal],
+        &["queue"],
+        &["sync"],
+    ] {
+        let text = dave.run(command).out;
+        assert!(
+            text.contains(&two[..12]) && !text.contains(&renewal[..12]),
+            "{text}"
+        );
+    }
 }

@@ -58,7 +58,7 @@ fn text(answer: &LandAnswer) -> Text {
 
 fn line(landed: &Landed) -> Text {
     let value = landed.to.map_or("deleted".to_owned(), |oid| oid.short());
-    let decisions: Vec<_> = landed.decisions.iter().map(EntryId::short).collect();
+    let decisions: Vec<_> = landed.change_ids.iter().map(EntryId::short).collect();
     Text::from(format!(
         "{} is now {value}: {}",
         landed.name,

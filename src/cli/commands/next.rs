@@ -176,6 +176,7 @@ mod tests {
         let task = |number| Task {
             kind: TaskKind::Review,
             proposal: EntryId::new([number; 32]),
+            change_id: EntryId::new([number; 32]),
             title: "A title that is as long as a title may be ".repeat(4),
             proposer: "a-member-with-a-name-of-32-bytes".parse().unwrap(),
             reason: "a reason that goes on and on ".repeat(9),

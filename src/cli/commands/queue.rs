@@ -58,7 +58,7 @@ fn text(queue: &Queue) -> Text {
 fn change_text(change: &QueuedChange) -> Text {
     let proposal = &change.proposal;
     let state = proposal.state;
-    let mut text = Text::of(Role::Id, proposal.id.short())
+    let mut text = Text::of(Role::Id, proposal.change_id.short())
         .with(Role::Plain, "  ")
         .with(Role::of_state(state.as_str()), format!("{state:<10}"))
         .with(Role::Plain, format!(" {}", proposal.title));
@@ -101,7 +101,7 @@ fn conflict_text(conflict: &Conflict) -> String {
     };
     format!(
         "\n    CONFLICTS with {} in {}{more}",
-        conflict.with.short(),
+        conflict.change_id.short(),
         quote::paths(&conflict.paths.shown)
     )
 }

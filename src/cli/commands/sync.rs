@@ -46,7 +46,7 @@ fn synced_text(synced: &Synced) -> Text {
     );
     let mut lines = vec![Text::from(head)];
     for renewal in &synced.renewed {
-        let (id, title) = (renewal.id.short(), &renewal.title);
+        let (id, title) = (renewal.change_id.short(), &renewal.title);
         let line = if renewal.parts.is_empty() {
             format!("renewed on the latest decision: {id} \"{title}\"")
         } else {

@@ -53,7 +53,7 @@ fn waiting_line(waited: &Waited) -> String {
     let proposal = &waited.proposal;
     format!(
         "Waiting for {}: {} from {}{}",
-        waited.id.short(),
+        waited.proposal.change_id.short(),
         proposal.needs,
         texts::proposal::names(&proposal.missing),
         objection(waited)
@@ -74,7 +74,7 @@ fn waited_text(waited: &Waited) -> Text {
 }
 
 fn not_decided(waited: &Waited) -> String {
-    let (id, proposal) = (waited.id.short(), &waited.proposal);
+    let (id, proposal) = (waited.proposal.change_id.short(), &waited.proposal);
     let objection = objection(waited);
     if !proposal.state.is_open() {
         return format!("Proposal {id} is {}{objection}.", proposal.state);

@@ -87,7 +87,7 @@ fn print_news(news: News) -> ControlFlow<()> {
 }
 
 fn event_text(event: &Event) -> String {
-    let id = event.proposal.map_or(String::new(), |id| id.short());
+    let id = event.change_id.map_or(String::new(), |id| id.short());
     let title = format!("{id} \"{}\"", event.title);
     let by = match &event.member {
         Some(member) => format!(" by {member}"),
@@ -95,6 +95,7 @@ fn event_text(event: &Event) -> String {
     };
     let reason = &event.reason;
     match event.kind {
+        EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
         EventKind::Proposed => format!("proposed{by}: {title}"),
         EventKind::Approved => format!("approved{by}: {title}"),
         EventKind::Rejected => format!("rejected{by}: {title}"),

@@ -4,6 +4,7 @@ use crate::cli::reply::reply;
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
+use crate::client::Session;
 use crate::client::views::why::{LineRange, Origin, OriginState, Why, WhyView, why};
 use crate::id::EntryId;
 use crate::quote;
@@ -56,7 +57,23 @@ pub fn run(args: WhyArgs) -> CommandResult {
         folder: shell::folder_in_tree(&session.repo),
         name: args.name,
     };
-    reply(why(&session, &request)?, why_text, refusal)
+    reply(
+        why(&session, &request)?,
+        |found| why_text(&with_change_ids(&session, found)),
+        refusal,
+    )
+}
+
+/// Names each decision by its change id, as people know it.
+fn with_change_ids(session: &Session, found: &WhyView) -> WhyView {
+    let mut named = found.clone();
+    for origin in &mut named.origins.shown {
+        origin.decision = origin.decision.map(|id| session.change_id(id));
+    }
+    for dossier in &mut named.decisions.shown {
+        dossier.proposal = session.change_id(dossier.proposal);
+    }
+    named
 }
 
 /// Why the answer is no.

@@ -68,6 +68,10 @@ pub fn step(next: &NextStep) -> Hint {
             "git quorum check {} --name {name} -- COMMAND",
             proposal.short()
         )),
+        NextStep::RunCheck { proposal, name } => Hint::command(format!(
+            "git quorum check {} --name {name}",
+            proposal.short()
+        )),
         NextStep::Answer(id) => {
             Hint::command(format!("git quorum answer {} ANSWER -m WHY", id.short()))
         }

@@ -32,7 +32,11 @@ fn steps() -> Vec<NextStep> {
             proposal: id,
             name: "unit".parse().unwrap(),
         }),
-        N::Check { .. } => Some(N::OthersReview(id)),
+        N::Check { .. } => Some(N::RunCheck {
+            proposal: id,
+            name: "unit".parse().unwrap(),
+        }),
+        N::RunCheck { .. } => Some(N::OthersReview(id)),
         N::OthersReview(_) => Some(N::RejectFalse {
             proposal: id,
             field: BoundField::Change,

@@ -23,7 +23,7 @@ pub fn lines(proposal: &ProposalView) -> Text {
         ..
     } = proposal;
     let state = proposal.state;
-    let mut text = Text::of(Role::Id, proposal.id.short())
+    let mut text = Text::of(Role::Id, proposal.change_id.short())
         .with(Role::Plain, "  ")
         .with(Role::of_state(state.as_str()), format!("{state:<10}"))
         .with(
@@ -67,7 +67,7 @@ pub fn lines(proposal: &ProposalView) -> Text {
         ));
     }
     if !proposal.rivals.shown.is_empty() {
-        text.push_str(&format!("\n    rivals: {}", ids(&proposal.rivals)));
+        text.push_str(&format!("\n    rivals: {}", ids(&proposal.rival_changes)));
     }
     text
 }
@@ -155,14 +155,14 @@ pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
 }
 
 fn lost_line(lost: &LostProposal) -> Text {
-    let id = lost.id.short();
+    let id = lost.change_id.short();
     let against = names(&lost.rejections);
     let why = match &lost.winner {
         _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),
         _ if !lost.reason.is_empty() => format!("cannot be decided ({})", lost.reason),
         Some(winner) if lost.state != ProposalState::Stale => format!(
             "lost to {} \"{}\" by {}",
-            winner.id.short(),
+            winner.change_id.short(),
             winner.title,
             winner.proposer
         ),
@@ -179,7 +179,7 @@ fn lost_line(lost: &LostProposal) -> Text {
     let text = format!(
         " \"{}\" {why}{conflicts}: {again}{}",
         lost.title,
-        withdraw_command(lost.id)
+        withdraw_command(lost.change_id)
     );
     Text::of(Role::Bad, format!("your proposal {id}")).with(Role::Plain, text)
 }

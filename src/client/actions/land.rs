@@ -34,6 +34,8 @@ pub struct Landed {
     pub to: Option<Oid>,
     /// The decisions that moved it, in order.
     pub decisions: Vec<EntryId>,
+    /// The change ids of these decisions.
+    pub change_ids: Vec<EntryId>,
 }
 
 /// A ref with decisions that cannot move it.
@@ -90,6 +92,7 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
         name: landing.update.name,
         from: landing.old,
         to: landing.update.value,
+        change_ids: participant.session().change_ids(&landing.decisions),
         decisions: landing.decisions,
     });
     let mut view = LandAnswer {
@@ -152,12 +155,12 @@ fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
     let view = participant.session().view(id)?;
     let message = format!(
         "Proposal {} is {}, not decided. It has {}.",
-        id.short(),
+        view.change_id.short(),
         view.state,
         approval_count(view.approvals.len(), view.quorum)
     );
     Ok(Error::new(Code::NotDecided, message)
-        .next(NextStep::Status(id))
+        .next(NextStep::Status(view.change_id))
         .details(view))
 }
 

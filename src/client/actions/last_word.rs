@@ -27,7 +27,7 @@ pub(super) fn check_may_still_count(
     {
         return Ok(());
     }
-    let short = id.short();
+    let short = session.change_id(id).short();
     let what = match check {
         Some(name) => format!("reported twice that {name} fails on {short} after it had passed"),
         None => format!("taken back your approval of {short} twice"),
@@ -51,7 +51,7 @@ pub(super) fn notes_on_last_word(
     let mut notes = Vec::new();
     if tally.is_taken_back_for_good(id, member, None) {
         notes.push(Note::TakenBackForGood {
-            proposal: id,
+            proposal: proposal.change_id,
             check: None,
         });
     }
@@ -61,13 +61,13 @@ pub(super) fn notes_on_last_word(
             && tally.is_taken_back_for_good(id, member, condition.name.as_ref())
         {
             notes.push(Note::TakenBackForGood {
-                proposal: id,
+                proposal: proposal.change_id,
                 check: condition.name.clone(),
             });
         }
     }
     if speaks_against(session, proposal, member) && is_past_stopping(session, proposal) {
-        notes.push(Note::TooLateToStop(id));
+        notes.push(Note::TooLateToStop(proposal.change_id));
     }
     notes
 }

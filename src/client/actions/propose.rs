@@ -212,7 +212,7 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     let id = session.proposal(typed)?;
-    let short = id.short();
+    let short = session.change_id(id).short();
     let author = tally.proposal(id).map(|proposal| &proposal.proposer);
     if let Some(author) = author
         && author != writer.member()
@@ -224,7 +224,9 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     let latest = tally.current_version(id);
     if tally.is_decided(latest) {
         let message = format!("Proposal {short} is decided, so nothing can replace it.");
-        return Err(Error::new(Code::AlreadyDecided, message).next(NextStep::Status(latest)));
+        return Err(
+            Error::new(Code::AlreadyDecided, message).next(NextStep::Status(session.change_id(id)))
+        );
     }
     let change = tally.ref_change(id).cloned().ok_or_else(|| {
         let message = format!("Proposal {short} changes the charter, which no commit replaces.");

@@ -70,9 +70,9 @@ pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
         return Ok(None);
     };
     Ok(is_renewed.then_some(Note::Renewed {
-        asked,
+        asked: session.change_id(asked),
         renewal: latest,
-        onto: renewal.slot.base,
+        onto: session.change_id(renewal.slot.base),
     }))
 }
 
@@ -165,11 +165,14 @@ pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
     if tally.state(id) != Some(State::Superseded) {
         return Ok(());
     }
-    let winner = tally.decided_in(&proposal.slot).first().copied();
+    let winner = tally
+        .decided_in(&proposal.slot)
+        .first()
+        .map(|won| tally.first_version(*won));
     let by = winner.map_or("another proposal".to_owned(), |id| id.short());
     let message = format!(
         "{by} was decided for the same slot, so an approval of {} has no effect.",
-        id.short()
+        tally.first_version(id).short()
     );
     Err(Error::new(Code::Superseded, message).next(NextStep::Status(winner.unwrap_or(id))))
 }

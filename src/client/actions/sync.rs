@@ -248,7 +248,7 @@ fn next_after_loss(participant: &Participant, id: EntryId) -> Result<NextStep> {
         None => Vec::new(),
     };
     let own = lost.iter().find(|lost| lost.id == id);
-    Ok(own.map_or(NextStep::Show(id), LostProposal::next))
+    Ok(own.map_or(NextStep::Show(session.change_id(id)), LostProposal::next))
 }
 
 #[cfg(test)]

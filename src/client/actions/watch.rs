@@ -47,6 +47,8 @@ pub struct Event {
     pub kind: EventKind,
     /// The proposal. `None` if the event is about the remote.
     pub proposal: Option<EntryId>,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: Option<EntryId>,
     /// The title of the proposal. Empty if there is none.
     pub title: String,
     /// Who proposed, approved or rejected it. `None` for other events.
@@ -99,7 +101,7 @@ pub struct Watched {
 struct Seen {
     /// All proposals.
     known: BTreeSet<EntryId>,
-    /// Those that are not settled, or that have not landed.
+    /// Those that are not settled, or that have not landed, by change id.
     open: BTreeMap<EntryId, ProposalView>,
 }
 
@@ -226,7 +228,9 @@ impl Seen {
         let open = session.open_proposals(usize::MAX)?.shown.into_iter();
         Ok(Self {
             known: session.loaded.tally.proposals().map(|p| p.id).collect(),
-            open: open.map(|proposal| (proposal.id, proposal)).collect(),
+            open: open
+                .map(|proposal| (proposal.change_id, proposal))
+                .collect(),
         })
     }
 }
@@ -239,12 +243,15 @@ fn events_between(
     member: Option<&MemberName>,
 ) -> Result<Vec<Event>> {
     let new = now.known.difference(&before.known);
-    let ids: BTreeSet<_> = new.chain(before.open.keys()).copied().collect();
+    let ids: BTreeSet<_> = new
+        .chain(before.open.keys())
+        .map(|id| session.change_id(*id))
+        .collect();
     let mut events = Vec::new();
     for id in ids {
         let proposal = match now.open.get(&id) {
             Some(open) => open,
-            None => &session.view(id)?,
+            None => &session.view(session.latest_version(id))?,
         };
         let is_own = member == Some(&proposal.proposer);
         events.extend(events_of(before.open.get(&id), proposal, is_own));
@@ -257,6 +264,7 @@ fn events_of(old: Option<&ProposalView>, new: &ProposalView, is_own: bool) -> Ve
     let event = |kind, member: Option<&MemberName>, reason: String| Event {
         kind,
         proposal: Some(new.id),
+        change_id: Some(new.change_id),
         title: new.title.clone(),
         member: member.cloned(),
         reason,
@@ -267,6 +275,12 @@ fn events_of(old: Option<&ProposalView>, new: &ProposalView, is_own: bool) -> Ve
             EventKind::Proposed,
             Some(&new.proposer),
             String::new(),
+        ));
+    } else if new.renews.is_some() && old.is_some_and(|old| old.id != new.id) {
+        events.push(event(
+            EventKind::Proposed,
+            Some(&new.proposer),
+            "renewed".to_owned(),
         ));
     }
     let judged = [
@@ -311,6 +325,7 @@ impl Event {
         Self {
             kind,
             proposal: None,
+            change_id: None,
             title: String::new(),
             member: None,
             reason,
@@ -328,6 +343,7 @@ mod tests {
         let names = |names: &[&str]| names.iter().map(|name| name.parse().unwrap()).collect();
         ProposalView {
             id: EntryId::new([1; 32]),
+            change_id: EntryId::new([1; 32]),
             subject: Subject::Charter,
             title: "Greet".to_owned(),
             proposer: "alice".parse().unwrap(),
@@ -346,6 +362,8 @@ mod tests {
             needs: "approvals",
             missing: BTreeSet::new(),
             rivals: Bounded::default(),
+            rival_changes: Bounded::default(),
+            open_steps: Default::default(),
         }
     }
 

@@ -37,13 +37,13 @@ pub(super) fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
 /// The refusal to support `asked`, which is `withdrawn` or a batch that carries it.
 fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
     let author = &withdrawn.proposer;
-    let mut short = withdrawn.id.short();
+    let mut short = session.change_id(withdrawn.id).short();
     if asked != withdrawn.id {
         short = format!("{short}, which the batch {} carries", asked.short());
     }
     let successor = session.successor(withdrawn.id);
     let open = open_proposals(session, withdrawn);
-    let (message, next) = match (successor, open.as_slice()) {
+    let (message, next) = match (successor.map(|new| session.change_id(new)), open.as_slice()) {
         (Some(new), _) => (
             format!(
                 "{author} has replaced proposal {short}, by {}.",
@@ -56,13 +56,17 @@ fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
             NextStep::Overview,
         ),
         (None, [first, ..]) => {
-            let names: Vec<_> = open.iter().map(EntryId::short).collect();
+            let names: Vec<_> = session
+                .change_ids(&open)
+                .iter()
+                .map(EntryId::short)
+                .collect();
             let subject = &withdrawn.slot.subject;
             let message = format!(
                 "{author} has withdrawn proposal {short}. Still open by {author} for {subject}: {}.",
                 names.join(", ")
             );
-            (message, NextStep::Show(*first))
+            (message, NextStep::Show(session.change_id(*first)))
         }
     };
     let details = json!({"withdrawn": withdrawn.id, "replaced_by": successor, "open": open});

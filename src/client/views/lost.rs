@@ -25,6 +25,8 @@ const MERGES_TRIED: usize = 4;
 pub struct LostProposal {
     /// The id.
     pub id: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// The ref that it should have moved, or `charter`.
     pub subject: Subject,
     /// The title.
@@ -53,7 +55,7 @@ impl LostProposal {
     pub fn next(&self) -> NextStep {
         match &self.repeat {
             Some(repeat) => NextStep::Repeat(*repeat),
-            None => NextStep::Withdraw(self.id),
+            None => NextStep::Withdraw(self.change_id),
         }
     }
 }
@@ -63,6 +65,8 @@ impl LostProposal {
 pub struct Winner {
     /// The id.
     pub id: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// The title.
     pub title: String,
     /// Who made it.
@@ -207,12 +211,14 @@ impl Session {
         let decided = tally.decided_in(&proposal.slot).into_iter().next();
         let winner = decided.and_then(|id| tally.proposal(id)).map(|won| Winner {
             id: won.id,
+            change_id: self.change_id(won.id),
             title: tally.content(won).title().to_owned(),
             proposer: won.proposer.clone(),
         });
         let reason = self.objection(proposal.id);
         LostProposal {
             id: proposal.id,
+            change_id: self.change_id(proposal.id),
             subject: proposal.slot.subject.clone(),
             title: tally.content(proposal).title().to_owned(),
             state,
@@ -242,7 +248,7 @@ impl Session {
             Some(to) => Replacement::Merged(to),
         };
         Some(Repeat {
-            proposal: proposal.id,
+            proposal: self.change_id(proposal.id),
             with,
         })
     }

@@ -18,6 +18,7 @@ pub mod log;
 pub mod lost;
 pub mod next;
 pub mod objection;
+pub mod open_steps;
 pub mod proof;
 pub mod proposal;
 pub(super) mod proposal_step;

@@ -10,7 +10,7 @@ pub use super::excerpt::start_of;
 use super::log::known_author;
 use super::lost::LostProposal;
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::next_for;
+use super::proposal_step::{check_step, next_for};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -19,7 +19,6 @@ use crate::client::session::Session;
 use crate::client::{Code, NextStep, Repeat, Replacement};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
-use crate::ledger::Verdict;
 use crate::quote;
 
 /// How many tasks an answer lists, unless the caller asks for all.
@@ -43,6 +42,8 @@ pub struct Task {
     pub kind: TaskKind,
     /// The proposal, or the question.
     pub proposal: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// Its title.
     pub title: String,
     /// Who made it.
@@ -110,9 +111,7 @@ impl Session {
         let mut to_vote = Vec::new();
         for proposal in open {
             match next_for(proposal, Some(member)) {
-                Some(NextStep::Review(_)) if !self.has_judged(proposal.id, member) => {
-                    to_review.push(proposal);
-                }
+                Some(NextStep::Review(_)) => to_review.push(proposal),
                 Some(NextStep::Sync) => to_vote.push(proposal),
                 _ => {}
             }
@@ -127,7 +126,7 @@ impl Session {
         let reviews = to_review.iter().map(|proposal| self.review_task(proposal));
         let checks = open
             .iter()
-            .flat_map(|proposal| self.check_tasks(proposal, member));
+            .flat_map(|proposal| check_tasks(proposal, member));
         let answers = self.answer_tasks(member);
         let mut tasks: Vec<_> = reviews.chain(checks).chain(answers).collect();
         let mut own: Vec<_> = lost
@@ -161,9 +160,9 @@ impl Session {
         if !proposal.rejections.is_empty() {
             reasons.push(self.objection(proposal.id));
         }
-        let old = self.loaded.tally.proposal(proposal.id);
+        let old = self.loaded.tally.proposal(proposal.change_id);
         if let Some(old) = old.and_then(|new| self.replaced_by(new)) {
-            reasons.push(format!("revises {}", old.short()));
+            reasons.push(format!("revises {}", self.change_id(old).short()));
         }
         for check in missing_checks(proposal) {
             if let Some(name) = &check.name {
@@ -174,7 +173,7 @@ impl Session {
             }
         }
         let reason = start_of(&reasons.join(", "), REASON);
-        let step = NextStep::Review(proposal.id);
+        let step = NextStep::Review(proposal.change_id);
         Task::of(TaskKind::Review, proposal, reason, step)
     }
 
@@ -186,45 +185,11 @@ impl Session {
             && proposal.to.is_some()
             && proposal.has_objection();
         let step = NextStep::Repeat(Repeat {
-            proposal: proposal.id,
+            proposal: proposal.change_id,
             with: Replacement::Revised,
         });
         let reason = self.objection(proposal.id);
         is_due.then(|| Task::of(TaskKind::Revise, proposal, reason, step))
-    }
-
-    /// Whether a member has rejected a proposal or abstained. Then its approval is missing, but it
-    /// is not asked again.
-    fn has_judged(&self, proposal: EntryId, member: &MemberName) -> bool {
-        let opinion = self.loaded.tally.opinion(member, proposal);
-        matches!(opinion, Some(Verdict::Reject | Verdict::Abstain))
-    }
-
-    /// The checks that a member can run on an open proposal. A check that the member has reported
-    /// as failed waits for the author.
-    fn check_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
-        if proposal.state != ProposalState::Open {
-            return Vec::new();
-        }
-        let results = self.loaded.tally.check_results(proposal.id);
-        let mut tasks = Vec::new();
-        for check in missing_checks(proposal) {
-            let Some(name) = &check.name else {
-                continue;
-            };
-            let has_failed = results
-                .iter()
-                .any(|result| result.member == *member && result.check == *name && !result.passed);
-            if has_failed || !check.missing.contains(member) {
-                continue;
-            }
-            let step = NextStep::Check {
-                proposal: proposal.id,
-                name: name.clone(),
-            };
-            tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
-        }
-        tasks
     }
 
     fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
@@ -237,6 +202,7 @@ impl Session {
         Some(Task {
             kind: TaskKind::Answer,
             proposal: id,
+            change_id: id,
             title: tally.question(id)?.title.clone(),
             proposer: dag.entry(dag.find(id)?).member.clone(),
             reason: String::new(),
@@ -253,7 +219,7 @@ impl Session {
                 format!("conflicts in {}", quote::paths(&lost.conflicts)),
             ),
             Some(winner) if lost.state != ProposalState::Stale => {
-                let (id, proposer) = (winner.id.short(), &winner.proposer);
+                let (id, proposer) = (winner.change_id.short(), &winner.proposer);
                 (
                     TaskKind::ProposeAgain,
                     format!("lost to {id} by {proposer}"),
@@ -267,6 +233,7 @@ impl Session {
         Task {
             kind,
             proposal: lost.id,
+            change_id: lost.change_id,
             title: lost.title.clone(),
             proposer: member.clone(),
             reason,
@@ -280,12 +247,23 @@ impl Task {
         Self {
             kind,
             proposal: proposal.id,
+            change_id: proposal.change_id,
             title: proposal.title.clone(),
             proposer: proposal.proposer.clone(),
             reason,
             step,
         }
     }
+}
+
+/// The checks that a member can run on a proposal.
+fn check_tasks(proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+    proposal
+        .open_steps
+        .checks_of(member)
+        .map(|check| check_step(proposal, check))
+        .map(|step| Task::of(TaskKind::Check, proposal, String::new(), step))
+        .collect()
 }
 
 /// One task for several proposals, because one command serves all of them. `None` if there are

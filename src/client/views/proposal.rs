@@ -6,13 +6,16 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::objection::{FailedCheck, failed_checks};
+use super::open_steps::OpenSteps;
 use super::rivals::KnownPaths;
 use crate::charter::{MemberName, RefName};
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
 use crate::consensus::landing::{RefProgress, path};
-use crate::consensus::{ConditionReport, Proposal, ProposalReport, State, Subject};
+use crate::consensus::{
+    ConditionKind, ConditionReport, Need, Proposal, ProposalReport, State, Subject,
+};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Verdict};
 
@@ -37,7 +40,7 @@ pub enum ProposalState {
     /// Everybody has approved it who must, and a rival was decided. Its author's next command
     /// renews it when its turn comes.
     Queued,
-    /// A rival was decided.
+    /// A rival was decided, and no renewal can follow.
     Superseded,
     /// It was not decided, and its ref has everything that it would bring. Its commit came in with
     /// another change, or its files have these contents already.
@@ -86,8 +89,10 @@ impl std::fmt::Display for ProposalState {
 /// A proposal in a few fields.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct ProposalView {
-    /// The id.
+    /// The id of this version.
     pub id: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// The ref that it moves, or `charter`.
     pub subject: Subject,
     /// The title.
@@ -134,6 +139,12 @@ pub struct ProposalView {
     /// Other proposals for the same slot that change the same files, in the order of their ids.
     /// Leaves out those that their author withdrew or replaced.
     pub rivals: Bounded<EntryId>,
+    /// The change ids of the rivals.
+    #[serde(skip)]
+    pub rival_changes: Bounded<EntryId>,
+    /// The reviews and checks that are due. Empty unless the state is open.
+    #[serde(skip)]
+    pub open_steps: OpenSteps,
 }
 
 /// A move of a ref that nobody decided.
@@ -179,7 +190,18 @@ impl Session {
         state: ProposalState,
         paths: &mut KnownPaths,
     ) -> Result<ProposalView> {
-        let report = self.report(id)?;
+        let mut report = self.report(id)?;
+        let mut open_steps = OpenSteps::default();
+        if state == ProposalState::Open {
+            let (_, charter) = self.charter()?;
+            open_steps = OpenSteps::of(charter.workflow(), &report);
+            if report.state == State::Superseded {
+                // It waits for its renewal, which keeps approvals and needs new checks.
+                open_steps.checks.clear();
+                report.needs = Need::Approvals;
+                report.missing = missing_approvers(&report.conditions);
+            }
+        }
         let tally = &self.loaded.tally;
         let proposal = tally
             .proposal(id)
@@ -199,6 +221,7 @@ impl Session {
         };
         Ok(ProposalView {
             id,
+            change_id: self.change_id(id),
             subject: proposal.slot.subject.clone(),
             title: content.title().to_owned(),
             proposer: proposal.proposer.clone(),
@@ -216,7 +239,12 @@ impl Session {
             conditions: report.conditions.into_iter().skip(1).collect(),
             needs: report.needs.name(),
             missing: report.missing,
+            rival_changes: Bounded {
+                shown: self.change_ids(&rivals.shown),
+                more: rivals.more,
+            },
             rivals,
+            open_steps,
         })
     }
 
@@ -297,6 +325,9 @@ impl Session {
         if self.is_contained(id, value) {
             return ProposalState::Contained;
         }
+        if state == State::Superseded && self.will_be_renewed(id, value) {
+            return ProposalState::Open;
+        }
         if state != State::Queued {
             return lost;
         }
@@ -367,9 +398,12 @@ impl Session {
         let unsettled: Vec<_> = candidates
             .into_iter()
             .filter_map(|id| Some((id, tally.state(id)?)))
-            .filter(|(_, state)| {
-                use State::{Approved, Decided, Open, Queued};
-                matches!(state, Open | Approved | Decided | Queued)
+            .filter(|(id, state)| match state {
+                State::Open | State::Approved | State::Decided | State::Queued => true,
+                State::Superseded => {
+                    tally.slot_for_renewal(*id).is_some() && tally.current_version(*id) == *id
+                }
+                State::Rejected | State::Withdrawn | State::Stale => false,
             })
             .collect();
         let open = unsettled
@@ -400,6 +434,15 @@ impl Session {
             _ => state.is_open(),
         }
     }
+}
+
+/// Returns the members whose approval would help to satisfy one of these conditions.
+fn missing_approvers(conditions: &[ConditionReport]) -> BTreeSet<MemberName> {
+    conditions
+        .iter()
+        .filter(|condition| !condition.satisfied && condition.kind != ConditionKind::Check)
+        .flat_map(|condition| condition.missing.iter().cloned())
+        .collect()
 }
 
 /// What refs hold, and how far each one follows its decisions.

@@ -1,9 +1,10 @@
 //! The step that takes a proposal further.
 
+use super::open_steps::OpenCheck;
 use super::proposal::{ProposalState, ProposalView};
 use crate::charter::MemberName;
 use crate::client::{NextStep, Repeat, Replacement};
-use crate::consensus::{ConditionKind, Need};
+use crate::consensus::Need;
 
 /// Returns the next step for a proposal in this state. `member` is the member of the clone, or
 /// `None` for an observer.
@@ -12,12 +13,8 @@ pub(in crate::client) fn next_for(
     member: Option<&MemberName>,
 ) -> Option<NextStep> {
     let is_for_checks = proposal.needs == Need::Checks.name();
-    // A member that rejected the proposal or reported a failed check is still listed as missing.
-    // But that member has answered, so the proposal does not wait for it.
     let waits_for_member = member.is_some_and(|member| {
-        proposal.missing.contains(member)
-            && !proposal.rejections.contains(member)
-            && !(is_for_checks && proposal.has_failed_at(member))
+        proposal.missing.contains(member) && !proposal.rejections.contains(member)
     });
     let mut missing = proposal.missing.iter();
     let has_only_failed = is_for_checks
@@ -32,41 +29,41 @@ pub(in crate::client) fn next_for(
             Some(after_objection(proposal, member))
         }
         (ProposalState::Open, _) if has_only_failed => Some(after_objection(proposal, member)),
-        (ProposalState::Open, Some(member)) if waits_for_member => {
-            Some(review_or_check(proposal, member))
-        }
-        (ProposalState::Open, _) => Some(NextStep::OthersReview(proposal.id)),
+        (ProposalState::Open, Some(member)) => Some(review_or_check(proposal, member)),
+        (ProposalState::Open, _) => Some(NextStep::OthersReview(proposal.change_id)),
         (ProposalState::Approved, _) if waits_for_member => Some(NextStep::Sync),
-        (ProposalState::Approved, _) => Some(NextStep::OthersSync(proposal.id)),
+        (ProposalState::Approved, _) => Some(NextStep::OthersSync(proposal.change_id)),
         (ProposalState::Queued, Some(member)) if *member == proposal.proposer => {
             Some(NextStep::Sync)
         }
-        (ProposalState::Queued, _) => Some(NextStep::OthersSync(proposal.id)),
+        (ProposalState::Queued, _) => Some(NextStep::OthersSync(proposal.change_id)),
         (ProposalState::Decided, _) if proposal.to.is_some() || proposal.from.is_some() => {
-            Some(NextStep::Land(Some(proposal.id)))
+            Some(NextStep::Land(Some(proposal.change_id)))
         }
         _ => None,
     }
 }
 
-/// Returns the step for a member that an open proposal waits for.
+/// Returns what a member can do for an open proposal.
 fn review_or_check(proposal: &ProposalView, member: &MemberName) -> NextStep {
-    if proposal.needs != Need::Checks.name() {
-        return NextStep::Review(proposal.id);
+    let steps = &proposal.open_steps;
+    if steps.reviewers.contains(member) {
+        return NextStep::Review(proposal.change_id);
     }
-    for condition in &proposal.conditions {
-        let is_open = condition.kind == ConditionKind::Check && !condition.satisfied;
-        if is_open
-            && condition.missing.contains(member)
-            && let Some(name) = &condition.name
-        {
-            return NextStep::Check {
-                proposal: proposal.id,
-                name: name.clone(),
-            };
-        }
+    match steps.checks_of(member).next() {
+        Some(check) if steps.reviewers.is_empty() => check_step(proposal, check),
+        _ => NextStep::OthersReview(proposal.change_id),
     }
-    NextStep::Review(proposal.id)
+}
+
+/// Returns the step that runs a due check.
+pub(super) fn check_step(view: &ProposalView, check: &OpenCheck) -> NextStep {
+    let (proposal, name) = (view.change_id, check.name.clone());
+    if check.has_command {
+        NextStep::RunCheck { proposal, name }
+    } else {
+        NextStep::Check { proposal, name }
+    }
 }
 
 /// What to do about an objection that a new version of the proposal has to answer. `member` is who
@@ -75,7 +72,7 @@ pub(in crate::client) fn after_objection(
     proposal: &ProposalView,
     member: Option<&MemberName>,
 ) -> NextStep {
-    let id = proposal.id;
+    let id = proposal.change_id;
     if member != Some(&proposal.proposer) {
         let author = proposal.proposer.clone();
         return NextStep::AuthorRevises {

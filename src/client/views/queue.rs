@@ -57,6 +57,8 @@ pub struct QueuedChange {
 pub struct Conflict {
     /// The other proposal.
     pub with: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// The files.
     pub paths: Bounded<String>,
 }
@@ -116,7 +118,7 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
         let paths = ChangedPaths::between(session.loaded.objects(), proposal.from, proposal.to);
         let conflicts = match paths {
             Ok(paths) => {
-                let conflicts = conflicts(&paths, &before);
+                let conflicts = conflicts(session, &paths, &before);
                 before.push((proposal.id, paths));
                 Some(conflicts)
             }
@@ -141,13 +143,18 @@ fn turn(state: ProposalState) -> usize {
     }
 }
 
-fn conflicts(paths: &ChangedPaths, before: &[(EntryId, ChangedPaths)]) -> Vec<Conflict> {
+fn conflicts(
+    session: &Session,
+    paths: &ChangedPaths,
+    before: &[(EntryId, ChangedPaths)],
+) -> Vec<Conflict> {
     let mut conflicts = Vec::new();
     for (with, others) in before {
         let meeting = paths.meeting(others);
         if !meeting.is_empty() {
             conflicts.push(Conflict {
                 with: *with,
+                change_id: session.change_id(*with),
                 paths: Bounded::first(meeting, PATHS_SHOWN),
             });
         }

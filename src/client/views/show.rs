@@ -103,7 +103,7 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
     let id = find_id(typed, "entry", ids)?;
     // The entry is the one that was asked for, and its change may have later versions.
     let about = match tally.proposal(id) {
-        Some(_) => Some(about(session, session.change(&id.to_string())?)?),
+        Some(_) => Some(about(session, session.latest_version(id))?),
         None => None,
     };
     let member = session.member()?;
@@ -130,7 +130,7 @@ fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
             seen: node.digest,
         };
     }
-    let change = tally.ref_change(proposal);
+    let change = tally.ref_change(tally.current_version(proposal));
     match change.and_then(|change| Some((change.from?, change.to?))) {
         Some((from, to)) => NextStep::ReadChange { from, to },
         // An answer or a deletion has no more than what was shown.

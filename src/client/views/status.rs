@@ -120,6 +120,8 @@ pub struct DiscountView {
 pub struct ProposalStatus {
     /// The id.
     pub id: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
     /// How far it is.
     pub state: ProposalState,
     /// The proposal.
@@ -221,6 +223,7 @@ pub fn proposal_status(
     };
     let view = ProposalStatus {
         id,
+        change_id: proposal.change_id,
         state: proposal.state,
         proposal,
         charter,

@@ -180,7 +180,7 @@ fn explain(
         .iter()
         .all(|origin| origin.state == OriginState::Decided);
     let next = match decisions.as_slice() {
-        [_, second, ..] => Some(NextStep::Why(second.proposal)),
+        [_, second, ..] => Some(NextStep::Why(session.change_id(second.proposal))),
         _ => None,
     };
     let has_older = origins
@@ -241,7 +241,7 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<WhyView>> {
     let answer = if is_decided {
         Answer::yes(view)
     } else {
-        Answer::no(Code::NoDecision, view).next(NextStep::Status(id))
+        Answer::no(Code::NoDecision, view).next(NextStep::Status(session.change_id(id)))
     };
     Ok(answer.notes(session.notes.clone()))
 }
