@@ -9,9 +9,10 @@ This file shares no line with the program. It needs Python 3.11, stock git, and 
 pynacl==1.6.2). With --stock, git and ssh-keygen check every entry's signature as well.
 
 The verifier reads entries only. It does not check what protected refs hold, or whether a proposal
-matches its objects (change.md). Comments name the page and section that a rule is from. The file
-is made to be read: its time grows with the square of the votes in a slot, its memory with the
-square of the statements.
+matches its objects (change.md). So it merges lines and folds paths for the vectors only.
+
+Comments name the page and section that a rule is from. The file is made to be read: its time grows
+with the square of the votes in a slot, its memory with the square of the statements.
 
 The printed object has the fields of vectors/README.md, and these:
 
@@ -52,12 +53,13 @@ import re
 import subprocess
 import sys
 import tempfile
+import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from functools import lru_cache
-from graphlib import TopologicalSorter
+from graphlib import CycleError, TopologicalSorter
 from itertools import takewhile
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -65,7 +67,7 @@ from typing import Any, NamedTuple
 from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
-INTEGER, MANY = range(2**53), 2**53
+INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 3)
 
 class Refused(Exception):
     """Bytes are not an entry, or a statement does not count: a code of reasons.md and a detail."""
@@ -205,6 +207,9 @@ CHARTER = {
     },
     "v": range(1, 2),
 }
+STEP = {"after": [NAME, MANY], "answer": bool, "name": NAME, "run": (None, r"[^\x00-\x1f\x7f-\x9f]+")}
+WORKFLOW = {"lines": [path_pattern, 64], "review_after": [NAME, MANY], "steps": [STEP, MANY]}
+EMPTY_WORKFLOW: dict[str, list] = {"lines": [], "review_after": [], "steps": []}
 
 def holds(member: dict, condition: dict, author: str | None) -> bool:
     """Checks whether a member can satisfy a condition for a change by an author of this fault domain: charter.md, section 4."""
@@ -219,9 +224,35 @@ def sound(condition: dict, members: list[dict], f: int) -> bool:
     scope = condition["paths"] + condition["refs"]
     return left >= condition["count"] + (condition["charter"] and max(f, 1)) and not (condition["charter"] and scope)
 
+def is_merge_check(check: dict, members: list[dict], f: int) -> bool:
+    """Checks whether a check can look at merged lines: version-2.md, section 2."""
+    everywhere = check["refs"] == [] and (check["paths"] == [] or "**" in check["paths"])
+    a_holder_votes = any(m["vote"] and holds(m, check, None) for m in members)
+    return check["not_author"] and everywhere and (check["count"] > f or not a_holder_votes)
+
+def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> bool:
+    """Checks a workflow: version-2.md, section 2."""
+    steps, checks = workflow["steps"], {c["name"] for c in rules["checks"]}
+    names = checks | {c["name"] for c in rules["requirements"]}
+    of_refs = {c["name"] for c in rules["requirements"] if not c["charter"]}
+    lists = [workflow["review_after"], [step["name"] for step in steps], *(step["after"] for step in steps)]
+    try:
+        TopologicalSorter({step["name"]: step["after"] for step in steps}).prepare()
+    except CycleError:
+        return False
+    may_merge = rules["carry_over"] and any(is_merge_check(c, members, f) for c in rules["checks"])
+    return (
+        all(each == sorted(set(each)) for each in [workflow["lines"], *lists])
+        and all(set(each) <= names for each in lists)
+        and all(step["after"] or step["answer"] or step["run"] for step in steps)
+        and all(step["name"] in of_refs for step in steps if step["answer"])
+        and all(step["name"] in checks and len(step["run"].encode()) <= 1000 for step in steps if step["run"])
+        and (workflow["lines"] == [] or may_merge)
+    )
+
 def charter(value: Any) -> bool:
     """Checks a charter: charter.md, sections 1 to 4."""
-    if not fits(value, CHARTER):
+    if not fits(value, (CHARTER, CHARTER | {"v": range(2, 3), "workflow": WORKFLOW})):
         return False
     members, removed, rules = value["members"], value["removed"], value["rules"]
     names, keys = ([m[word] for m in members + removed] for word in ("name", "key"))
@@ -240,14 +271,17 @@ def charter(value: Any) -> bool:
         and all(sound(c, members, f) for c in conditions) and not any(c["charter"] for c in rules["checks"])
         and max(1, (n + f) // 2 + 1) <= rules["quorum"] <= n
         and (rules["allow_concentrated_domains"] or max(votes.values()) <= max(f, 1))
+        and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f)
     )
 
-def newer_charter(value: Any) -> bool:
-    """Recognises a charter of a newer version: deciding.md, section 2."""
-    return isinstance(value, dict) and fits(value.get("v"), range(2, 2**53))
+def newer_charter(value: dict, than: int) -> bool:
+    """Recognises a charter of a higher version than its entry: version-2.md, section 1."""
+    return fits(value.get("v"), range(than + 1, 2**53))
 
 def may_follow(new: dict, old: dict) -> bool:
-    """Checks whether a charter may follow another: charter.md, section 5."""
+    """Checks whether a charter may follow another: charter.md, section 5; version-2.md, section 1."""
+    if new["v"] != old["v"]:  # compares bytes, because Python takes 1 for True
+        return old["v"] == 1 and canonical(new) == canonical(old | {"v": 2, "workflow": EMPTY_WORKFLOW})
     members = {m["name"]: m["key"] for m in new["members"]}
     removed = {m["name"]: m for m in new["removed"]}
     gone = [m for m in old["members"] if members.get(m["name"]) != m["key"]]
@@ -261,22 +295,23 @@ MOVE |= {"kind": "propose", "base": ID, "ref": ref_name, "title": str, "text": s
 STATEMENT = (
     MOVE,
     MOVE | {"carries": [ID, MANY]},
-    {"kind": "propose-charter", "base": ID, "charter": (charter, newer_charter), "title": str, "text": str},
+    {"kind": "propose-charter", "base": ID, "charter": dict, "title": str, "text": str},
     {"kind": "ask", "slug": NAME, "title": str, "text": str, "options": [str, MANY], "reading": (None, str)},
     {"kind": "propose-answer", "base": ID, "question": ID, "title": str, "text": str},
     {"kind": "review", "proposal": ID, "verdict": "approve|reject|abstain", "text": str, "evidence": [str, MANY]},
     {"kind": "check", "proposal": ID, "name": NAME, "passed": bool, "text": str, "evidence": [str, MANY], "log": (None, ID)},
     {"kind": "withdraw", "proposal": ID},
+    {"kind": "comment", "proposal": ID, "text": str},
     {"kind": "prevote", "proposal": ID, "round": ROUND},
     {"kind": "precommit", "proposal": ID, "round": ROUND, "signature": "[0-9a-f]{128}"},
 )
 PLACE = {"charter": ID, "ledger": ID, "parents": [ID, MANY], "seq": INTEGER}
-GENESIS = {"type": "genesis", "charter": charter, "member": NAME, "nonce": NONCE, "v": range(1, 2)}
+GENESIS = {"type": "genesis", "charter": charter, "member": NAME, "nonce": NONCE, "v": VERSIONS}
 SUCCESSION = {"decided": [{"decision": ID, "ref": ref_name, "value": (None, OID)}, MANY], "ledger": ID, "text": str}
 PAYLOAD = (
     GENESIS,
     GENESIS | {"succeeds": SUCCESSION},
-    {"type": "entry", "statements": [STATEMENT, MANY], "member": NAME, "v": range(1, 2)} | PLACE,
+    {"type": "entry", "statements": [STATEMENT, MANY], "member": NAME, "v": VERSIONS} | PLACE,
 )
 
 
@@ -326,7 +361,7 @@ def parse_payload(line: str) -> dict:
     except (ValueError, RecursionError):
         raise Refused("BAD_JSON", "no JSON") from None
     need(isinstance(payload, dict) and fits(payload.get("v"), range(2**64)), "BAD_JSON", "no version")
-    need(payload["v"] == 1, "UNKNOWN_VERSION", str(payload["v"]))
+    need(payload["v"] in VERSIONS, "UNKNOWN_VERSION", str(payload["v"]))
     need(plain and written == line.encode(), "NOT_CANONICAL")
     return payload
 
@@ -334,9 +369,19 @@ def check_text(value: str, least: int, most: int, allowed: str = "") -> None:
     controls = set(re.findall(r"[\x00-\x1f\x7f-\x9f]", value))
     need(least <= len(value.encode()) <= most and controls <= set(allowed), "BAD_TEXT", ascii(value[:40]))
 
+def check_version(payload: dict) -> None:
+    """Checks that a payload has only what its version has: version-2.md, sections 1 and 6."""
+    version = payload["v"]
+    need(payload["type"] != "genesis" or payload["charter"]["v"] == version, "BAD_JSON", "two versions")
+    for said in payload.get("statements", []):
+        need(said["kind"] != "comment" or version >= 2, "BAD_JSON", "comment")
+        if said["kind"] == "propose-charter":
+            need(newer_charter(said["charter"], version) or charter(said["charter"]), "BAD_JSON", "charter")
+
 def check_payload(payload: dict, form: Format, parents: list[str], time: int) -> None:
     """Checks shape and content: steps 6 and 7, with the limits of entry.md, section 6."""
     need(fits(payload, PAYLOAD), "BAD_JSON", "shape")
+    check_version(payload)
     need(all(said.get("carries") != [] for said in payload.get("statements", [])), "BAD_JSON", "a batch of nothing")
     need(time <= 253370764799, "LIMIT_EXCEEDED", "time")
     if payload["type"] == "genesis":
@@ -361,7 +406,7 @@ def check_payload(payload: dict, form: Format, parents: list[str], time: int) ->
         for line in [*said.get("options", []), said.get("reading") or "none"]:
             check_text(line, 1, 200)
         need(said.get("reading") != "", "BAD_TEXT", "reading")
-        check_text(said.get("text", ""), 0, 16384, "\n\t")
+        check_text(said.get("text", ""), int(said["kind"] == "comment"), 16384, "\n\t")
         if said["kind"] == "propose":
             need(len(said["because"]) <= 16, "LIMIT_EXCEEDED", "because")
             need(said["because"] == sorted(set(said["because"])), "BAD_STATEMENT", "because")
@@ -451,6 +496,8 @@ def parse(raw: bytes, kind: str = "commit") -> Entry:
 class Charter:
     def __init__(self, charter_id: str, bit: int, base: Charter | None, body: dict) -> None:
         self.id, self.bit, self.body, self.q = charter_id, bit, body, body["rules"]["quorum"]
+        self.version, workflow = body["v"], body.get("workflow", EMPTY_WORKFLOW)
+        self.lines, self.asking = workflow["lines"], {step["name"] for step in workflow["steps"] if step["answer"]}
         self.lineage: list[Charter] = [self, *(base.lineage if base else [])]
         self.keys = {m["name"]: m["key"] for m in body["members"]}
         self.members = {m["name"]: m for m in body["members"]}
@@ -463,9 +510,11 @@ class Charter:
         return protecting[-1].id if protecting else None
 
 def scopes(charter: Charter) -> list:
-    """Returns what each requirement and check is about: deciding.md, section 2, "Acceptance"."""
+    """Returns what each requirement and check is about: deciding.md, section 2, "Acceptance"; version-2.md, section 2."""
     rules = charter.body["rules"]
-    return [[[c[word] for word in ("name", "charter", "paths", "refs")] for c in rules[k]] for k in ("requirements", "checks")]
+    about = [[[c[word] for word in ("name", "charter", "paths", "refs")] for c in rules[k]] for k in ("requirements", "checks")]
+    folds = charter.version >= 2 and any(c["paths"] for c in rules["requirements"] + rules["checks"])
+    return [about, charter.lines, charter.asking, folds]
 
 class Slot(NamedTuple):
     """A subject (a ref, or "charter") with a base: deciding.md, section 2."""
@@ -537,6 +586,7 @@ class Ledger:
         parents: list[Entry] = []
         for oid, named in zip(entry.parents, entry.payload["parents"], strict=True):
             need(oid in self.commits, "BAD_PARENT")
+            need(self.entries[self.commits[oid]].payload["v"] <= entry.payload["v"], "BAD_PARENT")
             need(self.commits[oid] == named, "PARENT_MISMATCH")
             need(self.entries[named] not in parents, "BAD_PARENT")
             parents.append(self.entries[named])
@@ -545,7 +595,7 @@ class Ledger:
         need(parents[0] in own if own else parents[0].is_genesis, "BAD_LANE")
         need(entry.seq == 1 + max((parent.seq for parent in own), default=0), "BAD_SEQUENCE")
         known = entry.charter in self.charters and entry.known & self.charters[entry.charter].bit != 0
-        need(known, "UNKNOWN_CHARTER")
+        need(known and self.charters[entry.charter].version == entry.payload["v"], "UNKNOWN_CHARTER")
         lineage = [earlier.id for earlier in self.charters[entry.charter].lineage]
         need(all(parent.charter in lineage for parent in own), "CHARTER_WENT_BACK")
 
@@ -587,7 +637,7 @@ class Ledger:
                 self.proposals[entry.id] = at
             if at.kind == "ask":
                 self.questions[entry.id] = at
-            if said.get("charter", {}).get("v") == 1 and may_follow(said["charter"], charter.body):
+            if "charter" in said and may_follow(said["charter"], charter.body):
                 self.charters[entry.id] = Charter(entry.id, at.bit, charter, said["charter"])
             try:
                 self.judge(at)
@@ -607,7 +657,7 @@ class Ledger:
         charter, member = at.charter, at.member
         need(charter.id == self.id or self.is_decided(charter.id, at), "CHARTER_NOT_DECIDED")
         if at.kind == "propose-charter":
-            need(newer_charter(at.said["charter"]) or at.entry.id in self.charters, "NOT_A_SUCCESSOR")
+            need(newer_charter(at.said["charter"], charter.version) or at.entry.id in self.charters, "NOT_A_SUCCESSOR")
         elif at.kind in ("propose", "propose-answer"):
             if at.kind == "propose-answer":
                 asked = self.questions.get(at.root)
@@ -619,6 +669,8 @@ class Ledger:
                 need(same_chain and self.is_valid(at.slot.base, at), "WRONG_BASE")
                 need(self.is_decided(at.slot.base, at), "BASE_NOT_DECIDED")
             need(all(self.is_answer(answer, at) for answer in at.said.get("because", [])), "ANSWER_NOT_DECIDED")
+            must_cite = "carries" not in at.said and charter.asking & set(at.said.get("touches", []))
+            need(not must_cite or at.said["because"] != [], "NO_ANSWER_CITED")  # version-2.md, section 2
             need(at.said.get("renews") is None or self.is_renewal(at), "NOT_A_RENEWAL")
             need("carries" not in at.said or self.is_batch(at), "NOT_A_BATCH")
         elif at.kind != "ask":
@@ -699,7 +751,7 @@ class Ledger:
         moves = all(p["from"] and p["to"] and not p["rewrite"] for p in [said, *(part.said for part in parts if "to" in part.said)])
         if len(parts) < len(said["carries"]) or not moves or not said["ref"].startswith("refs/heads/"):
             return False
-        checks = {check["name"] for check in rules["checks"]}
+        checks = {check["name"] for check in rules["checks"] if at.charter.version == 1}  # version-2.md, section 4
         for part in parts:
             if part.kind != "propose" or part.said["renews"] or "carries" in part.said or checks & set(part.said["touches"]):
                 return False
@@ -729,34 +781,59 @@ class Ledger:
         by_name = {c["name"]: c for c in rules["requirements"] + rules["checks"]}
         return [by_name.get(name) for name in said["touches"]]
 
-    def accepted(self, at: Statement, proposal: str) -> bool:
-        """Checks section 2, "Acceptance", of a proposal at a vote."""
-        charter, author = at.charter, self.author(proposal)
-        if "carries" in (said := self.proposals[proposal].said):
-            return charter.body["rules"]["carry_over"] and all(self.accepted(at, part) for part in said["carries"])
-        carries, first = charter.body["rules"]["carry_over"], self.first(proposal)
+    def carried_approvals(self, at: Statement, proposal: str) -> list[Statement]:
+        """Returns the approvals that section 2, "Acceptance", means, by members of a vote's charter."""
+        charter, first = at.charter, self.first(proposal)
+        carries, oldest = charter.body["rules"]["carry_over"], len(self.proposals[first].charter.lineage)
         versions = [p for p in self.approvals if p == proposal or carries and self.first(p) == first]
-        approvals = [review for version in versions for review in self.approvals[version]]
-        lineage = charter.lineage if carries else [charter]
+        charters = [charter, *(earlier for earlier in charter.lineage if carries and len(earlier.lineage) >= oldest)]
+        approvals = [review for version in versions for review in self.approvals[version] if at.knows(review)]
+        return [review for review in approvals if review.charter in charters and review.member in charter.members]
 
-        def known(statements: list[Statement], able: Callable[[dict], bool], charters: list[Charter]) -> set[str]:
-            here = [said for said in statements if said.charter in charters and at.knows(said)]
-            return {said.member for said in here if able(said.charter.members[said.member])} & charter.members.keys()
+    def earlier_proposals(self, proposal: str) -> Iterator[Statement]:
+        """Yields the earlier proposals of the same change: version-2.md, section 5."""
+        first = self.proposals[self.first(proposal)]
+        if first.kind != "propose" or "carries" in first.said or first.said["change"] == sha256(b""):
+            return
+        for other in self.proposals.values():
+            said = other.said
+            if other.code is None and said.get("change") == first.said["change"]:
+                moves = said["ref"].startswith("refs/heads/") and said["from"] and said["to"] and not said["rewrite"]
+                if moves and not said["renews"] and "carries" not in said and other is not first and not other.knows(first):
+                    yield other
 
-        def satisfied(condition: dict | None) -> bool:
-            if condition is None:
-                return False
-            if condition in charter.body["rules"]["checks"]:
-                passes = [said for said in self.passes[proposal] if said.said["name"] == condition["name"]]
-                who = known(passes, lambda _: True, [charter])
-            else:
-                who = known(approvals, lambda then: holds(then, condition, None), lineage)
-            able = [charter.members[m] for m in who if holds(charter.members[m], condition, author)]
-            return len({member["domain"] for member in able}) >= condition["count"]
+    def satisfied(self, at: Statement, proposal: str, condition: dict | None) -> bool:
+        """Checks one requirement or check: conditions 2 and 3 of section 2, "Acceptance"."""
+        charter = at.charter
+        if condition is None:
+            return False
+        if condition in charter.body["rules"]["checks"]:
+            reports = [said for said in self.passes[proposal] if said.said["name"] == condition["name"]]
+            given = [said for said in reports if said.charter is charter and at.knows(said)]
+        else:
+            given = self.carried_approvals(at, proposal)
+        earlier = list(self.earlier_proposals(proposal)) if charter.version >= 2 and condition["not_author"] else []
+        domains = set()
+        for said in given:
+            then, now = said.charter.members[said.member], charter.members[said.member]
+            proposed_it = any(said.knows(other) and self.author(other.entry.id) == now["domain"] for other in earlier)
+            if holds(then, condition, None) and holds(now, condition, self.author(proposal)) and not proposed_it:
+                domains.add(now["domain"])
+        return len(domains) >= condition["count"]
 
-        electors = [m for m in known(approvals, lambda then: then["vote"], lineage) if self.elects(charter, m, author)]
-        same = scopes(charter) == scopes(self.proposals[proposal].charter)
-        return same and len(electors) >= charter.q and all(map(satisfied, self.touched(charter, proposal)))
+    def accepted(self, at: Statement, proposal: str, with_checks: bool = True) -> bool:
+        """Checks section 2, "Acceptance", of a proposal at a vote."""
+        charter, proposed, checks = at.charter, self.proposals[proposal], at.charter.body["rules"]["checks"]
+        same = scopes(charter) == scopes(proposed.charter)
+        if parts := proposed.said.get("carries"):
+            on_parts = charter.version == 1  # version-2.md, section 4
+            due = [c for each in [proposal, *parts] for c in self.touched(charter, each) if c in checks]
+            checked = on_parts or same and all(self.satisfied(at, proposal, check) for check in due)
+            return charter.body["rules"]["carry_over"] and checked and all(self.accepted(at, part, on_parts) for part in parts)
+        voters = {said.member for said in self.carried_approvals(at, proposal) if said.member in said.charter.voters}
+        electors = [member for member in voters if self.elects(charter, member, self.author(proposal))]
+        asked = [c for c in self.touched(charter, proposal) if with_checks or c not in checks]
+        return same and len(electors) >= charter.q and all(self.satisfied(at, proposal, c) for c in asked)
 
     def judge_vote(self, at: Statement, proposal: Statement) -> None:
         charter, slot, r, change = at.charter, proposal.slot, at.round, Slot("charter", at.charter.id)
@@ -816,7 +893,9 @@ class Ledger:
         else:
             predicate |= {word: said[word] for word in ("change", "from", "ref", "state", "to")}
             if said["to"] is not None:
-                subject.append({"digest": {"gitCommit": said["to"]}, "name": said["ref"]})
+                may_be_tag = charter.version >= 2 and not said["ref"].startswith("refs/heads/")  # version-2.md, section 6
+                kinds = ["gitCommit", "gitTag"] if may_be_tag else ["gitCommit"]
+                subject.append({"digest": dict.fromkeys(kinds, said["to"]), "name": said["ref"]})
         statement = {"_type": "https://in-toto.io/Statement/v1", "predicate": predicate, "subject": subject}
         body = canonical(statement | {"predicateType": "urn:git-quorum:agreement:v1"})
         return b"DSSEv1 28 application/vnd.in-toto+json %d %s" % (len(body), body)
@@ -881,6 +960,58 @@ class Ledger:
                 population[slot.subject] += [{word: each[word] for word in ("proposal", "from", "to")} for each in following[slot]]
                 chain += [Slot(slot.subject, each["proposal"]) for each in following[slot]]
         return population
+
+
+# ---- Merged lines and paths that fold: version-2.md, sections 3 and 6; patterns.md
+
+def merge_lines(old: bytes, new: bytes, since: list[bytes]) -> bytes | None:
+    """Merges the contents of a file: steps 1 and 3 to 6. Returns None for a conflict."""
+    contents = [old, new, *since]
+    if any(b"\0" in content or len(content) > 2**22 for content in contents):
+        return None
+    files = [re.findall(rb"[^\n]*\n|[^\n]+", content) for content in contents]
+    common = {line for line in files[0] if all(file.count(line) == 1 for file in files)}
+    before = {line: {frozenset(common.intersection(file[: file.index(line)])) for file in files} for line in common}
+    anchors = [line for line in files[0] if line in common and len(before[line]) == 1]
+    merged: list[bytes] = []
+    for anchor in [*anchors, b""]:
+        pieces = [file[: file.index(anchor)] if anchor else file for file in files]
+        was, wanted, *later = pieces
+        if wanted != was and any(piece != was for piece in later):
+            return None
+        merged += [*(later[-1] if wanted == was else wanted), anchor]
+        files = [file[len(piece) + 1 :] for file, piece in zip(files, pieces, strict=True)]
+    return b"".join(merged)
+
+IGNORED = (  # Default_Ignorable_Code_Point, which Python has no table of, and U+FFFD
+    "[\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180b-\u180f\u200b-\u200f\u202a-\u202e\u2060-\u206f\u3164"
+    "\ufe00-\ufe0f\ufeff\uffa0\ufff0-\ufff8\ufffd\U0001bca0-\U0001bca3\U0001d173-\U0001d17a\U000e0000-\U000e0fff]"
+)
+
+def fold(name: bytes) -> bytes:
+    """Folds one component of a path or pattern."""
+    text = re.sub(IGNORED, "", unicodedata.normalize("NFKD", name.decode(errors="replace")))
+    for case in (str.lower, str.upper, str.lower):
+        text = "".join(map(case, text))
+    folded = re.sub(r"\.+(?=/|\Z)", "", text).encode()
+    return name if folded == name else fold(folded)
+
+def parts_match(parts: list[bytes], names: list[bytes], spell: Callable[[bytes], bytes]) -> bool:
+    """Checks whether the components of a pattern match a path, or one of its folders."""
+    if not parts or not names:
+        return not parts
+    if parts[0] == b"**":
+        return any(parts_match(parts[1:], names[skipped:], spell) for skipped in range(len(names)))
+    form = re.escape(spell(parts[0])).replace(rb"\*", b".*").replace(rb"\?", b".")
+    return re.fullmatch(b"(?s)" + form, spell(names[0])) is not None and parts_match(parts[1:], names[1:], spell)
+
+def covers(pattern: bytes, path: bytes, version: int) -> bool:
+    """Checks whether a pattern of a requirement or check covers a path."""
+    parts = pattern.strip(b"/").split(b"/")
+    above = [] if b"/" in pattern.removesuffix(b"/") else [b"**"]
+    below = [b"*"] * ((parts[-1] == b"**") + pattern.endswith(b"/"))
+    spellings = [bytes.lower, fold] if version >= 2 else [bytes.lower]
+    return any(parts_match(above + parts + below, path.split(b"/"), spell) for spell in spellings)
 
 
 # ---- A clone, read by stock git: entry.md, section 1
@@ -951,7 +1082,7 @@ class Clone:
 
         Does not go on to the parents of bytes that fail steps 1 to 8.
         """
-        form = f"refs/quorum/{ledger.id[:16]}/(lane/{NAME}|remote/[^/]+/{NAME}|fork/{NAME}/{ID})"
+        form = f"refs/quorum/{ledger.id[:16]}/(lane2?/{NAME}|remote2?/[^/]+/{NAME}|fork/{NAME}/{ID})"
         ahead = [oid for ref, oid in self.refs.items() if re.fullmatch(form, ref)]
         entries: dict[str, Entry] = {}
         refused: dict[str, str] = {}
@@ -1028,6 +1159,13 @@ def check_ledger(vector: dict) -> Any:
     same_members = "upgrade" in report or {e[:4] for e in named} == {e[:4] for e in pairs}
     return differ + ([] if same_members and named <= pairs else ["evidence"])
 
+def is_merged(case: dict) -> bool:
+    merged = merge_lines(case["old"].encode(), case["new"].encode(), [file.encode() for file in case["since"]])
+    return case["result"] == (None if merged is None else merged.decode())
+
+def is_covered(case: dict) -> bool:
+    return case["versions"] == [v for v in VERSIONS if covers(case["pattern"].encode(), case["path"].encode(), v)]
+
 def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
     for path in sorted(path for folder in folders for path in Path(folder).rglob("*.json")):
@@ -1037,6 +1175,10 @@ def check_vectors(folders: list[str]) -> int:
         elif "context" in vector:
             context = [(path.parent.parent / f"valid/{name}.entry").read_bytes() for name in vector["context"]]
             difference = check_entry(vector, context, path.with_suffix(".entry").read_bytes())
+        elif "merges" in vector:
+            kind, difference = "tables", [case for case in vector["merges"] if not is_merged(case)]
+        elif "paths" in vector:
+            kind, difference = "tables", [case for case in vector["paths"] if not is_covered(case)]
         else:
             continue
         checked[kind] += 1

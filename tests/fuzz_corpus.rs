@@ -84,6 +84,7 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
         [
             "UNKNOWN_QUESTION",
             "ANSWER_NOT_DECIDED",
+            "NO_ANSWER_CITED",
             "NOT_A_RENEWAL",
             "NOT_A_BATCH",
             "NOT_A_REPORTER",

@@ -1,4 +1,5 @@
-//! Compares the core with the *oracle*, a second implementation of `ledger-spec/deciding.md`.
+//! Compares the core with the *oracle*, a second implementation of `ledger-spec/deciding.md` and
+//! `version-2.md`.
 //!
 //! The oracle is simple and slow. It keeps the set of ancestors of each entry, and computes
 //! everything again for each statement. The ledgers are random. They have forks, faulty members and
@@ -20,7 +21,7 @@ use git_quorum::ledger::{
 use serde_json::json;
 
 use crate::lab::*;
-use crate::random_ledgers::ledger;
+use crate::random_ledgers::{ledger, ledger_of_version_2};
 use crate::rng::{Rng, cases};
 
 // ---------------------------------------------------------------- the oracle
@@ -199,6 +200,19 @@ impl Oracle {
         }
     }
 
+    fn version(&self, charter: EntryId) -> u64 {
+        self.charter(charter).version().number
+    }
+
+    /// Returns the requirements with `answer`.
+    fn asking(&self, charter: EntryId) -> Vec<&MemberName> {
+        let steps = self.charter(charter).workflow().steps.iter();
+        steps
+            .filter(|step| step.answer)
+            .map(|step| &step.name)
+            .collect()
+    }
+
     fn quorum(&self, charter: EntryId) -> usize {
         self.charter(charter).rules().quorum - usize::from(self.mutant == Mutant::LowerQuorum)
     }
@@ -271,6 +285,9 @@ impl Oracle {
         match self.statement(at) {
             Statement::Propose(p) => self.judge_proposal((member, *charter), p, &known, &votes),
             Statement::ProposeCharter(p) => match &p.charter {
+                ProposedCharter::Known(next) if next.version().number > self.version(*charter) => {
+                    Ok(())
+                }
                 ProposedCharter::Known(next) if !may_follow(next, self.charter(*charter)) => {
                     Err("NOT_A_SUCCESSOR")
                 }
@@ -353,6 +370,13 @@ impl Oracle {
         };
         if !p.because.iter().all(is_answer) {
             return Err("ANSWER_NOT_DECIDED");
+        }
+        let must_cite = self
+            .asking(charter)
+            .iter()
+            .any(|name| p.touches.contains(name));
+        if must_cite && p.carries.is_empty() && p.because.is_empty() {
+            return Err("NO_ANSWER_CITED");
         }
         if !p.carries.is_empty() && !self.is_batch(charter, member, p, known, votes) {
             return Err("NOT_A_BATCH");
@@ -507,7 +531,7 @@ impl Oracle {
                     && change.renews.is_none()
                     && change.carries.is_empty()
                     && moves(change)
-                    && !is_checked
+                    && (!is_checked || self.version(charter) >= 2)
                     && !change
                         .because
                         .iter()
@@ -587,51 +611,117 @@ impl Oracle {
     }
 
     /// What each requirement and check of a charter is about.
-    fn scopes(&self, charter: EntryId) -> [Vec<serde_json::Value>; 2] {
+    fn scopes(&self, charter: EntryId) -> serde_json::Value {
         let rules = self.charter(charter).rules();
         let scope = |c: &Condition| json!([c.name, c.charter, c.paths, c.refs]);
-        [&rules.requirements, &rules.checks].map(|list| list.iter().map(scope).collect())
+        let about: [Vec<_>; 2] =
+            [&rules.requirements, &rules.checks].map(|list| list.iter().map(scope).collect());
+        let folds = self.version(charter) >= 2 && rules.conditions().any(|c| !c.paths.is_empty());
+        let lines = &self.charter(charter).workflow().lines;
+        json!([about, lines, self.asking(charter), folds])
     }
 
-    /// Section 2, "Acceptance".
+    /// Section 2, "Acceptance", and section 4 of `version-2.md`.
     fn is_accepted(&self, charter: EntryId, proposal: EntryId, known: &BTreeSet<Place>) -> bool {
         let rules = self.charter(charter).rules();
-        if let Some(batch) = self.change(proposal).filter(|p| !p.carries.is_empty()) {
-            let mut parts = batch.carries.iter();
-            return rules.carry_over && parts.all(|part| self.is_accepted(charter, *part, known));
-        }
-        let approvals = self.approvals(charter, proposal, known);
-        let voted = approvals
+        let parts = self.change(proposal).map_or(&[][..], |p| &p.carries);
+        let is_reviewed = if parts.is_empty() {
+            self.is_reviewed(charter, proposal, known)
+        } else if self.version(charter) == 1 {
+            return rules.carry_over
+                && parts
+                    .iter()
+                    .all(|part| self.is_accepted(charter, *part, known));
+        } else {
+            rules.carry_over
+                && self.scopes(charter) == self.scopes(self.said[&proposal].charter)
+                && parts
+                    .iter()
+                    .all(|part| self.is_reviewed(charter, *part, known))
+        };
+        let touched: Vec<_> = parts
             .iter()
-            .filter(|(m, under)| self.charter(*under).votes(m));
-        let electors: BTreeSet<_> = voted
+            .chain([&proposal])
+            .flat_map(|id| self.touched(charter, *id))
+            .collect();
+        let mut checks = rules.checks.iter().filter(|c| touched.contains(&c.name));
+        is_reviewed && checks.all(|check| self.is_met(charter, proposal, check, known))
+    }
+
+    /// Acceptance of a proposal that is no batch, apart from its checks.
+    fn is_reviewed(&self, charter: EntryId, proposal: EntryId, known: &BTreeSet<Place>) -> bool {
+        let rules = self.charter(charter).rules();
+        let electors: BTreeSet<_> = self
+            .approvals(charter, proposal, known)
+            .into_iter()
+            .filter(|(m, under)| self.charter(*under).votes(m))
             .map(|(m, _)| m)
             .filter(|m| self.is_elector(m, charter, proposal))
             .collect();
-        let is_met = |name: &MemberName| {
-            let (who, condition) = match rules.checks.iter().find(|c| c.name == *name) {
-                Some(check) => {
-                    let passed = self.passed(charter, proposal, name, known).into_iter();
-                    (passed.map(|m| (m, charter)).collect(), Some(check))
-                }
-                None => {
-                    let requirement = rules.requirements.iter().find(|c| c.name == *name);
-                    (approvals.clone(), requirement)
-                }
-            };
-            condition.is_some_and(|c| {
-                let holders = who
-                    .iter()
-                    .filter(|(m, under)| self.is_named(m, *under, c))
-                    .map(|(m, _)| m)
-                    .filter(|m| self.holds(m, charter, proposal, c));
-                let domain = |m| self.charter(charter).member(m).unwrap().domain.clone();
-                holders.map(domain).collect::<BTreeSet<_>>().len() >= c.count
-            })
-        };
         electors.len() >= self.quorum(charter)
             && self.scopes(charter) == self.scopes(self.said[&proposal].charter)
-            && self.touched(charter, proposal).iter().all(is_met)
+            && self.touched(charter, proposal).iter().all(|name| {
+                let condition = rules.conditions().find(|c| c.name == *name);
+                condition.is_some_and(|c| {
+                    rules.checks.contains(c) || self.is_met(charter, proposal, c, known)
+                })
+            })
+    }
+
+    /// Returns whether a requirement or check is satisfied.
+    fn is_met(
+        &self,
+        charter: EntryId,
+        proposal: EntryId,
+        c: &Condition,
+        known: &BTreeSet<Place>,
+    ) -> bool {
+        let mut heard = known.clone();
+        if c.not_author && self.version(charter) >= 2 {
+            for earlier in known
+                .iter()
+                .filter(|at| self.is_earlier_proposal(**at, proposal))
+            {
+                heard.retain(|at| {
+                    let member = self.charter(charter).member(&self.said[&at.0].member);
+                    let is_author =
+                        member.is_some_and(|m| m.domain == *self.author_domain(earlier.0));
+                    !(is_author && self.knows(*at, *earlier))
+                });
+            }
+        }
+        let who = if self.charter(charter).rules().checks.contains(c) {
+            let passed = self.passed(charter, proposal, &c.name, &heard);
+            passed.into_iter().map(|m| (m, charter)).collect()
+        } else {
+            self.approvals(charter, proposal, &heard)
+        };
+        let domains: BTreeSet<_> = who
+            .iter()
+            .filter(|(m, under)| self.is_named(m, *under, c) && self.holds(m, charter, proposal, c))
+            .map(|(m, _)| &self.charter(charter).member(m).unwrap().domain)
+            .collect();
+        domains.len() >= c.count
+    }
+
+    /// Section 5 of `version-2.md`.
+    fn is_earlier_proposal(&self, at: Place, proposal: EntryId) -> bool {
+        let (Statement::Propose(q), Some(p)) = (self.statement(at), self.change(proposal)) else {
+            return false;
+        };
+        let first = (self.first_version(proposal), 0);
+        let moves =
+            q.name.as_str().starts_with("refs/heads/") && q.from.is_some() && q.to.is_some();
+        self.verdicts[&at].is_ok()
+            && p.carries.is_empty()
+            && q.change == p.change
+            && q.change != Digest::of(b"")
+            && moves
+            && !q.rewrite
+            && q.renews.is_none()
+            && q.carries.is_empty()
+            && at != first
+            && !self.knows(at, first)
     }
 
     /// Returns the members that reported under the charter that the proposal passed the check
@@ -814,7 +904,9 @@ impl Oracle {
         let carries =
             self.charter(charter).rules().carry_over && self.mutant != Mutant::NoCarryOver;
         let is_counted = |under| {
-            let is_earlier = self.lineage(charter).contains(&under);
+            let made_under = self.said[&self.first_version(proposal)].charter;
+            let is_earlier = self.lineage(charter).contains(&under)
+                && self.lineage(under).len() >= self.lineage(made_under).len();
             under == charter || carries && is_earlier && self.mutant != Mutant::NoEarlierApprovals
         };
         let approves = |place: &&Place| {
@@ -879,12 +971,7 @@ impl Oracle {
                 && !is_given_up
         };
         let approvals = self.approvals(charter, proposal, &all).into_iter();
-        // The tally does not look for approvals under charters that are older than the proposal. No
-        // tool signs one.
-        let made_under = self.said[&first].charter;
-        let older: BTreeSet<_> = self.lineage(made_under).into_iter().skip(1).collect();
         approvals
-            .filter(|(_, under)| !older.contains(under))
             .filter(|(member, under)| self.charter(*under).votes(member))
             .map(|(member, _)| member)
             .filter(|member| self.is_elector(member, charter, proposal))
@@ -915,6 +1002,9 @@ impl Oracle {
         match self.statement((vote.proposal, 0)) {
             Statement::Propose(p) => {
                 subjects.push(json!({"digest": {"gitCommit": p.to}, "name": p.name}));
+                if self.version(vote.charter) >= 2 && !p.name.as_str().starts_with("refs/heads/") {
+                    subjects[1]["digest"]["gitTag"] = json!(p.to);
+                }
                 for (field, value) in [
                     ("change", json!(p.change)),
                     ("from", json!(p.from)),
@@ -1031,7 +1121,7 @@ fn may_follow(next: &Charter, before: &Charter) -> bool {
     };
     let newly: BTreeSet<_> = &members(before) - &members(next);
     let unchanged = before.removed().iter().all(|r| next.removed().contains(r));
-    unchanged && removed(next) == &removed(before) | &newly
+    next.version() == before.version() && unchanged && removed(next) == &removed(before) | &newly
 }
 
 // ---------------------------------------------------------------- comparing
@@ -1304,9 +1394,12 @@ fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
     // The default cases, from this seed on, contain every reason code.
     let first = cases("ORACLE_SEED", 2000);
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    for seed in first..first + cases("ORACLE_CASES", if cfg!(has_time) { 120 } else { 40 }) {
-        let lab = ledger(seed);
-
+    let seeds = first..first + cases("ORACLE_CASES", if cfg!(has_time) { 120 } else { 40 });
+    let of_version_1 = seeds.clone().map(|seed| (seed, ledger(seed)));
+    let of_version_2 = seeds
+        .step_by(5)
+        .map(|seed| (seed, ledger_of_version_2(seed)));
+    for (seed, lab) in of_version_1.chain(of_version_2) {
         let oracle = Oracle::of(&lab.tally, Mutant::None);
 
         if let Some(difference) = disagreement(&lab.tally, &oracle) {
@@ -1404,4 +1497,28 @@ fn the_comparison_notices_a_rule_that_the_oracle_lacks() {
             "nothing noticed {mutant:?} in {within} cases"
         );
     }
+}
+
+#[cfg(debug_assertions)]
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
+    use git_quorum::mutation::Mutation;
+    for mutation in [
+        Mutation::CitedAnswer,
+        Mutation::ChecksOnBatches,
+        Mutation::EarlierAuthors,
+    ] {
+        let active = mutation.activate();
+        let found = (0..100).find(|seed| differs(&ledger_of_version_2(*seed)));
+        drop(active);
+        println!("without {mutation:?}: seed {found:?}");
+        let seed = found.unwrap_or_else(|| panic!("nothing noticed {mutation:?}"));
+        assert!(!differs(&ledger_of_version_2(seed)), "seed {seed}");
+    }
+}
+
+#[cfg(debug_assertions)]
+fn differs(lab: &Lab) -> bool {
+    disagreement(&lab.tally, &Oracle::of(&lab.tally, Mutant::None)).is_some()
 }

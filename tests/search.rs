@@ -27,6 +27,7 @@ mod verifier;
 mod world;
 
 mod ledger_files;
+mod merged_lines;
 mod model;
 mod model_traces;
 mod oracle;

@@ -53,7 +53,7 @@ fn it_agrees_on_all_vectors() {
     let python = python();
     let (agrees, text) = check(&python, Path::new(VERIFIER), &[PathBuf::from(VECTORS)]);
     let all = format!(
-        "{} invalid, {} ledgers, {} valid: 0 differ\n",
+        "{} invalid, {} ledgers, 2 tables, {} valid: 0 differ\n",
         count("invalid"),
         count("ledgers"),
         count("valid")
@@ -84,7 +84,16 @@ const BROKEN_FORMS: [(&str, &str); 5] = [
 ];
 
 /// Rules about verdicts and reports, in the same form.
-const BROKEN_RULES: [(&str, &str); 26] = [
+const BROKEN_RULES: [(&str, &str); 34] = [
+    ("len(earlier.lineage) >= oldest", "True"),
+    // Version 2.
+    ("charter.asking, folds]", "charter.asking]"),
+    ("[about, charter.lines,", "[about,"),
+    ("charter.asking, folds]", "folds]"),
+    ("on_parts or same and", "on_parts or"),
+    ("in [proposal, *parts]", "in [proposal]"),
+    (" and not other.knows(first)", ""),
+    ("said.knows(other) and ", ""),
     ("return listed and unchanged and", "return unchanged and"),
     ("prevoted = [(-depth, -r, p)", "prevoted = [(-depth, 0, p)"),
     (
@@ -107,7 +116,7 @@ const BROKEN_RULES: [(&str, &str); 26] = [
     // Batches: no decision on the way carries a part, and each part is accepted.
     ("or first in base.said.get(\"carries\", []):", "or False:"),
     (
-        "all(self.accepted(at, part) for part in said[\"carries\"])",
+        "all(self.accepted(at, part, on_parts) for part in parts)",
         "True",
     ),
     ("need(r in quorums, \"NO_PREVOTE_QUORUM\")", "pass"),
@@ -226,6 +235,9 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
         Mutation::Entering,
         Mutation::HandOver,
         Mutation::RoundInStatement,
+        Mutation::CitedAnswer,
+        Mutation::ChecksOnBatches,
+        Mutation::EarlierAuthors,
     ] {
         let active = mutation.activate();
         let place = TempDir::new().unwrap();
@@ -566,6 +578,11 @@ fn it_agrees_on_random_ledgers() {
                 &format!("random-{seed}"),
                 random_ledgers::ledger(*seed),
             );
+            save(
+                folder.path(),
+                &format!("version-2-{seed}"),
+                random_ledgers::ledger_of_version_2(*seed),
+            );
             let length = |field: &str| {
                 [&lie, &random]
                     .map(|e| e[field].as_array().map_or(0, Vec::len))
@@ -583,7 +600,7 @@ fn it_agrees_on_random_ledgers() {
         }
         let (agrees, text) = check(&python, Path::new(VERIFIER), &[folder.path().to_owned()]);
         assert!(
-            agrees && text == format!("{} ledgers: 0 differ\n", 2 * seeds.len()),
+            agrees && text == format!("{} ledgers: 0 differ\n", 3 * seeds.len()),
             "{text}"
         );
     }

@@ -755,6 +755,18 @@ fn questions() -> Codes {
     codes
 }
 
+fn cited_answers() -> Codes {
+    check(
+        "a change cites an answer if a requirement asks for one",
+        &[Some("NO_ANSWER_CITED")],
+        || {
+            let mut lab = Lab::found("a", asking_for_answer(&charter_with_steps(&FOUR)));
+            let last = lab.say("a", vec![propose_touching(lab.ledger, 1, &["design"])]);
+            (lab, last)
+        },
+    )
+}
+
 fn main_slot(lab: &Lab) -> Slot {
     Slot {
         subject: Subject::Ref("refs/heads/main".parse().unwrap()),
@@ -775,6 +787,7 @@ fn every_reason_code_occurs_when_its_rule_is_broken() {
         entering,
         charter_changes,
         questions,
+        cited_answers,
     ];
     let seen: BTreeSet<_> = groups.iter().flat_map(|group| group()).flatten().collect();
     assert_eq!(seen, DiscountReason::ALL.iter().map(|r| r.code()).collect());

@@ -44,6 +44,7 @@ fn read(text: &[u8]) -> Option<Charter> {
             Some(*charter)
         }
         ProposedCharter::Newer { version, value } => {
+            // An entry of version 1 may propose any object that claims a later version.
             assert!(version > FORMAT_VERSION);
             let whole: serde_json::Value =
                 serde_json::from_slice(text).expect("it was read before");

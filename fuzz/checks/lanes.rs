@@ -634,7 +634,7 @@ impl World {
             parents,
             seq,
             statements,
-            v: FORMAT_VERSION,
+            v: self.tally.dag().version(charter).number,
         }
     }
 
@@ -821,13 +821,18 @@ fn propose_charter(setting: Setting, tally: &Tally, base: EntryId, arg: u8) -> O
         _ => {}
     }
     let rules = setting.rules(members.iter().filter(|m| m.vote).count());
+    let version = before.version().number + 1;
     let charter = match variation {
+        7 if arg & 8 != 0 => ProposedCharter::Known(Box::new(before.upgraded())),
         7 => ProposedCharter::Newer {
-            version: 2,
-            value: json!({"v": 2}),
+            version,
+            value: json!({"v": version}),
         },
         _ => ProposedCharter::Known(Box::new(
-            Charter::new(members, protect, removed, rules).ok()?,
+            Charter::new(members, protect, removed, rules)
+                .ok()?
+                .with_workflow(before.version(), before.workflow().clone())
+                .ok()?,
         )),
     };
     Some(Statement::ProposeCharter(CharterProposal {

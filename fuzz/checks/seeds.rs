@@ -223,6 +223,9 @@ const VIEW: u8 = 4;
 const PREVOTE: u8 = 5;
 const PRECOMMIT: u8 = 6;
 
+/// The variation of a charter that is its upgrade to format version 2.
+const UPGRADE: u8 = 15;
+
 /// Returns an entry of a member that cites the last entries of all members.
 fn op(member: u8, odd: u8, said: &[(u8, u8)]) -> Vec<u8> {
     let said = said
@@ -295,7 +298,7 @@ fn lanes() -> Vec<Vec<u8>> {
             .concat(),
         ),
     ];
-    for variation in 0..8 {
+    for variation in (0..8).chain([UPGRADE]) {
         seeds.push(build(
             [3, 0xff, variation, variation],
             &[changed(3, variation), proposed(0), voted(4)].concat(),

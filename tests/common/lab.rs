@@ -9,14 +9,16 @@ use curve25519_dalek::edwards::EdwardsPoint;
 use curve25519_dalek::scalar::Scalar;
 use ed25519_dalek::{Signer as _, SigningKey};
 use git_quorum::charter::{
-    Charter, CharterRules, FORMAT_VERSION, Member, MemberKind, MemberName, PublicKey, Threshold,
+    Charter, CharterRules, Condition, Holders, Member, MemberKind, MemberName, PublicKey, Threshold,
 };
 use git_quorum::consensus::{Tally, agreement_statement, pre_authentication_encoding};
 use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
 use git_quorum::ledger::{
-    AnswerProposal, Ask, GenesisPayload, Payload, Precommit, Prevote, RefProposal, Reject, Review,
-    Round, Statement, Unsigned, Verdict, encode, encode_genesis, parse, signed_data,
+    AnswerProposal, Ask, CheckReport, Comment, GenesisPayload, Payload, Precommit, Prevote,
+    RefProposal, Reject, Review, Round, Statement, Unsigned, Verdict, encode, encode_genesis,
+    parse, signed_data,
 };
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha512};
 
 /// Parses a name.
@@ -75,6 +77,35 @@ pub fn charter(members: &[&str]) -> Charter {
         rules,
     )
     .unwrap()
+}
+
+/// Returns a charter of version 1 with the requirement `design` and the check `tests`. Both are for
+/// every change, and ask for two agents other than the author.
+pub fn charter_with_steps(members: &[&str]) -> Charter {
+    let [design, tests] = ["design", "tests"].map(|step| Condition {
+        by: Holders::Kind(MemberKind::Agent),
+        charter: false,
+        count: 2,
+        name: name(step),
+        not_author: true,
+        paths: vec![],
+        refs: vec![],
+    });
+    let with_design = edited(&charter(members), "/rules/requirements", json!([design]));
+    edited(&with_design, "/rules/checks", json!([tests]))
+}
+
+/// Returns the charter with another value at a JSON pointer.
+pub fn edited(charter: &Charter, pointer: &str, value: Value) -> Charter {
+    let mut whole = json!(charter);
+    *whole.pointer_mut(pointer).unwrap() = value;
+    serde_json::from_value(whole).unwrap()
+}
+
+/// Returns the charter in version 2, where the requirement `design` asks for a cited answer.
+pub fn asking_for_answer(charter: &Charter) -> Charter {
+    let step = json!({"after": [], "answer": true, "name": "design", "run": null});
+    edited(&charter.upgraded(), "/workflow/steps", json!([step]))
 }
 
 /// Returns the whole commit: the bytes with the member's signature.
@@ -171,10 +202,10 @@ impl Lab {
     ) -> Lab {
         let payload = GenesisPayload {
             succeeds: None,
+            v: charter.version().number,
             charter,
             member: name(founder),
             nonce,
-            v: FORMAT_VERSION,
         };
         let unsigned = encode_genesis(&payload, format, 1_700_000_000).unwrap();
         let raw = sign(&unsigned, founder);
@@ -216,7 +247,7 @@ impl Lab {
             parents,
             seq,
             statements,
-            v: FORMAT_VERSION,
+            v: dag.version(charter).number,
         }
     }
 
@@ -436,6 +467,24 @@ pub fn review(proposal: EntryId, verdict: Verdict) -> Statement {
 /// Returns an approval.
 pub fn approve(proposal: EntryId) -> Statement {
     review(proposal, Verdict::Approve)
+}
+
+/// Returns a report that the check `tests` has passed.
+pub fn pass_tests(proposal: EntryId) -> Statement {
+    Statement::Check(CheckReport {
+        evidence: vec![],
+        log: None,
+        name: name("tests"),
+        passed: true,
+        proposal,
+        text: String::new(),
+    })
+}
+
+/// Returns a comment.
+pub fn comment_on(proposal: EntryId) -> Statement {
+    let text = "Why here?".to_owned();
+    Statement::Comment(Comment { proposal, text })
 }
 
 /// Returns a prevote.

@@ -2,6 +2,9 @@
 //! them. A seed determines the bytes of a ledger.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
+#[path = "random_workflows.rs"]
+mod workflows;
+
 use std::collections::BTreeSet;
 
 use git_quorum::charter::{
@@ -18,7 +21,16 @@ use crate::rng::Rng;
 
 const NAMES: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
+/// The format versions of a ledger.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Versions {
+    One,
+    Two,
+    Upgraded,
+}
+
 struct Gen {
+    versions: Versions,
     rng: Rng,
     lab: Lab,
     members: usize,
@@ -28,13 +40,31 @@ struct Gen {
     disorder: usize,
 }
 
-/// Returns the random ledger of a seed.
+/// Returns the random ledger of version 1 of a seed.
 pub fn ledger(seed: u64) -> Lab {
+    ledger_in(Versions::One, seed)
+}
+
+/// Returns a random ledger that begins with version 2, or in which members vote for an upgrade.
+pub fn ledger_of_version_2(seed: u64) -> Lab {
+    match seed % 6 {
+        0 => ledger_in(Versions::Two, seed),
+        1 => ledger_in(Versions::Upgraded, seed),
+        _ => workflows::ledger(seed),
+    }
+}
+
+fn ledger_in(versions: Versions, seed: u64) -> Lab {
     let mut rng = Rng::new(seed);
     let members = 3 + rng.below(5);
-    let lab = Lab::found("a", random_charter(&mut rng, &NAMES[..members], &[], None));
+    let first = random_charter(&mut rng, &NAMES[..members], &[], None);
+    let lab = match versions {
+        Versions::Two => Lab::found("a", first.upgraded()),
+        _ => Lab::found("a", first),
+    };
     let disorder = rng.pick(&[0, 10, 30, 60]);
     let mut made = Gen {
+        versions,
         rng,
         lab,
         members,
@@ -56,6 +86,7 @@ pub fn ledger(seed: u64) -> Lab {
     }
     made.pass(NAMES[members - 1], &both);
     match made.rng.below(3) {
+        _ if versions == Versions::Upgraded => made.hand_over(&both),
         0 => made.hand_over(&both),
         1 => made.rivalry(&both),
         _ => {}
@@ -435,7 +466,12 @@ impl Gen {
         let mut rules = first.rules().clone();
         rules.patience_seconds += 1;
         let (members, refs) = (first.members().to_vec(), first.protected().to_vec());
-        let next = Charter::new(members, refs, vec![], rules).unwrap();
+        let patient = Charter::new(members, refs, vec![], rules).unwrap();
+        let next = match self.versions {
+            Versions::One => patient,
+            Versions::Two => patient.upgraded(),
+            Versions::Upgraded => first.upgraded(),
+        };
         let said = CharterProposal {
             base: self.lab.ledger,
             charter: ProposedCharter::Known(Box::new(next)),
@@ -476,11 +512,15 @@ impl Gen {
         }
         let members: Vec<_> = members.into_iter().collect();
         let next = random_charter(&mut self.rng, &members, &removed, Some(&before));
+        let version = before.version().number + 1;
         let charter = match self.rng.chance(3) {
             true => ProposedCharter::Newer {
-                version: 2,
-                value: serde_json::json!({"v": 2}),
+                version,
+                value: serde_json::json!({"v": version}),
             },
+            false if self.versions != Versions::One && self.rng.chance(80) => {
+                ProposedCharter::Known(Box::new(next.upgraded()))
+            }
             false => ProposedCharter::Known(Box::new(next)),
         };
         let said = CharterProposal {

@@ -366,6 +366,7 @@ fn every_reason_code_of_a_vote_has_a_scene_with_its_fault() {
                     | "NOT_A_REPORTER"
                     | "UNKNOWN_QUESTION"
                     | "ANSWER_NOT_DECIDED"
+                    | "NO_ANSWER_CITED"
             );
         assert_eq!(FaultKind::of_vote(reason).is_none(), judgement, "{reason}");
         let unreachable = reason == DiscountReason::BaseNotDecided;

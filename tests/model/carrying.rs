@@ -38,6 +38,8 @@ enum Violation {
     Twice,
     /// A proposal entered the ref without the approvals that the charter asks for.
     Unapproved,
+    /// A proposal can be decided although the check has passed only on other proposals.
+    Unchecked,
     /// An accepted proposal waits, and no renewal or batch can bring it into the ref.
     Stuck,
 }
@@ -53,6 +55,8 @@ enum Change {
     Stricter,
     /// The new charter has no `carry_over`.
     NoCarryOver,
+    /// Every change touches a check, and the new charter is the upgrade to format version 2.
+    Upgrade,
 }
 
 /// What a search covers.
@@ -84,8 +88,18 @@ impl Bounds {
         }
     }
 
+    fn first_charter(&self) -> Charter {
+        match self.change {
+            Change::Upgrade => lab::charter_with_steps(&NAMES[..4]),
+            _ => lab::charter(&NAMES[..4]),
+        }
+    }
+
     fn next_charter(&self) -> Charter {
-        let old = lab::charter(&NAMES[..4]);
+        let old = self.first_charter();
+        if self.change == Change::Upgrade {
+            return old.upgraded();
+        }
         let (mut members, mut rules) = (old.members().to_vec(), old.rules().clone());
         let mut removed = vec![];
         if self.change == Change::NoCarryOver {
@@ -151,8 +165,8 @@ struct History {
 }
 
 impl History {
-    fn new() -> Self {
-        let table = Table::found(4);
+    fn new(bounds: &Bounds) -> Self {
+        let table = Table::under(bounds.first_charter(), 0);
         Self {
             last: table.genesis(),
             charters: vec![table.tally.dag().ledger()],
@@ -217,8 +231,34 @@ impl History {
         Some(())
     }
 
+    fn has_check(&self) -> bool {
+        self.touched().contains(&name("tests"))
+    }
+
+    /// Two members other than the author report that the check has passed.
+    fn pass(&mut self, proposal: &Known) {
+        for member in VOTERS
+            .into_iter()
+            .filter(|member| *member != proposal.author)
+        {
+            self.say(member, lab::pass_tests(proposal.id)).unwrap();
+        }
+    }
+
+    /// Returns whether the proposal can be decided when the check has passed on all others.
+    fn evades_check(&self, proposal: &Known) -> bool {
+        let mut next = self.clone();
+        for other in self.known.iter().filter(|other| other.id != proposal.id) {
+            next.pass(other);
+        }
+        next.vote(proposal.id).is_some()
+    }
+
     fn decide(&self, proposal: &Known) -> Option<Self> {
         let mut next = self.clone();
+        if self.has_check() {
+            next.pass(proposal);
+        }
         next.vote(proposal.id)?;
         next.decided.push((proposal.clone(), self.charter()));
         Some(next)
@@ -269,15 +309,15 @@ impl History {
         )
     }
 
-    /// The names of the requirements. Every change touches all of them.
+    /// The names of the requirements and checks. Every change touches all of them.
     fn touched(&self) -> Vec<MemberName> {
         let node = self
             .table
             .tally
             .dag()
             .charter(self.charters[self.charter()]);
-        let requirements = &node.unwrap().charter.rules().requirements;
-        requirements.iter().map(|it| it.name.clone()).collect()
+        let conditions = node.unwrap().charter.rules().conditions();
+        conditions.map(|it| it.name.clone()).collect()
     }
 
     /// Returns a change with its own content, which `number` determines.
@@ -429,6 +469,8 @@ impl History {
             Some(Violation::Twice)
         } else if self.decided.iter().any(is_unapproved) {
             Some(Violation::Unapproved)
+        } else if self.has_check() && self.in_open_slot().any(|known| self.evades_check(known)) {
+            Some(Violation::Unchecked)
         } else if any(&|which| self.is_stuck(bounds, which)) {
             Some(Violation::Stuck)
         } else {
@@ -448,7 +490,7 @@ struct Found {
 
 fn search(bounds: &Bounds) -> Found {
     let mut found = Found::default();
-    let mut open = VecDeque::from([History::new()]);
+    let mut open = VecDeque::from([History::new(bounds)]);
     while let Some(history) = open.pop_front() {
         found.histories += 1;
         let mut violation = history.violation(bounds);
@@ -492,7 +534,7 @@ const ALL: &[usize] = &[0, 1, 2, 3];
 const JUST_ENOUGH: &[usize] = &[0, 2, 3];
 const TOO_FEW: &[usize] = &[2, 3];
 
-fn holds(change: Change, approvers: &'static [usize], decisions: usize) {
+fn holds(change: Change, approvers: &'static [usize], decisions: usize) -> Found {
     let bounds = Bounds {
         change,
         approvers: [ALL, approvers],
@@ -502,6 +544,7 @@ fn holds(change: Change, approvers: &'static [usize], decisions: usize) {
     let found = search(&bounds);
     println!("{change:?}, {approvers:?}, {decisions} decisions: {found:?}");
     assert_eq!(found.violation, None);
+    found
 }
 
 /// Expects the search to find this violation.
@@ -564,4 +607,18 @@ fn without_conditions_for_batches_a_proposal_enters_the_ref_twice() {
 fn without_acceptance_a_batch_contains_changes_that_no_quorum_approved() {
     let _active = Mutation::Approvals.activate();
     breaks(Change::Never, TOO_FEW, (Violation::Unapproved, "carries"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn after_an_upgrade_a_batch_enters_the_ref_when_its_own_check_has_passed() {
+    let [_, _, batches] = holds(Change::Upgrade, ALL, 2).brought;
+    assert!(batches > 0);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn without_checks_on_batches_files_enter_the_ref_that_no_check_has_seen() {
+    let _active = Mutation::ChecksOnBatches.activate();
+    breaks(Change::Upgrade, ALL, (Violation::Unchecked, "new"));
 }

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use git_quorum::charter::Version;
 use git_quorum::mutation::Mutation;
 
 use crate::lab::name;
@@ -17,6 +18,7 @@ fn stage(honest: &[usize], liars: &[usize], rounds: usize) -> Stage {
         liars: liars.to_vec(),
         leaked: vec![],
         rounds,
+        version: Version::ONE,
     }
 }
 
@@ -105,6 +107,22 @@ fn agreement_holds_when_a_member_is_added() {
         &one_is_added(),
         if long() { usize::MAX } else { 400 },
     );
+}
+
+fn upgrade() -> [Stage; 2] {
+    let version = Version::TWO;
+    [old(), Stage { version, ..old() }]
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn agreement_holds_across_an_upgrade_but_not_without_the_hand_over() {
+    holds(
+        "an upgrade",
+        &upgrade(),
+        if long() { usize::MAX } else { 400 },
+    );
+    breaks(Mutation::HandOver, true, &upgrade());
 }
 
 /// These searches are too large to finish. So the test takes random walks, and then searches the

@@ -32,7 +32,9 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt;
 use std::time::{Duration, Instant};
 
-use git_quorum::charter::{Charter, CharterRules, MemberName, ProposedCharter, Removal, Threshold};
+use git_quorum::charter::{
+    Charter, CharterRules, MemberName, ProposedCharter, Removal, Threshold, Version, Workflow,
+};
 use git_quorum::consensus::{Draft, Slot};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{CharterProposal, EntryIndex, Prevote, Round, Statement};
@@ -51,6 +53,7 @@ pub struct Stage {
     /// Honest members whose keys leak after the charter change.
     pub leaked: Vec<usize>,
     pub rounds: usize,
+    pub version: Version,
 }
 
 impl Stage {
@@ -258,6 +261,7 @@ impl Search<'_> {
             removed,
             rules,
         )
+        .and_then(|plain| plain.with_workflow(self.stages[stage].version, Workflow::default()))
         .unwrap()
     }
 

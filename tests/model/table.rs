@@ -3,7 +3,7 @@
 //! The entries, their bytes and the tally are real. Only the signatures are empty: `insert_checked`
 //! takes entries whose signature somebody has already checked.
 
-use git_quorum::charter::FORMAT_VERSION;
+use git_quorum::charter::Charter;
 use git_quorum::consensus::{Slot, Subject, Tally};
 use git_quorum::id::{EntryId, ObjectFormat};
 use git_quorum::ledger::{
@@ -39,12 +39,17 @@ impl Table {
 
     /// The same, founded `seconds` later. So the ledger id differs.
     pub fn found_at(n: usize, seconds: u64) -> Table {
+        Table::under(lab::charter(&NAMES[..n]), seconds)
+    }
+
+    /// A ledger with this first charter.
+    pub fn under(charter: Charter, seconds: u64) -> Table {
         let payload = GenesisPayload {
             succeeds: None,
-            charter: lab::charter(&NAMES[..n]),
+            v: charter.version().number,
+            charter,
             member: name(NAMES[0]),
             nonce: lab::NONCE,
-            v: FORMAT_VERSION,
         };
         let raw = lab::sign(
             &encode_genesis(&payload, ObjectFormat::Sha1, TIME + seconds).unwrap(),
@@ -93,7 +98,7 @@ impl Table {
             member: member_name,
             parents: entries.iter().map(|e| e.id).collect(),
             statements,
-            v: FORMAT_VERSION,
+            v: dag.version(charter).number,
         };
         let parents = payload.parents.clone();
         let oids: Vec<_> = entries.iter().map(|e| e.oid).collect();

@@ -5,7 +5,7 @@ use git_quorum::ledger::{Payload, RejectReason};
 use serde_json::{Value, json};
 
 use super::valid::Valid;
-use super::{invalid_form, invalid_payload, invalid_place, invalid_signature};
+use super::{invalid_form, invalid_payload, invalid_place, invalid_signature, invalid_version};
 use crate::lab::sign;
 
 /// Whether `git verify-commit` rejects the bytes.
@@ -42,6 +42,7 @@ pub fn all(valid: &Valid) -> Vec<Case> {
     invalid_payload::add_statements(&mut cases);
     invalid_place::add(&mut cases);
     invalid_signature::add(&mut cases);
+    invalid_version::add(&mut cases);
     cases.list
 }
 

@@ -103,23 +103,23 @@ fn add_broken(cases: &mut Cases<'_>) {
             .sign("dave");
         cases.add(&format!("UNKNOWN_VERSION{name}"), Accepts, why, raw);
     };
-    version("", "version 2", "\"v\":2}");
+    version("", "version 3", "\"v\":3}");
     version("-0", "version 0", "\"v\":0}");
     version(
         "-unknown-field",
-        "version 2, of which nothing else is known",
-        "\"v\":2,\"x\":1.5}",
+        "version 3, of which nothing else is known",
+        "\"v\":3,\"x\":1.5}",
     );
     let genesis = cases.valid.craft("genesis");
     let payload = genesis.json();
     let at = payload.rfind("\"v\":1}").unwrap();
     let raw = genesis
-        .payload(&format!("{}\"v\":2}}", &payload[..at]))
+        .payload(&format!("{}\"v\":3}}", &payload[..at]))
         .sign("alice");
     cases.add_genesis(
         "UNKNOWN_VERSION-genesis",
         Accepts,
-        "a genesis of version 2",
+        "a genesis of version 3",
         raw,
     );
 }

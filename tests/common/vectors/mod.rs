@@ -9,7 +9,10 @@ mod invalid_form;
 mod invalid_payload;
 mod invalid_place;
 mod invalid_signature;
+mod invalid_version;
 pub mod ledgers;
+mod merges;
+mod paths;
 pub mod proofs;
 pub mod valid;
 
@@ -32,6 +35,8 @@ pub fn files() -> BTreeMap<String, Vec<u8>> {
     let mut files = BTreeMap::from([
         ("allowed-signers".to_owned(), allowed_signers().into_bytes()),
         ("keys.json".to_owned(), pretty(&keys())),
+        ("merges.json".to_owned(), pretty(&merges::all())),
+        ("paths.json".to_owned(), pretty(&paths::all())),
     ]);
     for entry in valid.entries() {
         files.insert(format!("valid/{}.entry", entry.name), entry.raw.clone());

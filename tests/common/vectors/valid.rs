@@ -19,7 +19,10 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha512};
 
 use super::craft::{Craft, sign_with_nonce};
-use crate::lab::{NONCE, approve, name, oid_of, prevote, public_key, sign, signing_key, voter};
+use crate::lab::{
+    NONCE, approve, charter_with_steps, comment_on, edited, name, oid_of, prevote, public_key,
+    sign, signing_key, voter,
+};
 
 /// The largest payload, in bytes, to repeat in the JSON file. A payload that many parsers find
 /// nested too deeply is not repeated either.
@@ -60,6 +63,11 @@ pub fn all() -> Valid {
     add_limits(&mut valid);
     add_other_ledger(&mut valid);
     add_sha256_ledger(&mut valid);
+    // Invalid entries have this time, and released vectors keep their bytes.
+    let time = valid.time;
+    add_version_2(&mut valid);
+    add_upgrade(&mut valid);
+    valid.time = time;
     valid
 }
 
@@ -127,7 +135,7 @@ impl Valid {
             parents: parents.iter().map(|p| self.id(p)).collect(),
             seq,
             statements,
-            v: FORMAT_VERSION,
+            v: dag.version(self.id(charter)).number,
         }
     }
 
@@ -189,11 +197,11 @@ impl Valid {
         charter: Charter,
     ) {
         let payload = GenesisPayload {
+            v: charter.version().number,
             charter,
             member: name(member),
             nonce: NONCE,
             succeeds: None,
-            v: FORMAT_VERSION,
         };
         self.found_with(format, about, &payload);
     }
@@ -1026,4 +1034,93 @@ fn add_successor(valid: &mut Valid) {
         "founds a ledger that continues the first one, of which one member is left",
     );
     valid.found_with(ObjectFormat::Sha1, about, &payload);
+}
+
+/// A ledger that begins with version 2.
+fn add_version_2(valid: &mut Valid) {
+    const GENESIS: &str = "version-2-genesis";
+    const PROPOSE: &str = "version-2-propose-charter";
+    let plain = charter_with_steps(&["alice", "bob", "carol", "dave"]).upgraded();
+    let workflow = json!({
+        "lines": ["*.md", "/src/"],
+        "review_after": ["tests"],
+        "steps": [
+            {"after": ["tests"], "answer": true, "name": "design", "run": null},
+            {"after": [], "answer": false, "name": "tests", "run": "cargo test"},
+        ],
+    });
+    let first = edited(&plain, "/workflow", workflow);
+    let mut next = first.clone();
+    valid.found(
+        (GENESIS, "a genesis with every field of a workflow"),
+        "alice",
+        first,
+    );
+    let lines: Vec<_> = (0..limits::PATTERNS).map(|n| format!("{n:02}")).collect();
+    for (pointer, value) in [
+        ("/workflow/lines", json!(lines)),
+        (
+            "/workflow/steps/1/run",
+            json!("é".repeat(limits::COMMAND_BYTES / 2)),
+        ),
+        ("/rules/checks/0/paths", json!(["**"])),
+    ] {
+        next = edited(&next, pointer, value);
+    }
+    let said = proposing(valid.id(GENESIS), next);
+    valid.add(
+        (PROPOSE, "a workflow at its limits"),
+        ("alice", GENESIS),
+        &[GENESIS],
+        vec![said],
+    );
+    let said = comment_on(valid.id(PROPOSE));
+    valid.add(
+        ("version-2-comment", "a comment"),
+        ("alice", GENESIS),
+        &[PROPOSE],
+        vec![said],
+    );
+}
+
+/// A ledger of version 1 with two proposed charters of version 2. Only one is an upgrade.
+fn add_upgrade(valid: &mut Valid) {
+    const GENESIS: &str = "upgrade-genesis";
+    const PROPOSE: &str = "upgrade-propose";
+    let first = crate::lab::charter(&["alice", "bob"]);
+    let upgrade = first.upgraded();
+    let more = edited(&upgrade, "/rules/patience_seconds", json!(11));
+    valid.found((GENESIS, "a genesis of version 1"), "alice", first);
+    let [upgrade, more] = [upgrade, more].map(|next| vec![proposing(valid.id(GENESIS), next)]);
+    valid.add(
+        (PROPOSE, "an upgrade"),
+        ("alice", GENESIS),
+        &[GENESIS],
+        upgrade,
+    );
+    valid.add(
+        ("upgrade-and-more", "a newer charter that is no upgrade"),
+        ("bob", GENESIS),
+        &[GENESIS],
+        more,
+    );
+    let said = comment_on(valid.id(PROPOSE));
+    valid.add(
+        (
+            "upgrade-too-early",
+            "an entry of version 2 under an upgrade that is not decided",
+        ),
+        ("alice", PROPOSE),
+        &[PROPOSE],
+        vec![said],
+    );
+}
+
+fn proposing(base: EntryId, next: Charter) -> Statement {
+    Statement::ProposeCharter(CharterProposal {
+        base,
+        charter: ProposedCharter::Known(Box::new(next)),
+        text: String::new(),
+        title: "The next charter".to_owned(),
+    })
 }

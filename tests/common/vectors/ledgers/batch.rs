@@ -45,7 +45,7 @@ impl Beaten {
 }
 
 /// A batch of these parts on the decision `base`.
-fn batch(story: &Story, base: EntryId, parts: &[EntryId]) -> RefProposal {
+pub fn batch(story: &Story, base: EntryId, parts: &[EntryId]) -> RefProposal {
     let mut carries = parts.to_vec();
     carries.sort();
     RefProposal {
@@ -69,7 +69,8 @@ fn refuse(story: &mut Story, member: &str, said: RefProposal) -> EntryId {
     story.say_in_vain(member, vec![Statement::Propose(said)], &refused)
 }
 
-fn vote(story: &mut Story, proposal: EntryId) {
+/// A quorum of four members decides an accepted proposal.
+pub fn vote(story: &mut Story, proposal: EntryId) {
     story.prevotes(&FOUR[..3], proposal, 0);
     story.precommits(&FOUR[..3], proposal, 0);
     story.expect_decided(proposal, 0);

@@ -6,11 +6,13 @@ mod batch;
 mod charter_change;
 mod evidence;
 mod judgement;
+mod older_charter;
 mod order;
 mod question;
 mod renewal;
 pub mod rules;
 mod story;
+mod version_2;
 mod voting;
 
 pub use story::Named;
@@ -23,10 +25,12 @@ pub fn all() -> Vec<Named> {
         batch::vectors(),
         question::vectors(),
         acceptance::vectors(),
+        older_charter::vectors(),
         voting::vectors(),
         order::vectors(),
         charter_change::vectors(),
         evidence::vectors(),
+        version_2::vectors(),
     ]
     .into_iter()
     .flatten()

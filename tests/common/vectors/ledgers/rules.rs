@@ -1,11 +1,11 @@
 //! The rules that whole ledgers keep and break, each with the words of `ledger-spec/deciding.md`
-//! that state it.
+//! or `version-2.md` that state it.
 
 /// A rule, by the name that vectors give it.
 pub struct Rule {
     /// The number of the rule or the section, and a word for the part of it.
     pub name: &'static str,
-    /// The words of `deciding.md` that state the rule. Line breaks do not matter.
+    /// The words of the page that state the rule. Line breaks do not matter.
     pub words: &'static str,
     /// Whether a member can break the rule. A rule for verifiers only cannot be broken.
     pub breakable: bool,
@@ -260,6 +260,32 @@ pub const RULES: &[Rule] = &[
         "section 7, monotonicity",
         "**Monotonicity.** Verdicts on statements never change",
     ),
+    rule(
+        "section 2, older charter",
+        "The lineage of E must be at least as long as that of the charter of P's first version",
+    ),
+    rule(
+        "version 2, upgrade",
+        "An *upgrade* is a newer charter that equals its base",
+    ),
+    rule(
+        "version 2, cited answer",
+        "Its `because` must not be empty (NO_ANSWER_CITED)",
+    ),
+    rule(
+        "version 2, same steps",
+        "They have the same `lines`, and `answer` for the same requirements",
+    ),
+    rule("version 2, batch", "has passed on B itself"),
+    rule(
+        "version 2, earlier author",
+        "if that statement knows an earlier proposal from its own fault domain",
+    ),
+    rule(
+        "version 2, comment",
+        "A `comment` has the fields `proposal` and `text`",
+    ),
+    rule("version 2, tag", "**Tags in agreements.**"),
 ];
 
 /// The name of a vector's file, without its ending.
@@ -268,7 +294,7 @@ pub fn file_name(rule: &str, variant: &str, kept: bool) -> String {
         RULES.iter().any(|r| r.name == rule),
         "{rule} is no rule of the list"
     );
-    let prefix = if rule.starts_with("section") {
+    let prefix = if rule.starts_with("section") || rule.starts_with("version") {
         ""
     } else {
         "rule "

@@ -3,13 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use ed25519_dalek::Signer as _;
 use git_quorum::charter::{Charter, ProposedCharter, Removal};
+use git_quorum::consensus::{agreement_statement, pre_authentication_encoding};
 use git_quorum::id::{Digest, EntryId};
-use git_quorum::ledger::{CharterProposal, RefProposal, Statement};
+use git_quorum::ledger::{CharterProposal, Precommit, RefProposal, Round, Statement};
 use serde_json::{Value, json};
 
 use super::rules;
-use crate::lab::{Lab, approve, charter, name, prevote, public_key};
+use crate::lab::{Lab, approve, charter, name, prevote, public_key, signing_key};
 use crate::ledger_form::{LedgerVector, expected};
 use crate::vectors::valid::moves;
 
@@ -264,6 +266,26 @@ impl Story {
     /// Returns a validly signed precommit under the charter of the next entries.
     pub fn precommit(&self, member: &str, proposal: EntryId, round: u32) -> Statement {
         self.lab.precommit(member, self.charter, proposal, round)
+    }
+
+    /// Returns a precommit of round 0 that signs an edited agreement statement.
+    pub fn precommit_of_edited(
+        &self,
+        member: &str,
+        proposal: EntryId,
+        edit: fn(&mut Value),
+    ) -> Statement {
+        let round = Round::FIRST;
+        let body = agreement_statement(&self.lab.tally, self.charter, proposal, round).unwrap();
+        let mut statement = serde_json::from_str(&body).unwrap();
+        edit(&mut statement);
+        let signed = pre_authentication_encoding(&statement.to_string());
+        let signature = signing_key(member).sign(&signed).to_bytes();
+        Statement::Precommit(Precommit {
+            proposal,
+            round,
+            signature,
+        })
     }
 
     /// Each member approves all of these.
