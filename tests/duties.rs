@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use git_quorum::charter::{Charter, Member};
-use git_quorum::consensus::{DueVote, Patience, Timer, TimerEvent};
+use git_quorum::consensus::{DueVote, Patience, Timer, TimerEvent, parents_for};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::Round;
 
@@ -193,4 +193,20 @@ fn a_prevote_quorum_supports_a_vote_although_a_rival_was_handed_down() {
         due(&lab, "a", &waited).vote,
         Some(DueVote::Prevote(p, Round::new(1)))
     );
+}
+
+/// Such a parent would make every later entry of version 1 malformed.
+#[test]
+fn nobody_builds_on_an_entry_under_an_upgrade_that_is_not_decided() {
+    let mut lab = Lab::new(&FOUR);
+    let upgrade = lab.say(
+        "d",
+        vec![propose_charter(lab.ledger, charter(&FOUR).upgraded())],
+    );
+    lab.entry("d", upgrade, &[upgrade], vec![]);
+    let parents = parents_for(&lab.tally, &name("a")).into_iter();
+    let ids: Vec<_> = parents
+        .map(|index| lab.tally.dag().entry(index).id)
+        .collect();
+    assert_eq!(ids, [lab.ledger, upgrade]);
 }

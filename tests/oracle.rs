@@ -1274,6 +1274,11 @@ fn check_same(one: &Tally, other: &Tally, seed: u64) {
     );
     for p in one.proposals() {
         assert_eq!(
+            comments(one, p.id),
+            comments(other, p.id),
+            "seed {seed}: comments by order"
+        );
+        assert_eq!(
             one.report(p.id),
             other.report(p.id),
             "seed {seed}: reports by order"
@@ -1301,6 +1306,12 @@ fn check_same(one: &Tally, other: &Tally, seed: u64) {
         "seed {seed}: subjects by order"
     );
     check_same_dag(one.dag(), other.dag(), seed);
+}
+
+fn comments(tally: &Tally, proposal: EntryId) -> BTreeSet<(EntryId, &str)> {
+    let all = tally.comments(proposal).into_iter();
+    all.map(|(entry, comment)| (entry.id, comment.text.as_str()))
+        .collect()
 }
 
 fn check_same_dag(one: &Dag, other: &Dag, seed: u64) {

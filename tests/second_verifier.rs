@@ -794,6 +794,25 @@ fn it_agrees_in_real_clones() {
     no_verdict(&python, &team, &ledger);
 }
 
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
+fn it_agrees_after_an_upgrade() {
+    let python = python();
+    let team = Team::of_version_1(&["alice", "bob"]);
+    let upgrade = id(&team.seats[0].ok(&["charter", "upgrade", "--yes"]));
+    team.seats[1].approve(&upgrade);
+    team.settle(&upgrade);
+    let decided = team.decide("later");
+    for seat in &team.seats {
+        let found = both_agree(&python, &team, seat);
+        assert_eq!(found["charter"], upgrade);
+        assert_eq!(
+            found["population"]["refs/heads/main"][0]["proposal"],
+            decided
+        );
+    }
+}
+
 /// Checks that both verifiers refuse a verdict with the same code and exit status.
 fn no_verdict(python: &str, team: &Team, ledger: &str) {
     let seat = team.world.seat("observer", team.server.to_str().unwrap());
