@@ -13,6 +13,7 @@ mod output;
 mod people;
 mod progress;
 mod reply;
+mod running;
 mod shell;
 mod style;
 mod table;

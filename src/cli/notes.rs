@@ -142,6 +142,8 @@ if words.is_empty() { words.push("PATTERN".to_owned()); }
 format!("A change loses its approvals when another one changes the same file first. To keep \
                  them where lines merge: git quorum charter set --lines {}", words.join(" "))
 }
+Note::NoRunner => { "Proposed code runs as your user, and can read your keys. To run it in a container, set \
+             quorum.runner: git quorum try --help".to_owned() }
 Note::NeedsGate => {
             "Nothing is protected before the server has the gate. Its operator runs in the server's \
              repository: git quorum install --server"

@@ -42,6 +42,8 @@ pub enum Note {
     NoRemote,
     /// No remote with a name is chosen, so `git fetch` brings no lanes.
     NoRemoteForLanes,
+    /// Proposed code runs without `quorum.runner`.
+    NoRunner,
     /// The charter merges no lines. It could list these patterns.
     NoLines(Vec<String>),
     /// A key was given without a member, so nothing is signed.

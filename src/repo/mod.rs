@@ -43,6 +43,7 @@ pub use process::environment::{Environment, is_executable};
 pub use process::git;
 pub use process::git::GitError;
 pub use process::isolated::{Ending, IsolatedCommand, Prepared, Ran};
+pub use process::reused::ReusedFolder;
 pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
 pub use process::watch::{Progress, Watch, Watcher};

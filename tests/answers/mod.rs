@@ -12,3 +12,4 @@ mod import;
 mod page;
 mod stage;
 mod story;
+mod trial;

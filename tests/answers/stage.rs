@@ -105,7 +105,9 @@ impl Stage {
 
     /// Runs a command for programs, and checks what it prints against its schema.
     pub fn answer(&self, seat: &Seat, args: &[&str]) -> (Run, Value) {
-        let run = seat.run(&[args, &["--json"]].concat());
+        let end = args.iter().position(|arg| *arg == "--");
+        let (options, command) = args.split_at(end.unwrap_or(args.len()));
+        let run = seat.run(&[options, &["--json"], command].concat());
         assert_eq!(run.out.lines().count(), 1, "{args:?}: {run:?}");
         let envelope: Value = serde_json::from_str(&run.out).unwrap();
         assert_eq!(envelope["ok"], run.code == 0, "{args:?}: {run:?}");

@@ -23,6 +23,7 @@ mod quoting;
 mod refs;
 mod remotes;
 mod restore;
+mod running;
 mod sandboxes;
 mod split;
 mod story;

@@ -1,16 +1,17 @@
 //! `git quorum check`: reports the result of a check, or runs it and reports.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::sync::atomic::AtomicBool;
 
 use sha2::{Digest as _, Sha256};
 
 use crate::charter::MemberName;
 use crate::cli::output::note;
 use crate::cli::reply::{never, reply};
+use crate::cli::running::{QuotedOutput, TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -22,19 +23,23 @@ use crate::client::actions::check::{
     run_prepared,
 };
 use crate::client::actions::review::note_on_renewal;
+use crate::client::actions::run::{charter_command, confirm_failure};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
 use crate::consensus::ConditionKind;
 use crate::id::Digest;
 use crate::ledger::{CheckReport, limits};
-use crate::repo::IsolatedCommand;
 
 /// Report whether a proposal passed a check, and push.
 ///
 /// The charter says which checks there are, and who may report on them. With a command after `--`,
 /// this runs the command on the proposed files and reports a pass if its exit status is 0. The
 /// command runs in a temporary folder that is in no repository. It gets an empty home, and neither
-/// the key nor the ssh-agent. It runs as the same user, so use a user or a container of its own for
-/// code that you do not trust.
+/// the key nor the ssh-agent. It runs as the same user, so set quorum.runner for code that you
+/// do not trust (`git quorum try --help`).
+///
+/// Without a command, --pass or --fail, this runs the command that the charter names. Then
+/// XDG_CACHE_HOME is a folder that stays, and a failure is reported only if the command passes
+/// without the change.
 ///
 /// The folder has the files of submodules and of Git LFS too, if this clone has them. Nothing is
 /// downloaded. If some are missing, the command does not run, and nothing is reported.
@@ -43,13 +48,17 @@ use crate::repo::IsolatedCommand;
 /// that is reported, and the exit status is 6. If the author has withdrawn or replaced the
 /// proposal, nothing is reported, and the exit status is 6 too.
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("result").required(true).args(["pass", "fail", "command"]))]
+#[command(group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]))]
+#[command(group = clap::ArgGroup::new("which").required(true).args(["check", "name"]))]
 pub struct CheckArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// The name of the check in the charter.
+    #[arg(value_name = "NAME")]
+    check: Option<String>,
+    /// The same as an option.
     #[arg(long, value_name = "NAME")]
-    name: String,
+    name: Option<String>,
     /// The check passed.
     #[arg(long)]
     pass: bool,
@@ -74,16 +83,15 @@ pub struct CheckArgs {
     #[arg(
         long,
         value_name = "SECONDS",
-        default_value_t = 3600,
-        requires = "command"
+        default_value_t = TIMEOUT
     )]
     timeout: u64,
     /// An environment variable that the command gets: NAME for its present value, or NAME=VALUE.
     /// Repeat for each. PATH, LANG, TERM and TZ are given anyway.
-    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "command")]
+    #[arg(long = "env", value_name = "NAME[=VALUE]")]
     environment: Vec<OsString>,
     /// Run the command even if submodules or files of Git LFS are missing. The report names them.
-    #[arg(long, requires = "command")]
+    #[arg(long)]
     incomplete: bool,
     /// Report even if the author has withdrawn or replaced the proposal.
     #[arg(long)]
@@ -95,10 +103,11 @@ pub struct CheckArgs {
     command: Vec<OsString>,
 }
 
-/// Variables that a command gets without being asked for. None of them leads to a secret.
-const HARMLESS: [&str; 6] = ["PATH", "LANG", "LC_ALL", "TERM", "TZ", "RUSTUP_HOME"];
-
 pub const EXAMPLES: Examples = &[
+    (
+        "git quorum check 1f3a tests",
+        "Run the command that the charter names for tests, and report how it ended.",
+    ),
     (
         "git quorum check 1f3a --name unit -- cargo test",
         "Run the tests on the proposed files, and report how they ended.",
@@ -120,12 +129,17 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let mut report = CheckReport {
         evidence: args.evidence.clone(),
         log: None,
-        name: parse_name(&args.name)?,
+        name: parse_name(
+            args.check
+                .as_deref()
+                .or(args.name.as_deref())
+                .unwrap_or_default(),
+        )?,
         passed: args.pass,
         proposal: writer.session().current_proposal(&args.id)?,
         text,
     };
-    if args.command.is_empty() {
+    if args.pass || args.fail {
         report.log = args.log.as_deref().map(digest_of).transpose()?;
         let answer = add_report(&mut writer, report, args.anyway)?;
         return reply(answer.notes(renewal), text_of, never);
@@ -189,11 +203,12 @@ fn run_command(
     session: &Session,
     report: &mut CheckReport,
 ) -> Result<(), Failure> {
-    let request = IsolatedCommand {
-        command: args.command.clone(),
-        environment: environment(&args.environment),
-        time_limit: Duration::from_secs(args.timeout),
-        scratch: std::env::temp_dir(),
+    let options = check_options(&args.environment, args.timeout);
+    let is_of_charter = args.command.is_empty();
+    let request = if is_of_charter {
+        charter_command(session, report.proposal, &report.name, &options)?
+    } else {
+        options.request(&session.repo, &args.command)?
     };
     let prepared = prepare_check(session, report.proposal, &request.scratch)?;
     if !args.incomplete {
@@ -214,9 +229,14 @@ fn run_command(
     }
     let mut log = args.log.as_deref().map(create).transpose()?;
     let mut failed = None;
+    let mut quoted = QuotedOutput::default();
     let outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
-        // A closed standard error must not prevent the report.
-        let _ = std::io::stderr().write_all(piece);
+        if is_of_charter {
+            quoted.print(piece);
+        } else {
+            // A closed standard error must not prevent the report.
+            let _ = std::io::stderr().write_all(piece);
+        }
         if let Some(file) = &mut log
             && let Err(error) = file.write_all(piece)
         {
@@ -225,6 +245,14 @@ fn run_command(
     })?;
     if let (Some(error), Some(path)) = (failed, &args.log) {
         return Err(Error::file(path, error).into());
+    }
+    if is_of_charter && !outcome.passed {
+        let before = session
+            .loaded
+            .tally
+            .ref_change(report.proposal)
+            .and_then(|change| change.from);
+        confirm_failure(&session.repo, before, &request, &AtomicBool::new(false))?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);
@@ -251,31 +279,4 @@ fn digest_of(path: &Path) -> Result<Digest, Failure> {
     let mut hash = Sha256::new();
     std::io::copy(&mut file, &mut hash).map_err(|error| Error::file(path, error))?;
     Ok(Digest::new(hash.finalize().into()))
-}
-
-/// The variables that the command gets.
-fn environment(asked: &[OsString]) -> Vec<(OsString, OsString)> {
-    let mut variables: Vec<_> = HARMLESS
-        .iter()
-        .filter_map(|name| inherited(OsStr::new(name)))
-        .collect();
-    // The toolchains of rustup are in the home, which the command does not get.
-    let toolchains = std::env::home_dir().map(|home| home.join(".rustup"));
-    if let Some(folder) = toolchains.filter(|folder| folder.is_dir())
-        && std::env::var_os("RUSTUP_HOME").is_none()
-    {
-        variables.push(("RUSTUP_HOME".into(), folder.into()));
-    }
-    for text in asked {
-        match text.to_str().and_then(|text| text.split_once('=')) {
-            Some((name, value)) => variables.push((name.into(), value.into())),
-            None => variables.extend(inherited(text)),
-        }
-    }
-    variables
-}
-
-/// A variable of this process with its value. `None` if it is not set.
-fn inherited(name: &OsStr) -> Option<(OsString, OsString)> {
-    Some((name.to_owned(), std::env::var_os(name)?))
 }

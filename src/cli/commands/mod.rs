@@ -11,10 +11,12 @@ mod charter;
 mod check;
 mod check_certificate;
 mod check_proof;
+mod checkout;
 mod checkpoint;
 mod compare;
 mod completions;
 mod demo;
+mod diff;
 mod doctor;
 mod export;
 mod faults;
@@ -37,6 +39,7 @@ mod show;
 mod status;
 mod switch_ledger;
 mod sync;
+mod trial;
 mod uninstall;
 mod verify;
 mod wait;
@@ -65,6 +68,7 @@ command_table! {
 
     Review(review::ReviewArgs) "review" in Work;
     Reject(reject::RejectArgs) "reject" in Work;
+    Try(trial::TryArgs) "try" in Work;
     Check(check::CheckArgs) "check" in Work;
     Withdraw(withdraw::WithdrawArgs) "withdraw" in Work;
     Wait(wait::WaitArgs) "wait" in Work;
@@ -73,6 +77,8 @@ command_table! {
     Status(status::StatusArgs) "status" in Look;
     Queue(queue::QueueArgs) "queue" in Look;
     Show(show::ShowArgs) "show" in Look;
+    Diff(diff::DiffArgs) "diff" in Look;
+    Checkout(checkout::CheckoutArgs) "checkout" in Look;
     Log(log::LogArgs) "log" in Look;
     Why(why::WhyArgs) "why" in Look;
 

@@ -1,14 +1,17 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
+use super::trial::TrialArgs;
+use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, texts};
-use crate::client::Writer;
 use crate::client::actions::ProposalAnswer;
 use crate::client::actions::review::{note_on_renewal, review, review_anyway};
+use crate::client::actions::run::shell_command;
+use crate::client::{Code, Error, Writer};
 use crate::ledger::{Review, Verdict};
 
 /// Approve or reject a proposal, or abstain, and push.
@@ -18,7 +21,8 @@ use crate::ledger::{Review, Verdict};
 /// in its place, and when the author has withdrawn or replaced it. The same review again adds
 /// nothing.
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("verdict").required(true).args(["approve", "reject", "abstain"]))]
+#[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
+#[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run"]))]
 pub struct ReviewArgs {
     /// The change is good.
     #[arg(long)]
@@ -55,6 +59,12 @@ pub struct JudgementArgs {
     /// only shows them.
     #[arg(long, value_name = "DIGEST")]
     seen: Option<String>,
+    /// Run this shell command first, as `git quorum try` does, and sign how it ended as evidence.
+    /// An approval is signed only if it passes. `review` approves unless you name another verdict.
+    #[arg(long, value_name = "COMMAND", value_parser = parse_command)]
+    run: Option<String>,
+    #[command(flatten)]
+    trial: TrialArgs,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -65,6 +75,10 @@ pub const EXAMPLES: Examples = &[
         "Approve what you have checked, and say how.",
     ),
     (
+        "git quorum review 1f3a --run 'cargo test' -m 'It says hello.'",
+        "Approve what you have read, if its tests pass.",
+    ),
+    (
         "git quorum review 1f3a --reject -m 'It panics without arguments.'",
         "Reject it, and say why.",
     ),
@@ -73,12 +87,12 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: ReviewArgs) -> CommandResult {
-    let verdict = if args.approve {
-        Verdict::Approve
+    let verdict = if args.abstain {
+        Verdict::Abstain
     } else if args.reject {
         Verdict::Reject
     } else {
-        Verdict::Abstain
+        Verdict::Approve
     };
     judge(args.judgement, verdict, args.anyway)
 }
@@ -88,10 +102,34 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    let mut writer = Writer::open(session, &context, &args.write.into())?;
-    let renewal = note_on_renewal(writer.session(), &args.id)?;
+    let options = args.write.into();
+    let mut writer = Writer::open(session, &context, &options)?;
+    let mut evidence = args.evidence;
+    let mut notes = Vec::new();
+    if let Some(line) = &args.run {
+        // The writer has fetched. It holds the lock of the key, which others need meanwhile.
+        drop(writer);
+        let fetched = shell::open_session(&context)?;
+        let tried = args
+            .trial
+            .run(&fetched, fetched.change(&args.id)?, shell_command(line))?;
+        if verdict == Verdict::Approve && !tried.view.passed {
+            let mut error = Error::new(
+                Code::CommandFailed,
+                format!("{} Nothing was signed.", tried.view.text),
+            );
+            if let Some(next) = tried.next {
+                error = error.next(next);
+            }
+            return Err(error.into());
+        }
+        evidence.extend(tried.view.evidence(line));
+        notes = tried.notes;
+        writer = Writer::open(fetched, &context, &options)?;
+    }
+    notes.extend(note_on_renewal(writer.session(), &args.id)?);
     let request = Review {
-        evidence: args.evidence,
+        evidence,
         proposal: writer.session().current_proposal(&args.id)?,
         text,
         verdict,
@@ -102,7 +140,17 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
     } else {
         review(&mut writer, request, seen)?
     };
-    reply(answer.notes(renewal), text_of, never)
+    reply(answer.notes(notes), text_of, never)
+}
+
+/// Refuses a command that cannot be a line of evidence. An empty command would always pass.
+fn parse_command(text: &str) -> Result<String, String> {
+    if text.trim().is_empty() || text.len() > COMMAND_BYTES || text.contains(char::is_control) {
+        return Err(format!(
+            "a command is one line of 1 to {COMMAND_BYTES} bytes"
+        ));
+    }
+    Ok(text.to_owned())
 }
 
 pub fn text_of(answer: &ProposalAnswer) -> Text {

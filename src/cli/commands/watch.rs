@@ -1,16 +1,19 @@
 //! `git quorum watch`: does what `git quorum sync` does, again and again, and prints a line for
 //! each thing that happens.
 
+use std::ffi::OsString;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
 use crate::cli::output::{Printer, note, print_one};
 use crate::cli::reply::{never, reply};
+use crate::cli::running::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Reply, notes};
-use crate::client::actions::watch::{Event, EventKind, News, Watch, Watched, watch};
+use crate::client::actions::run::Checker;
+use crate::client::actions::watch::{Event, EventKind, News, Watch, Watched, watch_and_check};
 use crate::{interrupt, quote};
 
 /// Exchange entries and vote again and again, and print what happens.
@@ -31,6 +34,16 @@ pub struct WatchArgs {
     /// Exchange once, print what is new, and end.
     #[arg(long)]
     once: bool,
+    /// Run the commands that the charter names for checks, in turns with the other members, and
+    /// report them. Without quorum.runner, only on changes that a quorum has approved.
+    #[arg(long)]
+    checks: bool,
+    /// A variable for these commands, as in `git quorum check`. Repeat for each.
+    #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "checks")]
+    environment: Vec<OsString>,
+    /// How many seconds each of them may run.
+    #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT, requires = "checks")]
+    check_timeout: u64,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -64,7 +77,17 @@ pub fn run(args: WatchArgs) -> CommandResult {
         let _ = note(text.to_owned());
     }
     let repo = shell::open_repo()?;
-    let answer = watch(&repo, &context, &args.write.into(), request, print_news)?;
+    let checker = args
+        .checks
+        .then(|| Checker::new(check_options(&args.environment, args.check_timeout)));
+    let answer = watch_and_check(
+        &repo,
+        &context,
+        &args.write.into(),
+        request,
+        checker,
+        print_news,
+    )?;
     reply(answer, watched_text, never)
 }
 
@@ -99,6 +122,9 @@ fn event_text(event: &Event) -> String {
         EventKind::Proposed => format!("proposed{by}: {title}"),
         EventKind::Approved => format!("approved{by}: {title}"),
         EventKind::Rejected => format!("rejected{by}: {title}"),
+        EventKind::Checking => format!("checking {title}: {}", quote::continued(reason)),
+        EventKind::Checked => format!("checked {title}: {}", quote::continued(reason)),
+        EventKind::Unchecked => format!("could not check {title}: {}", quote::continued(reason)),
         EventKind::Decided => format!("decided: {title}"),
         EventKind::Landed => format!("landed: {title}"),
         EventKind::Contained => format!("contained in its ref already: {title}"),

@@ -16,7 +16,7 @@ use crate::client::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
-use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, RepoError};
+use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, RepoError, StartError};
 
 /// How a command ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -110,7 +110,7 @@ pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Res
     })
 }
 
-fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
+pub(super) fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
     let change = session.loaded.tally.ref_change(proposal);
     change.and_then(|change| change.to).ok_or_else(|| {
         let message = "The proposal has no files: it changes the charter, or deletes a ref.";
@@ -122,7 +122,14 @@ fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
 ///
 /// Why: a test that finds no input often passes, and the members would take that for a result.
 pub fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
-    let lacking = &prepared.lacking;
+    refuse_lacking(session, proposal, &prepared.lacking)
+}
+
+pub(super) fn refuse_lacking(
+    session: &Session,
+    proposal: EntryId,
+    lacking: &Lacking,
+) -> Result<()> {
     if lacking.is_empty() {
         return Ok(());
     }
@@ -159,7 +166,15 @@ pub fn run_prepared(
     request: &IsolatedCommand,
     output: &mut dyn FnMut(&[u8]),
 ) -> Result<CheckOutcome> {
-    let ran = prepared.run(request, output).map_err(|error| {
+    outcome_of(request, prepared.run(request, output))
+}
+
+/// Says how a command ended, or why it did not start.
+pub(super) fn outcome_of(
+    request: &IsolatedCommand,
+    result: std::result::Result<Ran, StartError>,
+) -> Result<CheckOutcome> {
+    let ran = result.map_err(|error| {
         let message = format!("{error}. Nothing was checked, and nothing was signed.");
         let next = "correct the command after --; it runs in the top folder of the proposed files";
         Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))

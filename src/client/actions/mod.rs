@@ -17,6 +17,7 @@ pub mod question;
 mod remember;
 mod renew;
 pub mod review;
+pub mod run;
 pub mod succeed;
 pub mod sync;
 pub mod upgrade;

@@ -10,6 +10,7 @@ use serde::Serialize;
 
 use super::land::land;
 use super::renew::finish_and_renew;
+use super::run::{CheckStage, Checker};
 use super::sync::{Pace, SHORTEST};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -18,7 +19,7 @@ use crate::client::note::Note;
 use crate::client::participant::Participant;
 use crate::client::session::Session;
 use crate::client::views::proposal::{ProposalState, ProposalView};
-use crate::client::{Context, Retry, WriteOptions};
+use crate::client::{Context, Identity, Retry, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
 
@@ -67,6 +68,12 @@ pub enum EventKind {
     Approved,
     /// A member rejected a proposal.
     Rejected,
+    /// The watching member started a check.
+    Checking,
+    /// The watching member reported a check.
+    Checked,
+    /// A check had no result, so nothing was reported.
+    Unchecked,
     /// A proposal was decided.
     Decided,
     /// The ref holds a decision.
@@ -117,9 +124,27 @@ pub fn watch(
     context: &Context,
     options: &WriteOptions,
     request: Watch,
+    report: impl FnMut(News) -> ControlFlow<()>,
+) -> Result<Answer<Watched>> {
+    watch_and_check(repo, context, options, request, None, report)
+}
+
+/// The same as [`watch`], and `checker` runs the checks that are due from the member. With `once`,
+/// it ends when no check runs any more.
+pub fn watch_and_check(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+    request: Watch,
+    checker: Option<Checker>,
     mut report: impl FnMut(News) -> ControlFlow<()>,
 ) -> Result<Answer<Watched>> {
+    if checker.is_some() {
+        // An observer would wait for ever.
+        Identity::resolve(repo, options)?;
+    }
     let mut watcher = Watcher {
+        checker,
         repo,
         context,
         options,
@@ -138,7 +163,12 @@ pub fn watch(
                 return Ok(Answer::yes(Watched { events }));
             }
         }
-        if request.once {
+        if let Some(checker) = &mut watcher.checker
+            && checker.wait(pause)
+        {
+            continue;
+        }
+        if request.once && !watcher.checker.as_ref().is_some_and(Checker::is_busy) {
             return Ok(Answer::yes(Watched { events }));
         }
         context.clock.sleep(pause);
@@ -146,6 +176,7 @@ pub fn watch(
 }
 
 struct Watcher<'a> {
+    checker: Option<Checker>,
     repo: &'a Repo,
     context: &'a Context,
     options: &'a WriteOptions,
@@ -185,10 +216,33 @@ impl Watcher<'_> {
         }
     }
 
+    fn advance_checks(&mut self, participant: &mut Participant) -> Result<Vec<Event>> {
+        let (Some(checker), Participant::Member(writer)) = (&mut self.checker, participant) else {
+            return Ok(Vec::new());
+        };
+        let mut events = Vec::new();
+        for news in checker.advance(writer, self.context.clock.now())? {
+            let kind = match news.stage {
+                CheckStage::Started => EventKind::Checking,
+                CheckStage::Reported => EventKind::Checked,
+                CheckStage::GivenUp => EventKind::Unchecked,
+            };
+            let proposal = writer.session().view(news.proposal)?;
+            events.push(Event {
+                proposal: Some(proposal.id),
+                change_id: Some(proposal.change_id),
+                title: proposal.title,
+                ..Event::of_remote(kind, news.text)
+            });
+        }
+        Ok(events)
+    }
+
     fn look(&mut self) -> Result<(Vec<News>, Duration)> {
         let session = Session::open(self.repo.clone(), self.context)?;
         let mut participant = Participant::open(session, self.context, self.options)?;
         finish_and_renew(&mut participant)?;
+        let mut events = self.advance_checks(&mut participant)?;
         participant.fetch_landings()?;
         let mut now = Seen::of(participant.session())?;
         let can_land = now
@@ -200,7 +254,12 @@ impl Watcher<'_> {
             now = Seen::of(participant.session())?;
         }
         let session = participant.session();
-        let events = events_between(session, &self.seen, &now, participant.member())?;
+        events.extend(events_between(
+            session,
+            &self.seen,
+            &now,
+            participant.member(),
+        )?);
         let mut notes = session.notes.clone();
         notes.retain(|note| !self.noted.contains(note));
         self.noted.extend(notes.iter().cloned());

@@ -8,6 +8,7 @@ pub mod charter;
 pub mod charter_import;
 pub(in crate::client) mod closed_question;
 pub mod compare;
+pub mod diff;
 pub mod dossier;
 pub mod entry;
 mod excerpt;

@@ -8,13 +8,16 @@ use std::ffi::OsString;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use std::time::{Duration, Instant};
 
 use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
+use super::tether::{Tether, spawn_in_own_group};
 use crate::id::{Digest, Oid};
+use crate::interrupt;
 use crate::repo::objects::export::whole::Lacking;
 use crate::repo::{Objects, RepoError, StartError};
 
@@ -29,7 +32,8 @@ pub struct IsolatedCommand {
     /// The program and its arguments.
     pub command: Vec<OsString>,
     /// All environment variables that the command gets, except `HOME`, `TMPDIR` and those that keep
-    /// Git away from repositories around the folder.
+    /// Git away from repositories around the folder. `SSH_AUTH_SOCK` and `GIT_QUORUM_*` are
+    /// never passed on.
     pub environment: Vec<(OsString, OsString)>,
     /// How long the command may run.
     pub time_limit: Duration,
@@ -93,6 +97,24 @@ impl Objects {
     }
 }
 
+impl IsolatedCommand {
+    pub(super) fn in_folder(&self, folder: &Path) -> Command {
+        let mut command = Command::new(self.command.first().cloned().unwrap_or_default());
+        command
+            .args(self.command.iter().skip(1))
+            .current_dir(folder)
+            .env_clear();
+        for (name, value) in &self.environment {
+            let leads_to_key =
+                name == "SSH_AUTH_SOCK" || name.as_encoded_bytes().starts_with(b"GIT_QUORUM_");
+            if !leads_to_key {
+                command.env(name, value);
+            }
+        }
+        command
+    }
+}
+
 impl Prepared {
     /// Runs a command on the files. `output` receives what the command prints.
     ///
@@ -103,24 +125,25 @@ impl Prepared {
         request: &IsolatedCommand,
         output: &mut dyn FnMut(&[u8]),
     ) -> Result<Ran, StartError> {
-        let program = request.command.first().cloned().unwrap_or_default();
-        let mut command = Command::new(&program);
+        self.run_until(request, &AtomicBool::new(false), output)
+    }
+
+    /// Does the same, but the time of the command runs out when `stop` is set.
+    pub fn run_until(
+        &self,
+        request: &IsolatedCommand,
+        stop: &AtomicBool,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<Ran, StartError> {
+        let mut command = request.in_folder(&self.files);
+        let program = command.get_program().to_owned();
         command
-            .args(request.command.iter().skip(1))
-            .current_dir(&self.files)
-            .env_clear()
-            .envs(
-                request
-                    .environment
-                    .iter()
-                    .map(|(name, value)| (name, value)),
-            )
             .env("HOME", &self.home)
             .env("TMPDIR", &self.temporary)
             // Without these, git would look for a repository in the folders above.
             .env("GIT_CEILING_DIRECTORIES", self.scratch.path())
             .env("GIT_CONFIG_NOSYSTEM", "1");
-        run_to_end(command, request.time_limit, output)
+        run_to_end(command, request.time_limit, stop, output)
             .map_err(|source| StartError::new(&program, &self.files, source))
     }
 }
@@ -128,9 +151,10 @@ impl Prepared {
 /// Runs a command without input. `output` receives what the command prints, standard output and
 /// errors together. When the command ends or its time runs out, the processes that it started are
 /// killed.
-fn run_to_end(
+pub(super) fn run_to_end(
     mut command: Command,
     limit: Duration,
+    stop: &AtomicBool,
     output: &mut dyn FnMut(&[u8]),
 ) -> io::Result<Ran> {
     let (mut reader, writer) = io::pipe()?;
@@ -138,17 +162,12 @@ fn run_to_end(
         .stdin(Stdio::null())
         .stdout(writer.try_clone()?)
         .stderr(writer);
-    #[cfg(unix)]
-    {
-        use std::os::unix::process::CommandExt as _;
-        // A group of its own, so that everything that it starts can be killed together.
-        command.process_group(0);
-    }
-    let end = Instant::now() + limit;
-    let mut child = command.spawn()?;
+    let start = Instant::now();
+    let mut child = spawn_in_own_group(&mut command)?;
+    let mut tether = Tether::to(&child).inspect_err(|_| drop(child.kill()))?;
     // The command holds the other end of the pipe. It must be the only one to do so.
     drop(command);
-    let (sender, pieces) = channel();
+    let (sender, pieces) = sync_channel(16);
     std::thread::spawn(move || {
         let mut piece = vec![0; 1 << 16];
         while let Ok(count @ 1..) = reader.read(&mut piece) {
@@ -163,17 +182,25 @@ fn run_to_end(
         hash.update(piece);
         output(piece);
     };
-    let status = follow(&mut child, &pieces, end, &mut take)?;
+    let status = follow(
+        &mut child,
+        &pieces,
+        || start.elapsed() >= limit || stop.load(Ordering::Relaxed),
+        &mut take,
+    )?;
     if status.is_none() {
-        kill_group(&child);
+        tether.cut()?;
         child.wait()?;
     }
     // What is still in the pipe belongs to the output.
     let last = Instant::now() + GRACE;
     while let Ok(piece) = pieces.recv_timeout(last.saturating_duration_since(Instant::now())) {
         take(&piece);
+        if Instant::now() >= last {
+            tether.cut()?;
+        }
     }
-    kill_group(&child);
+    tether.cut()?;
     Ok(Ran {
         ending: match status {
             Some(status) => status.code().map_or(Ending::Killed, Ending::Status),
@@ -187,7 +214,7 @@ fn run_to_end(
 fn follow(
     child: &mut Child,
     pieces: &Receiver<Vec<u8>>,
-    end: Instant,
+    is_over: impl Fn() -> bool,
     take: &mut dyn FnMut(&[u8]),
 ) -> io::Result<Option<ExitStatus>> {
     loop {
@@ -197,32 +224,15 @@ fn follow(
             // It closed its output, but may still run.
             Err(RecvTimeoutError::Disconnected) => std::thread::sleep(LOOK / 10),
         }
+        interrupt::check()?;
         if let Some(status) = child.try_wait()? {
             return Ok(Some(status));
         }
-        if Instant::now() >= end {
+        if is_over() {
             return Ok(None);
         }
     }
 }
-
-/// Kills every process of the command's group. Does nothing if none is left.
-#[cfg(unix)]
-fn kill_group(child: &Child) {
-    // The shell's own `kill` needs neither unsafe code nor another package. Some shells know no
-    // other form of it for a group.
-    let kill = format!("kill -s KILL -- -{}", child.id());
-    let mut shell = Command::new("/bin/sh");
-    shell
-        .args(["-c", &kill])
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(Stdio::null());
-    let _ = shell.status();
-}
-
-#[cfg(not(unix))]
-fn kill_group(_child: &Child) {}
 
 #[cfg(all(test, unix))]
 mod tests {
@@ -232,7 +242,7 @@ mod tests {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", script]);
         let mut printed = Vec::new();
-        let ran = run_to_end(command, limit, &mut |piece| {
+        let ran = run_to_end(command, limit, &AtomicBool::new(false), &mut |piece| {
             printed.extend_from_slice(piece)
         });
         let Ran { ending, output } = ran.unwrap();

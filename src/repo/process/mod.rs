@@ -6,6 +6,8 @@ pub(super) mod cause;
 pub(super) mod environment;
 pub mod git;
 pub(super) mod isolated;
+pub(super) mod reused;
 pub(super) mod server_hooks;
 pub(super) mod start_error;
+mod tether;
 pub(super) mod watch;

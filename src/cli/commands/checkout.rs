@@ -1,0 +1,41 @@
+//! `git quorum checkout`: checks a proposal out in the working tree. Does no network.
+
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::actions::run::{Switched, checkout};
+
+/// Check a proposal out in your working tree.
+///
+/// HEAD becomes detached. Your own changes and ignored files are never overwritten. Hook files do
+/// not run, because the proposal could have changed them.
+#[derive(Debug, clap::Args)]
+pub struct CheckoutArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum checkout 1f3a",
+    "Read the proposed files in your editor.",
+)];
+
+pub const DATA: Data = Data::of::<Switched>();
+
+pub fn run(args: CheckoutArgs) -> CommandResult {
+    let session = shell::open_session(&shell::context())?;
+    reply(
+        checkout(&session, session.change(&args.id)?)?,
+        text_of,
+        never,
+    )
+}
+
+fn text_of(view: &Switched) -> Text {
+    Text::from(format!(
+        "HEAD is at {}, the commit of {}",
+        view.commit,
+        view.change_id.short()
+    ))
+}

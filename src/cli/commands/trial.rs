@@ -1,0 +1,101 @@
+//! `git quorum try`: runs a command on a proposal. Signs nothing, and does no network.
+
+use std::ffi::OsString;
+
+use crate::cli::reply::reply;
+use crate::cli::running::{QuotedOutput, TIMEOUT, trial_options};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::actions::run::{Trial, Tried, try_proposal};
+use crate::client::{Answer, Result, Session};
+use crate::id::EntryId;
+use crate::quote;
+
+/// Run a command on a proposal, merged with its branch.
+///
+/// Your working tree stays as it is. The command runs in a folder that is reused, so ignored files
+/// stay there as caches. It gets your home and your variables, except SSH_AUTH_SOCK and GIT_*.
+/// Nothing is signed. If the command fails, the exit status is 6.
+///
+/// Proposed code can do everything that your user can, and can read your keys. Read it first, or
+/// set quorum.runner to a command that starts its arguments in a container.
+#[derive(Debug, clap::Args)]
+pub struct TryArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+    #[command(flatten)]
+    trial: TrialArgs,
+    /// The command to run.
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    run: Vec<OsString>,
+}
+
+/// How the command of a trial runs.
+#[derive(Debug, clap::Args)]
+#[group(requires = "run")]
+pub struct TrialArgs {
+    /// Remove the caches of earlier commands first.
+    #[arg(long)]
+    clean: bool,
+    /// Run the command even if submodules or files of Git LFS are missing.
+    #[arg(long)]
+    incomplete: bool,
+    /// How many seconds the command may run.
+    #[arg(long, value_name = "SECONDS", default_value_t = TIMEOUT)]
+    timeout: u64,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum try 1f3a -- cargo test",
+        "Test the files that the branch would have.",
+    ),
+    (
+        r#"git config quorum.runner 'docker run --rm --init -u $(id -u) -v "$PWD:/w" -w /w rust'"#,
+        "Run proposed code in a container from now on.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Tried>();
+
+pub fn run(args: TryArgs) -> CommandResult {
+    let session = shell::open_session(&shell::context())?;
+    let answer = args
+        .trial
+        .run(&session, session.change(&args.id)?, args.run)?;
+    reply(answer.notes(session.notes.clone()), text_of, |tried| {
+        tried.text.clone()
+    })
+}
+
+impl TrialArgs {
+    /// Runs a command on a proposal, and prints its output.
+    pub fn run(
+        &self,
+        session: &Session,
+        id: EntryId,
+        command: Vec<OsString>,
+    ) -> Result<Answer<Tried>> {
+        let trial = Trial {
+            command,
+            options: trial_options(self.timeout),
+            clean: self.clean,
+            incomplete: self.incomplete,
+        };
+        let mut output = QuotedOutput::default();
+        try_proposal(session, id, &trial, &mut |piece| output.print(piece))
+    }
+}
+
+fn text_of(tried: &Tried) -> Text {
+    let result = if tried.passed { "passed" } else { "failed" };
+    let mut text = format!("{result} on {}", tried.change_id.short());
+    if tried.merged_with.is_some() {
+        text.push_str(", merged with its branch");
+    }
+    if !tried.lacking.is_empty() {
+        text.push_str(&format!(", without {}", tried.lacking));
+    }
+    Text::from(format!("{text}, in {}", quote::path(&tried.folder)))
+}
