@@ -9,6 +9,8 @@
 
 #[path = "common/aftermath.rs"]
 mod aftermath;
+#[path = "common/forgery.rs"]
+mod forgery;
 #[path = "common/lab.rs"]
 mod lab;
 #[path = "common/ledger_form.rs"]

@@ -1,13 +1,14 @@
 //! What becomes of a proposal that lost its slot: the ref has its change already, its author's next
 //! command carries it to the latest decision, or its author must propose it again.
 
+use super::error::Error;
 use super::session::Session;
-use crate::charter::RefName;
+use crate::charter::{MemberName, RefName};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
-use crate::store::meets_later_change;
+use crate::store::{Carrier, FileConflict};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,6 +41,17 @@ pub(super) fn next_move(tally: &Tally, name: &RefName, now: Option<Oid>) -> Opti
 }
 
 impl Session {
+    /// Starts a renewal or batch on the decision `base`, under the charter in force.
+    pub(super) fn carrier(&self, base: EntryId) -> Result<Carrier<'_>, Error> {
+        let (_, charter) = self.charter()?;
+        Ok(Carrier::new(
+            &self.loaded.tally,
+            self.loaded.objects(),
+            charter,
+            base,
+        ))
+    }
+
     /// Returns whether the next command of its author carries a proposal to the latest decision.
     /// `value` is the value of its ref. Commits that are not here count as changes of other files.
     ///
@@ -60,6 +72,7 @@ impl Session {
         base.to.is_some()
             && next_move(tally, &base.name, value) == Some(as_decided)
             && !self.meets_a_decision(id)
+            && self.lacks_answer_for(id).is_none()
             && !matches!(self.fits_on(id, base), Ok(false))
     }
 
@@ -77,19 +90,40 @@ impl Session {
         Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
     }
 
-    /// Returns whether a later decision changes a path that a proposal changes too. Then only its
-    /// author can go on. Commits that are not here count as apart.
+    /// Returns whether a proposal conflicts with a later decision. Then only its author can go on.
     pub(super) fn meets_a_decision(&self, id: EntryId) -> bool {
-        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
-        let slot = tally.slot_for_renewal(id);
-        let first = tally.ref_change(tally.first_version(id));
-        let (Some(slot), Some(first)) = (slot, first) else {
-            return false;
-        };
-        matches!(
-            meets_later_change((tally, objects), first, slot.base),
-            Ok(true)
-        )
+        !self.conflicts_since(id).is_empty()
+    }
+
+    /// Returns the files that keep a proposal from being renewed. Commits that are not here count as
+    /// free of conflicts.
+    pub(super) fn conflicts_since(&self, id: EntryId) -> Vec<FileConflict> {
+        let tally = &self.loaded.tally;
+        if let Some(slot) = tally.slot_for_renewal(id)
+            && let Some(first) = tally.ref_change(tally.first_version(id))
+            && let Ok(carrier) = self.carrier(slot.base)
+        {
+            return carrier.conflicts(first).unwrap_or_default();
+        }
+        Vec::new()
+    }
+
+    /// Returns a requirement of the charter in force that asks a proposal for a cited answer, if the
+    /// proposal cites none. A renewal cannot add one.
+    pub(super) fn lacks_answer_for(&self, id: EntryId) -> Option<&MemberName> {
+        let (_, charter) = self.charter().ok()?;
+        let change = self.loaded.tally.ref_change(id)?;
+        let mut asking = charter.workflow().asking_for_answer().peekable();
+        if asking.peek().is_none() || !change.because.is_empty() {
+            return None;
+        }
+        let objects = self.loaded.objects();
+        let touched = charter
+            .touched(&change.name, || {
+                objects.changed_paths(change.from, change.to)
+            })
+            .ok()?;
+        asking.find(|name| touched.contains(name))
     }
 
     /// Returns whether a ref has what an undecided proposal would bring. `value` is the value of the

@@ -2,7 +2,7 @@
 //! key has signed before.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use super::Code;
@@ -18,7 +18,7 @@ use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_enc
 use crate::id::EntryId;
 use crate::ledger::{Precommit, Round, Statement};
 use crate::signer::state::SignState;
-use crate::store::{Author, Home, Lacking, NewEntry, check_binding};
+use crate::store::{Author, Home, Lacking, NewEntry, Soundness, examine};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -69,6 +69,12 @@ pub trait Workspace {
     /// Whether the objects of a renewal or batch are here, and are what the rules determine.
     fn is_sound(&self, proposal: EntryId) -> bool;
 
+    /// Whether a renewal or batch is known to differ from what the rules determine. Otherwise one
+    /// that is not sound counts as one whose objects are missing.
+    fn is_mismatched(&self, _proposal: EntryId) -> bool {
+        false
+    }
+
     /// Signs an entry, remembers it durably, and puts it on the member's lane if it may be shown,
     /// in this order.
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId>;
@@ -87,8 +93,8 @@ pub struct MemberClone {
     pub session: Session,
     pub(super) author: Author,
     timer_file: TimerFile,
-    /// Renewals and batches whose objects were looked at, and match. That stays so.
-    sound: RefCell<BTreeSet<EntryId>>,
+    /// Renewals and batches that match their objects, or differ from them. That stays so.
+    examined: RefCell<BTreeMap<EntryId, Soundness>>,
 }
 
 impl MemberClone {
@@ -122,9 +128,21 @@ impl MemberClone {
             session,
             author,
             timer_file,
-            sound: RefCell::default(),
+            examined: RefCell::default(),
         };
         Ok((clone, timers))
+    }
+
+    fn soundness(&self, proposal: EntryId) -> Soundness {
+        if let Some(known) = self.examined.borrow().get(&proposal) {
+            return *known;
+        }
+        let loaded = &self.session.loaded;
+        let found = examine(&loaded.tally, loaded.objects(), proposal);
+        if found != Soundness::Unknown {
+            self.examined.borrow_mut().insert(proposal, found);
+        }
+        found
     }
 }
 
@@ -182,15 +200,11 @@ impl Workspace for MemberClone {
     }
 
     fn is_sound(&self, proposal: EntryId) -> bool {
-        if self.sound.borrow().contains(&proposal) {
-            return true;
-        }
-        let loaded = &self.session.loaded;
-        let is_sound = check_binding(&loaded.tally, loaded.objects(), proposal).is_ok();
-        if is_sound {
-            self.sound.borrow_mut().insert(proposal);
-        }
-        is_sound
+        self.soundness(proposal) == Soundness::Sound
+    }
+
+    fn is_mismatched(&self, proposal: EntryId) -> bool {
+        self.soundness(proposal) == Soundness::Mismatched
     }
 
     fn append(&mut self, entry: NewEntry<'_>) -> Result<EntryId> {

@@ -27,6 +27,9 @@ use crate::ledger::{Prevote, Round, Statement, limits};
 use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
+/// For how many patiences a renewal or batch that waits for checks holds its slot.
+const HOLD: usize = 10;
+
 /// A member that signs: a workspace, a remote to exchange entries with, and timers.
 pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     workspace: W,
@@ -461,10 +464,38 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             .collect()
     }
 
+    /// The renewals and batches in open slots that are known not to match their objects.
+    fn mismatched(&self) -> BTreeSet<EntryId> {
+        let unreviewed = self.workspace.tally().unreviewed().into_iter();
+        unreviewed
+            .filter(|id| self.workspace.is_mismatched(*id))
+            .collect()
+    }
+
     /// Whether the member would vote for one of the proposals in a slot.
     pub fn is_under_vote(&self, slot: &Slot) -> bool {
         let tally = self.workspace.tally();
-        tally.is_under_vote(slot, self.member(), &self.unsound())
+        let mismatched = self.mismatched();
+        let accepted = tally.under_vote(slot, self.member(), &self.unsound());
+        accepted
+            .iter()
+            .any(|id| !tally.is_refuted(*id, &mismatched))
+    }
+
+    /// Returns whether the member leaves a slot to a renewal or batch that only waits for checks. Starts
+    /// the timer that ends the wait. Each further renewal or batch gets a timer of its own.
+    pub fn yield_to_checks(&mut self, slot: &Slot) -> Result<bool> {
+        if !self.charter_in_force()?.1.version().checks_batches {
+            return Ok(false);
+        }
+        let tally = self.workspace.tally();
+        let mut carried = tally.carried_into(slot);
+        carried.retain(|id| self.workspace.is_sound(*id));
+        if !carried.iter().any(|id| tally.awaits_checks(*id)) {
+            return Ok(false);
+        }
+        let count = u32::try_from(carried.len()).unwrap_or(u32::MAX);
+        Ok(!self.wait_in_queue(slot, Round::new(count), HOLD)?)
     }
 
     /// Whether it is the member's turn to make a batch in a slot. Those before it get one patience
@@ -473,7 +504,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let Some(before) = self.workspace.tally().turn_for_batch(slot, self.member()) else {
             return Ok(false);
         };
-        self.has_waited_for_batch(slot, before)
+        self.wait_in_queue(slot, Round::FIRST, before)
     }
 
     /// Whether every voting member has had its turn to make a batch in a slot. Then nobody waits for
@@ -481,7 +512,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     pub fn is_batch_overdue(&mut self, slot: &Slot) -> Result<bool> {
         let (_, charter) = self.charter_in_force()?;
         let voters = charter.threshold().n;
-        self.has_waited_for_batch(slot, voters)
+        self.wait_in_queue(slot, Round::FIRST, voters)
     }
 
     fn charter_in_force(&self) -> Result<(EntryId, &Charter)> {
@@ -493,13 +524,13 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok((id, &node.charter))
     }
 
-    /// Whether so many patiences have passed since the member first saw that a batch is due.
-    fn has_waited_for_batch(&mut self, slot: &Slot, patiences: usize) -> Result<bool> {
+    /// Starts a timer of the queue if it is not running. Returns whether so many patiences have passed.
+    fn wait_in_queue(&mut self, slot: &Slot, round: Round, patiences: usize) -> Result<bool> {
         let now = self.clock.now();
         let timer = Timer {
             charter: self.charter_in_force()?.0,
             slot: slot.clone(),
-            round: Round::FIRST,
+            round,
             event: TimerEvent::Queued,
         };
         self.timers.start(std::slice::from_ref(&timer), now);
@@ -516,6 +547,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let now = self.clock.now();
         self.timers.not_after(now);
         draft.distrust(self.unsound());
+        draft.refute(self.mismatched());
         let must_relay = loop {
             let Some(node) = draft.tally().dag().charter(charter) else {
                 return Err(Error::internal("The charter in force is not known."));
@@ -567,6 +599,13 @@ fn votes_withheld() -> Error {
 }
 
 fn would_not_count(why: &Discount) -> Error {
+    if let Discount::NoAnswerCited(name) = why {
+        let message = format!(
+            "Requirement {name} asks that this change cites a decided answer, and it cites none. \
+             Propose it with --because QUESTION."
+        );
+        return Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions);
+    }
     let mut detail = discount_detail(why);
     if !detail.is_empty() {
         detail = format!(" ({detail})");

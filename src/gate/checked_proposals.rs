@@ -3,7 +3,7 @@
 //! Comparing a proposal with its objects takes as long as its author wants it to. So the objects
 //! are looked at before the gate's lock is taken, and under the lock only these findings are used.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::id::EntryId;
 
@@ -14,6 +14,8 @@ use crate::id::EntryId;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CheckedProposals {
     findings: BTreeMap<EntryId, Result<(), String>>,
+    /// The proposals that failed when the merges of the push had exceeded its budget.
+    over_budget: BTreeSet<EntryId>,
 }
 
 /// A proposal that differs from its objects.
@@ -29,6 +31,15 @@ impl CheckedProposals {
     /// Records what was found of a proposal: that it matches its objects, or what differs.
     pub fn record(&mut self, id: EntryId, finding: Result<(), String>) {
         self.findings.insert(id, finding);
+    }
+
+    /// Records that a proposal failed when the budget was exceeded. It may match all the same.
+    pub(super) fn record_over_budget(&mut self, id: EntryId) {
+        self.over_budget.insert(id);
+    }
+
+    pub(super) fn is_over_budget(&self, id: EntryId) -> bool {
+        self.over_budget.contains(&id)
     }
 
     /// Returns the first of these proposals that is known to differ from its objects.

@@ -208,16 +208,20 @@ fn check_objects(
     checked: &mut CheckedProposals,
     unchecked: impl Fn(&Scene<'_>) -> Vec<EntryId>,
 ) {
+    let mut budget = state.budget();
     loop {
         let proposals = unchecked(&state.scene(checked));
         if proposals.is_empty() {
             return;
         }
         for id in proposals {
-            let finding = state.look_at_objects(id);
+            let finding = state.look_at_objects(id, &mut budget);
             let is_mismatch = finding.is_err();
             checked.record(id, finding);
             if is_mismatch {
+                if budget.is_exceeded() {
+                    checked.record_over_budget(id);
+                }
                 break;
             }
         }

@@ -8,6 +8,7 @@ use super::checked_proposals::{CheckedProposals, Mismatch};
 use super::commands::PushedRef;
 use super::links::Links;
 use super::refusal::{Refusal, RefusalCode};
+use super::settings::MAX_PUSH_KEY;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::consensus::{Admission, Chain, Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -101,6 +102,15 @@ impl Scene<'_> {
         let Some(Mismatch { proposal, why }) = self.checked.mismatch(ids) else {
             return Ok(());
         };
+        if self.checked.is_over_budget(proposal) {
+            let reason = format!(
+                "with proposal {}, the push needs more files merged than are judged at once",
+                proposal.short()
+            );
+            let help =
+                format!("push less at once, or ask the server's operator to raise {MAX_PUSH_KEY}");
+            return Err(Refusal::new(RefusalCode::TooMuch, reason, help));
+        }
         let reason = format!(
             "proposal {} does not match its objects: {why}",
             proposal.short()

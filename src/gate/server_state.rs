@@ -22,8 +22,8 @@ use crate::id::EntryId;
 use crate::ledger::{EntryIndex, LaneRef, LedgerRefs, RefProposal};
 use crate::repo::{CheckedOut, ObjectKind, Objects, Repo, RepoError, Target};
 use crate::store::{
-    LaneProblem, LoadError, Loaded, Refreshed, Trust, check_binding, load_from_genesis,
-    load_from_tips,
+    Budget, LaneProblem, LoadError, Loaded, Refreshed, Trust, check_binding_within,
+    load_from_genesis, load_from_tips,
 };
 
 /// The most bytes of new entries in one push if no setting says otherwise: more than a hundred
@@ -212,13 +212,18 @@ impl<'a> ServerState<'a> {
         }
     }
 
+    /// Returns what the push's entries have left of `quorum.maxPush`.
+    pub(super) fn budget(&self) -> Budget {
+        self.entries.loaded.budget()
+    }
+
     /// Looks at the objects of a proposal. Returns what differs if they do not match.
     ///
     /// Takes as long as the proposal's author wants it to, so no caller may hold the lock.
-    pub(super) fn look_at_objects(&self, id: EntryId) -> Result<(), String> {
+    pub(super) fn look_at_objects(&self, id: EntryId, budget: &mut Budget) -> Result<(), String> {
         let loaded = &self.entries.loaded;
         match ref_proposal(&loaded.tally, id) {
-            Some(proposal) => look_at_objects(loaded, id, proposal),
+            Some(proposal) => look_at_objects(loaded, id, proposal, budget),
             None => Err("it is no valid proposal about a ref".to_owned()),
         }
     }
@@ -530,10 +535,15 @@ fn first_names(repo: &Repo, ledger: EntryId, push: &Push) -> Result<BTreeSet<Str
 
 /// Compares a proposal with its objects, and checks that a branch gets a commit. Git holds nothing
 /// else in a branch.
-fn look_at_objects(loaded: &Loaded, id: EntryId, proposal: &RefProposal) -> Result<(), String> {
+fn look_at_objects(
+    loaded: &Loaded,
+    id: EntryId,
+    proposal: &RefProposal,
+    budget: &mut Budget,
+) -> Result<(), String> {
     fault::point("gate.objects");
     let objects = loaded.objects();
-    check_binding(&loaded.tally, objects, id).map_err(|error| error.to_string())?;
+    check_binding_within(&loaded.tally, objects, id, budget).map_err(|error| error.to_string())?;
     if !proposal.name.as_str().starts_with("refs/heads/") {
         return Ok(());
     }

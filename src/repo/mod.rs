@@ -30,11 +30,12 @@ pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;
 pub use objects::bundle::{Bundle, BundleError};
 pub use objects::carry::Carried;
+pub use objects::change::{ChangedFile, TreeFile};
 pub use objects::compare::Printed;
 pub use objects::export::whole::Lacking;
 pub use objects::history::{CommitHead, Walked};
-pub use objects::merge::{Ident, MergeOutcome};
-pub use objects::{Object, ObjectKind, Objects, commit_id, keep_no_copies};
+pub use objects::merge::{Ident, MergeOutcome, TrialMerge};
+pub use objects::{Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};
 pub use objects::{change, merge};
 pub use process::cause::{
     BadSetting, RemoteFeature, is_lasting_obstacle, remedy_of_failed_write, reports_failed_write,

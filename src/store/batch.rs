@@ -1,7 +1,8 @@
 //! The commits of a batch: one merge for each part, each on top of the one before
 //! (`ledger-spec/change.md`, "Batches"). The rules determine every byte of them.
 
-use super::changed_paths::{ChangedPaths, ChangedSince};
+use super::carrier::Carrier;
+use super::changed_paths::ChangedPaths;
 use super::renewal::RenewalCommit;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
@@ -17,42 +18,13 @@ pub struct MergedParts {
     pub to: Oid,
 }
 
-/// What a batch on a decision has room for: changes that meet nothing that changed since, and no
-/// other part.
-struct Room<'a> {
-    objects: &'a Objects,
-    since: ChangedSince<'a>,
-    taken: ChangedPaths,
-}
-
-impl<'a> Room<'a> {
-    fn on(base: EntryId, (tally, objects): (&'a Tally, &'a Objects)) -> Self {
-        Self {
-            objects,
-            since: ChangedSince::until(base, (tally, objects)),
-            taken: ChangedPaths::default(),
-        }
-    }
-
-    /// Takes the paths of a change, if there is room for them. Returns whether there was.
-    fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
-        let own = ChangedPaths::between(self.objects, change.from, change.to)?;
-        let has_room = !own.meets_any(&self.taken) && !self.since.meets(change, &own)?;
-        if has_room {
-            self.taken.add(own);
-        }
-        Ok(has_room)
-    }
-}
-
-/// Returns which candidates a batch on the decision `base` has room for, sorted. An earlier
-/// candidate goes before a later one. Leaves out those whose commits are not here.
+/// Returns which candidates a batch has room for, sorted. An earlier candidate goes before a later
+/// one. Leaves out those whose commits are not here.
 pub fn fitting_parts(
-    (tally, objects): (&Tally, &Objects),
-    base: EntryId,
+    mut carrier: Carrier<'_>,
     candidates: &[EntryId],
 ) -> Result<Vec<EntryId>, RepoError> {
-    let mut room = Room::on(base, (tally, objects));
+    let Carrier { tally, objects, .. } = carrier;
     let mut fitting = Vec::new();
     for id in candidates {
         let Some(change) = tally.ref_change(*id) else {
@@ -62,7 +34,7 @@ pub fn fitting_parts(
             Some(to) => objects.contains(to)?,
             None => false,
         };
-        if is_here && fitting.len() < limits::PARTS && room.take(change)? {
+        if is_here && fitting.len() < limits::PARTS && carrier.take(change)? {
             fitting.push(*id);
         }
     }
@@ -73,7 +45,7 @@ pub fn fitting_parts(
 /// Makes the merges of a batch on `from`, with the parts that [`fitting_parts`] found. Returns
 /// `None` if fewer than two can be merged.
 pub fn merge_parts(
-    (tally, objects): (&Tally, &Objects),
+    mut carrier: Carrier<'_>,
     from: Oid,
     parts: &[EntryId],
 ) -> Result<Option<MergedParts>, RepoError> {
@@ -82,13 +54,7 @@ pub fn merge_parts(
         to: from,
     };
     for id in parts {
-        let Some(change) = tally.ref_change(*id) else {
-            continue;
-        };
-        let Some(commit) = RenewalCommit::new(objects, *id, change, batch.to)? else {
-            continue;
-        };
-        if let Some(merged) = commit.store(objects)? {
+        if let Some(merged) = carrier.store(*id, batch.to)? {
             batch.parts.push(*id);
             batch.to = merged;
         }
@@ -99,18 +65,14 @@ pub fn merge_parts(
     Ok(Some(batch))
 }
 
-/// Returns whether a batch proposes the merges that the rules determine. Returns `true` for every
-/// other proposal.
+/// Returns whether a batch proposes the merges that the rules determine.
 ///
 /// The work is that of checking a renewal of each part. It ends at the first difference.
 pub(super) fn is_true_batch(
-    tally: &Tally,
-    objects: &Objects,
+    carrier: &mut Carrier<'_>,
     batch: &RefProposal,
 ) -> Result<bool, RepoError> {
-    if !batch.is_batch() {
-        return Ok(true);
-    }
+    let Carrier { tally, objects, .. } = *carrier;
     let (Some(from), Some(to)) = (batch.from, batch.to) else {
         return Ok(false);
     };
@@ -139,12 +101,36 @@ pub(super) fn is_true_batch(
     if last != from {
         return Ok(false);
     }
-    let mut room = Room::on(batch.base, (tally, objects));
     for (part, before, after) in steps.into_iter().rev() {
         let brought = objects.change_digest(Some(before), Some(after))?;
-        if brought != part.change || !room.take(part)? {
+        if !carrier.confirm(part, before, after, brought)? {
             return Ok(false);
         }
     }
     Ok(true)
+}
+
+/// Returns the paths of the proposal `first` to which its renewal or batch gives contents that no
+/// reviewer saw. Does not check the merge.
+pub fn merged_paths(
+    tally: &Tally,
+    objects: &Objects,
+    carrying: &RefProposal,
+    first: EntryId,
+) -> Result<Vec<Vec<u8>>, RepoError> {
+    let (Some(change), Some(mut merge)) = (tally.ref_change(first), carrying.to) else {
+        return Ok(Vec::new());
+    };
+    for _ in carrying.carries.iter().filter(|part| **part > first) {
+        merge = objects.parents(merge)?.first().copied().unwrap_or(merge);
+    }
+    let before = objects.parents(merge)?.first().copied();
+    let brought = ChangedPaths::between(objects, before, Some(merge))?;
+    let mut paths = Vec::new();
+    for file in objects.changed_files(change.from, change.to)? {
+        if brought.file(&file.path) != Some(&file) {
+            paths.push(file.path);
+        }
+    }
+    Ok(paths)
 }

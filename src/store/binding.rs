@@ -4,7 +4,8 @@
 use std::fmt;
 
 use super::batch::is_true_batch;
-use super::changed_paths::meets_later_change;
+use super::budget::Budget;
+use super::carrier::Carrier;
 use super::renewal::RenewalCommit;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::consensus::Tally;
@@ -127,6 +128,17 @@ pub fn compute_binding(
 /// Checks that the fields of a proposal match its objects. A proposal of a charter names no
 /// objects.
 pub fn check_binding(tally: &Tally, objects: &Objects, id: EntryId) -> Result<(), BindingError> {
+    check_binding_within(tally, objects, id, &mut Budget::default())
+}
+
+/// The same as [`check_binding`], but merges of lines spend a budget. If they exceed it, the check
+/// fails whatever the proposal holds.
+pub fn check_binding_within(
+    tally: &Tally,
+    objects: &Objects,
+    id: EntryId,
+    budget: &mut Budget,
+) -> Result<(), BindingError> {
     let made_under = tally.proposal(id).map(|proposal| proposal.charter);
     let node = made_under.and_then(|charter| tally.dag().charter(charter));
     let (Some(node), Some(proposal)) = (node, tally.ref_change(id)) else {
@@ -140,7 +152,9 @@ pub fn check_binding(tally: &Tally, objects: &Objects, id: EntryId) -> Result<()
         to: proposal.to,
     };
     let bound = compute_binding(tally, objects, proposed)?;
-    if bound.change != proposal.change {
+    // A renewal names the change of its first version, whatever was merged.
+    let may_be_merged = proposal.renews.is_some() && !node.charter.workflow().lines.is_empty();
+    if bound.change != proposal.change && !may_be_merged {
         return Err(BindingError::Differs(BoundField::Change));
     }
     if bound.state != proposal.state {
@@ -152,34 +166,38 @@ pub fn check_binding(tally: &Tally, objects: &Objects, id: EntryId) -> Result<()
     if bound.touches != proposal.touches {
         return Err(BindingError::Differs(BoundField::Touches));
     }
-    if !is_true_renewal(tally, objects, proposal)? {
-        return Err(BindingError::Differs(BoundField::Renewal));
+    let mut carrier = Carrier::new(tally, objects, &node.charter, proposal.base).within(*budget);
+    let (field, is_true) = match proposal.renews {
+        Some(first) => (
+            BoundField::Renewal,
+            is_true_renewal(&mut carrier, first, proposal, bound.change),
+        ),
+        None if proposal.is_batch() => (BoundField::Batch, is_true_batch(&mut carrier, proposal)),
+        None => return Ok(()),
+    };
+    *budget = carrier.budget();
+    if is_true? {
+        Ok(())
+    } else {
+        Err(BindingError::Differs(field))
     }
-    if !is_true_batch(tally, objects, proposal)? {
-        return Err(BindingError::Differs(BoundField::Batch));
-    }
-    Ok(())
 }
 
-/// Returns whether a renewal proposes the merge that the rules determine, and its change meets no
-/// later change. Returns `true` for a proposal that renews no other one.
+/// Returns whether a renewal of the proposal `id` has the merge that the rules determine. `digest` is
+/// the change digest of its own commits.
 fn is_true_renewal(
-    tally: &Tally,
-    objects: &Objects,
+    carrier: &mut Carrier<'_>,
+    id: EntryId,
     proposal: &RefProposal,
+    digest: Digest,
 ) -> Result<bool, RepoError> {
-    let Some(id) = proposal.renews else {
-        return Ok(true);
-    };
+    let Carrier { tally, objects, .. } = *carrier;
     let (Some(first), Some(from), Some(to)) = (tally.ref_change(id), proposal.from, proposal.to)
     else {
         return Ok(false);
     };
     match RenewalCommit::new(objects, id, first, from)? {
-        Some(commit) => {
-            Ok(commit.is(objects, to)?
-                && !meets_later_change((tally, objects), first, proposal.base)?)
-        }
+        Some(commit) => Ok(commit.is(objects, to)? && carrier.confirm(first, from, to, digest)?),
         None => Ok(false),
     }
 }

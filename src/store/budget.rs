@@ -2,9 +2,9 @@
 
 use crate::ledger::Dag;
 
-/// The budget for new entries, in bytes. A budget that reaches zero counts as exceeded.
+/// The budget for new entries and merges, in bytes. A budget that reaches zero counts as exceeded.
 #[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Budget {
+pub struct Budget {
     /// `None` if there is no limit.
     left: Option<usize>,
     measure: Measure,
@@ -32,7 +32,8 @@ impl Budget {
         self.left = self.left.map(|left| left.saturating_sub(bytes));
     }
 
-    pub(super) fn is_exceeded(self) -> bool {
+    /// Returns whether nothing is left.
+    pub fn is_exceeded(self) -> bool {
         self.left == Some(0)
     }
 

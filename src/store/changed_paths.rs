@@ -1,20 +1,21 @@
 //! Where two changes of a ref meet. Changes that do not meet can both go in, in any order.
 
+use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
-use std::collections::{BTreeMap, BTreeSet};
 
+use crate::charter::Workflow;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::{Objects, RepoError, fold};
+use crate::repo::{ChangedFile, Objects, RepoError, fold};
 
 /// The paths of the files that a change touches.
 #[derive(Debug, Clone, Default)]
 pub struct ChangedPaths {
-    /// The paths as they are.
-    paths: Vec<Vec<u8>>,
-    /// The paths in the form in which file systems compare names.
-    folded: BTreeSet<String>,
+    /// The files, sorted by path.
+    files: Vec<ChangedFile>,
+    /// How many of the paths have each form in which file systems compare names.
+    folded: BTreeMap<String, usize>,
 }
 
 impl ChangedPaths {
@@ -24,9 +25,34 @@ impl ChangedPaths {
         from: Option<Oid>,
         to: Option<Oid>,
     ) -> Result<Self, RepoError> {
-        let paths = objects.changed_paths(from, to)?;
-        let folded = paths.iter().map(|path| folded(path)).collect();
-        Ok(Self { paths, folded })
+        objects.changed_files(from, to).map(Self::of)
+    }
+
+    /// Returns the paths of these files, which are sorted by path.
+    pub(super) fn of(files: Vec<ChangedFile>) -> Self {
+        let mut counts = BTreeMap::new();
+        for file in &files {
+            *counts.entry(folded(&file.path)).or_default() += 1;
+        }
+        Self {
+            files,
+            folded: counts,
+        }
+    }
+
+    /// Leaves out edits of files that are merged line by line. Their paths alone show no conflict.
+    #[must_use]
+    pub fn without_edits_merged_by(mut self, workflow: &Workflow) -> Self {
+        self.files.retain(|file| {
+            file.old.is_none() || file.new.is_none() || !workflow.merges_lines_of(&file.path)
+        });
+        Self::of(self.files)
+    }
+
+    /// Returns the file with exactly this path, or `None` if the change leaves it alone.
+    pub(super) fn file(&self, path: &[u8]) -> Option<&ChangedFile> {
+        let place = self.files.binary_search_by_key(&path, |file| &file.path);
+        self.files.get(place.ok()?)
     }
 
     /// Returns the paths of this change that meet a path of the other one.
@@ -34,33 +60,42 @@ impl ChangedPaths {
     /// Two paths meet if they are equal, or if one is a folder of the other. Names that some file
     /// system takes for one name are equal here.
     pub fn meeting(&self, other: &Self) -> Vec<String> {
-        let meeting = self.paths.iter().filter(|path| other.meets(&folded(path)));
-        meeting
+        let paths = self.files.iter().map(|file| &file.path);
+        paths
+            .filter(|path| other.meets(&folded(path)))
             .map(|path| String::from_utf8_lossy(path).into_owned())
             .collect()
     }
 
     /// Returns whether a path of this change meets a path of the other one.
     pub fn meets_any(&self, other: &Self) -> bool {
-        self.folded.iter().any(|path| other.meets(path))
+        self.folded.keys().any(|path| other.meets(path))
     }
 
-    /// Adds the paths of another change.
-    pub fn add(&mut self, other: Self) {
-        self.paths.extend(other.paths);
-        self.folded.extend(other.folded);
+    /// Returns whether a path of this change meets a folded path.
+    pub(super) fn meets(&self, path: &str) -> bool {
+        self.folded.contains_key(path) || self.meets_as_folder(path)
     }
 
-    fn meets(&self, path: &str) -> bool {
+    /// Returns the file with exactly this path, if no other path of the change meets it.
+    pub(super) fn sole_file(&self, path: &[u8]) -> Option<&ChangedFile> {
+        let name = folded(path);
+        if self.folded.get(&name) != Some(&1) || self.meets_as_folder(&name) {
+            return None;
+        }
+        self.file(path)
+    }
+
+    fn meets_as_folder(&self, path: &str) -> bool {
         let mut folders = path
             .match_indices('/')
             .filter_map(|(end, _)| path.get(..end));
-        let is_folder_taken = folders.any(|folder| self.folded.contains(folder));
+        let is_folder_taken = folders.any(|folder| self.folded.contains_key(folder));
         // In the sorted set, the paths in a folder come first after the folder's name and a slash.
         let start = format!("{path}/");
         let next = self.folded.range(start.clone()..).next();
-        let is_taken_as_folder = next.is_some_and(|next| next.starts_with(&start));
-        self.folded.contains(path) || is_folder_taken || is_taken_as_folder
+        let is_taken_as_folder = next.is_some_and(|(next, _)| next.starts_with(&start));
+        is_folder_taken || is_taken_as_folder
     }
 }
 
@@ -87,27 +122,37 @@ impl<'a> ChangedSince<'a> {
         }
     }
 
-    /// Returns whether a path of a proposal meets a path that changed since. `own` are its paths.
-    pub fn meets(&mut self, change: &RefProposal, own: &ChangedPaths) -> Result<bool, RepoError> {
+    /// Returns what changed since a proposal: by each decision in order, and then in all. A path
+    /// can have changed and changed back. Returns `None` if all paths count as changed.
+    pub fn changes(
+        &mut self,
+        change: &RefProposal,
+    ) -> Result<Option<Vec<&ChangedPaths>>, RepoError> {
         let Some(decisions) = self.decisions_since(change) else {
-            return Ok(!own.paths.is_empty());
+            return Ok(None);
         };
-        let to = self.tally.ref_change(self.base).and_then(|base| base.to);
-        let ends = (change.from, to);
-        if own.meets_any(look(&mut self.by_start, change.from, self.objects, ends)?) {
-            return Ok(true);
-        }
-        // A path can have changed and changed back.
-        for id in decisions {
-            let Some(decided) = self.tally.ref_change(id) else {
-                continue;
-            };
-            let ends = (decided.from, decided.to);
-            if own.meets_any(look(&mut self.by_decision, id, self.objects, ends)?) {
-                return Ok(true);
+        for id in &decisions {
+            if let Some(decided) = self.tally.ref_change(*id) {
+                look(
+                    &mut self.by_decision,
+                    *id,
+                    self.objects,
+                    (decided.from, decided.to),
+                )?;
             }
         }
-        Ok(false)
+        let to = self.tally.ref_change(self.base).and_then(|base| base.to);
+        let in_all = look(
+            &mut self.by_start,
+            change.from,
+            self.objects,
+            (change.from, to),
+        )?;
+        let each = decisions
+            .iter()
+            .rev()
+            .filter_map(|id| self.by_decision.get(id));
+        Ok(Some(each.chain([in_all]).collect()))
     }
 
     /// Returns the decisions from the slot of a proposal on, the last one first. Returns `None` if one
@@ -143,19 +188,8 @@ fn look<'m, K: Ord + Copy>(
     }
 }
 
-/// Returns whether a path of a proposal meets a path that changed since, up to the decision `base`. If
-/// none does, the change can be carried over as it is.
-pub fn meets_later_change(
-    (tally, objects): (&Tally, &Objects),
-    change: &RefProposal,
-    base: EntryId,
-) -> Result<bool, RepoError> {
-    let own = ChangedPaths::between(objects, change.from, change.to)?;
-    ChangedSince::until(base, (tally, objects)).meets(change, &own)
-}
-
 /// Returns a path in the form in which file systems compare names.
-fn folded(path: &[u8]) -> String {
+pub(super) fn folded(path: &[u8]) -> String {
     let text = String::from_utf8_lossy(path);
     let parts: Vec<_> = text.split('/').map(fold).collect();
     parts.join("/")

@@ -174,6 +174,11 @@ impl Loaded {
         self.budget = Budget::of(bytes, Measure::Memory);
     }
 
+    /// Returns what the entries have left of the budget.
+    pub fn budget(&self) -> Budget {
+        self.budget
+    }
+
     /// Returns whether the entries exceeded the budget.
     pub fn is_over_budget(&self) -> bool {
         self.budget.is_exceeded()

@@ -6,9 +6,11 @@ mod batch;
 mod binding;
 mod budget;
 mod cache;
+mod carrier;
 mod changed_paths;
 mod exchange;
 mod fetch;
+mod file_merge;
 mod incoming;
 mod kept;
 mod lacking;
@@ -26,6 +28,7 @@ mod reading;
 mod renewal;
 mod set_back;
 mod snapshot;
+mod soundness;
 mod spill;
 #[cfg(test)]
 mod testing;
@@ -34,12 +37,15 @@ mod upgrade;
 mod walk;
 
 pub use append::{AppendError, Author, Home, Lacking, NewEntry};
-pub use batch::{MergedParts, fitting_parts, merge_parts};
+pub use batch::{MergedParts, fitting_parts, merge_parts, merged_paths};
 pub use binding::{
-    Binding, BindingError, BoundField, ProposedMove, check_binding, compute_binding,
+    Binding, BindingError, BoundField, ProposedMove, check_binding, check_binding_within,
+    compute_binding,
 };
+pub use budget::Budget;
 pub use cache::Trust;
-pub use changed_paths::{ChangedPaths, meets_later_change};
+pub use carrier::{Carrier, FileConflict};
+pub use changed_paths::ChangedPaths;
 pub use exchange::{Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name};
 pub use incoming::load_with_incoming;
 pub use kept::{KeptRemote, KeptRemotes, Resettled, resettle};
@@ -54,5 +60,6 @@ pub use push::{RefUpdate, push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};
 pub use read_ahead::processors;
 pub use renewal::RenewalCommit;
+pub use soundness::{Soundness, examine};
 pub use tracking::Untracked;
 pub(crate) use upgrade::{Upgrade, is_upgraded, lane_end, lane_of};

@@ -2,9 +2,11 @@
 //! (`ledger-spec/change.md`, "Renewals"). The rules determine every byte of it. So a renewal brings
 //! nothing into the ref that was not in the first version.
 
+use std::collections::BTreeMap;
+
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::{Carried, ObjectKind, Objects, RepoError};
+use crate::repo::{Carried, ObjectKind, Objects, RepoError, TreeFile};
 
 /// The name of the author and committer.
 const NAME: &str = "git-quorum";
@@ -57,17 +59,25 @@ impl RenewalCommit {
     /// Stores the commit, and returns its id. Returns `None` if there is nothing to bring: the ref
     /// has the first version already, or has changed one of its paths.
     pub fn store(&self, objects: &Objects) -> Result<Option<Oid>, RepoError> {
+        self.store_merged(objects, &BTreeMap::new())
+    }
+
+    /// The same as [`RenewalCommit::store`], with the files that were merged line by line.
+    pub(super) fn store_merged(
+        &self,
+        objects: &Objects,
+        merged: &BTreeMap<&[u8], TreeFile>,
+    ) -> Result<Option<Oid>, RepoError> {
         if objects.is_ancestor(self.change.to, self.from)? {
             return Ok(None);
         }
-        match objects.carry(self.change, self.from)? {
+        match objects.carry_merged(self.change, self.from, merged)? {
             Some(tree) => objects.write_commit(self.raw(tree).as_bytes()).map(Some),
             None => Ok(None),
         }
     }
 
-    /// Returns whether `commit` is this merge. Its files are not looked at: the change digest of
-    /// the renewal determines them.
+    /// Returns whether `commit` is this merge. Its files are not looked at.
     pub fn is(&self, objects: &Objects, commit: Oid) -> Result<bool, RepoError> {
         let expected = self.raw(objects.tree_of(commit)?);
         Ok(*objects.expect(commit, ObjectKind::Commit)? == *expected.as_bytes())

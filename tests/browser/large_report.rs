@@ -176,6 +176,7 @@ fn decision(number: usize, hostile: &str) -> DecisionRow {
     exceptions.extend(is_silent.then_some(Question::NoReviewText));
     exceptions.extend((number == 4).then_some(Question::UnexplainedStart));
     let dossier = Dossier {
+        merges: Vec::new(),
         proposal: id(number),
         subject: Subject::Ref(main()),
         title: format!("Change {number} {hostile}"),

@@ -6,8 +6,8 @@ use git_quorum::consensus::Subject;
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
 use git_quorum::store::{
-    BindingError, BoundField, Loaded, MergedParts, ProposedMove, check_binding, compute_binding,
-    merge_parts,
+    BindingError, BoundField, Carrier, Loaded, MergedParts, ProposedMove, check_binding,
+    compute_binding, merge_parts,
 };
 use serde_json::json;
 
@@ -133,9 +133,16 @@ impl<'a> Honest<'a> {
         }
     }
 
+    fn carrier(&self) -> Carrier<'_> {
+        let tally = &self.loaded.tally;
+        let node = tally.dag().charter(tally.charter_in_force()).unwrap();
+        Carrier::new(tally, self.loaded.objects(), &node.charter, self.base)
+    }
+
     fn merge(&self, parts: &[EntryId]) -> MergedParts {
-        let known = (&self.loaded.tally, self.loaded.objects());
-        merge_parts(known, self.from, parts).unwrap().unwrap()
+        merge_parts(self.carrier(), self.from, parts)
+            .unwrap()
+            .unwrap()
     }
 
     /// A batch that proposes this commit, with everything else as its objects say.
@@ -299,8 +306,7 @@ fn changes_that_meet_are_not_batched() {
         team.patience("50ms");
         let parts = waiting(&team, &["one", ours, theirs]);
         let honest = Honest::new(&team, parts);
-        let known = (&honest.loaded.tally, honest.loaded.objects());
-        let fitting = git_quorum::store::fitting_parts(known, honest.base, &honest.parts);
+        let fitting = git_quorum::store::fitting_parts(honest.carrier(), &honest.parts);
         assert_eq!(fitting.unwrap().len(), 1, "{ours} {theirs}");
         team.sync(1);
         let server = team.world.load(&team.server);

@@ -16,6 +16,7 @@ mod inputs;
 mod lanes;
 mod last_word;
 mod lost;
+mod merged_lines;
 mod names;
 mod questions;
 mod queue;

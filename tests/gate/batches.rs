@@ -2,8 +2,9 @@
 
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement, Withdraw};
-use git_quorum::store::{MergedParts, RenewalCommit, merge_parts};
+use git_quorum::store::{Carrier, MergedParts, RenewalCommit, merge_parts};
 
+use crate::forgery::merge_like;
 use crate::server::*;
 
 /// A server on which two approved proposals wait, because another one was decided and has landed.
@@ -44,9 +45,11 @@ impl Waiting {
     fn last_merge(&self, parts: &[EntryId]) -> Oid {
         let repo = self.site.desk_repo();
         let objects = repo.objects().unwrap();
-        let known = (&self.site.lab.tally, &objects);
+        let tally = &self.site.lab.tally;
+        let node = tally.dag().charter(tally.charter_in_force()).unwrap();
+        let carrier = Carrier::new(tally, &objects, &node.charter, self.base);
         let MergedParts { parts: made, to } =
-            merge_parts(known, self.from, parts).unwrap().unwrap();
+            merge_parts(carrier, self.from, parts).unwrap().unwrap();
         assert_eq!(made, parts);
         to
     }
@@ -63,21 +66,9 @@ impl Waiting {
     /// The renewal of a proposal, but with this text in the file that both sides changed.
     fn merge_of_lines(&mut self, first: EntryId, text: &str) -> Oid {
         let merged = self.site.commit(&[], text);
-        let tree = self.parse(format!("{merged}^{{tree}}"));
-        let desk = self.site.desk();
-        let from = self.from.to_string();
-        let time = self
-            .site
-            .git(&desk, &["log", "-1", "--format=%ct", &from], b"");
-        let time = time.trim().parse::<u64>().unwrap() + 1;
-        let who = format!("git-quorum <renewal@git-quorum.invalid> {time} +0000");
+        let objects = self.site.desk_repo().objects().unwrap();
         let change = self.site.lab.tally.ref_change(first).unwrap();
-        let (to, title) = (change.to.unwrap(), &change.title);
-        let raw = format!(
-            "tree {tree}\nparent {from}\nparent {to}\nauthor {who}\ncommitter {who}\n\n\
-             Merge: {title}\n\nProposal: {first}\n"
-        );
-        self.site.store(raw.as_bytes())
+        merge_like(&objects, first, change, self.from, merged)
     }
 
     /// A proposal that leads to this commit. Everything that it says about its objects is true.

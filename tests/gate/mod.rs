@@ -8,6 +8,7 @@ mod landing;
 mod links;
 mod load;
 mod meanwhile;
+mod merged_lines;
 mod names;
 mod rules;
 #[cfg(unix)]

@@ -49,7 +49,10 @@ pub fn run(args: ShowArgs) -> CommandResult {
 
 /// The files, and then what git says about them, behind bars: its lines quote what others wrote.
 fn since_text(view: &Since) -> Text {
-    let (id, old) = (view.id.short(), view.since.short());
+    let (id, mut old) = (view.id.short(), view.since.short());
+    if let Some(value) = view.merged_with {
+        old.push_str(&format!(" merged with {}", value.short()));
+    }
     if view.files.shown.is_empty() {
         return Text::from(format!("{id} proposes the same contents as {old}"));
     }

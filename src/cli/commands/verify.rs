@@ -152,8 +152,9 @@ fn decision_line(decision: &AuditedDecision) -> String {
     let unchecked = decision.unchecked.as_ref().map_or(String::new(), |why| {
         format!("; not compared with its commits: {}", quote::line(why))
     });
+    let merges = texts::dossier::merge_lines(&decision.merges);
     format!(
-        "  decision {} {:#}: {} (proposed by {}, round {}, agreed by {}){unchecked}",
+        "  decision {} {:#}: {} (proposed by {}, round {}, agreed by {}){unchecked}{merges}",
         decision.proposal.short(),
         decision.subject,
         decision.title,

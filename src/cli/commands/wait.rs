@@ -76,6 +76,14 @@ fn waited_text(waited: &Waited) -> Text {
 fn not_decided(waited: &Waited) -> String {
     let (id, proposal) = (waited.proposal.change_id.short(), &waited.proposal);
     let objection = objection(waited);
+    if let Some(lost) = &waited.lost
+        && let Some(obstacle) = lost.obstacle()
+    {
+        return format!(
+            "Proposal {id} is {}{objection}, and {obstacle}.",
+            proposal.state
+        );
+    }
     if !proposal.state.is_open() {
         return format!("Proposal {id} is {}{objection}.", proposal.state);
     }

@@ -4,8 +4,10 @@ use super::entry::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::views::dossier::{CheckFact, DecisionFact, Dossier, ReviewFact, Signer};
+use crate::client::views::merged::MergeFact;
 use crate::consensus::ConditionKind;
 use crate::ledger::Verdict;
+use crate::quote;
 use crate::wording::kind_name;
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
@@ -28,6 +30,7 @@ pub fn lines(dossier: &Dossier) -> Text {
     for fact in &dossier.reviews {
         text.push_str(&review(fact, dossier.is_taken_back(fact)));
     }
+    text.push_str(&merge_lines(&dossier.merges));
     for fact in &dossier.checks {
         text.push_str(&check_line(fact));
     }
@@ -40,6 +43,37 @@ pub fn lines(dossier: &Dossier) -> Text {
     text.push_str(&texts::proposal::conditions(&named));
     if let Some(decision) = &dossier.decision {
         text.push_str(&agreement(decision));
+    }
+    text
+}
+
+/// What a tool merged, in one further line for each change.
+pub fn merge_lines(merges: &[MergeFact]) -> String {
+    merges
+        .iter()
+        .map(|fact| format!("\n    {}", merge_words(fact)))
+        .collect()
+}
+
+/// What a tool merged, who approved the change, and which checks passed on the result.
+pub fn merge_words(fact: &MergeFact) -> String {
+    let mut text = format!("a tool merged lines of {}", quote::paths(&fact.files.shown));
+    if fact.files.more > 0 {
+        text.push_str(&format!(" and {} more files", fact.files.more));
+    }
+    text.push_str(&format!(
+        "; change {} approved by {}",
+        fact.change_id.short(),
+        texts::proposal::names(&fact.approvals)
+    ));
+    for (check, by) in &fact.checks {
+        text.push_str(&format!(
+            "; check {check} passed on the result ({})",
+            texts::proposal::names(by)
+        ));
+    }
+    if fact.checks.is_empty() {
+        text.push_str("; no check has passed on the result");
     }
     text
 }

@@ -11,7 +11,6 @@ use crate::client::views::objection::FailedCheck;
 use crate::client::views::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
 use crate::id::{EntryId, Oid};
-use crate::quote;
 use crate::wording::approval_count;
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
@@ -168,16 +167,14 @@ fn lost_line(lost: &LostProposal) -> Text {
         ),
         _ => format!("cannot be decided, because {:#} has moved on", lost.subject),
     };
-    let conflicts = if lost.conflicts.is_empty() {
-        String::new()
-    } else {
-        format!(", and conflicts in {}", quote::paths(&lost.conflicts))
-    };
+    let obstacle = lost
+        .obstacle()
+        .map_or(String::new(), |words| format!(", and {words}"));
     let again = lost.repeat.map_or(String::new(), |repeat| {
         format!("{}, or ", repeat_advice(repeat))
     });
     let text = format!(
-        " \"{}\" {why}{conflicts}: {again}{}",
+        " \"{}\" {why}{obstacle}: {again}{}",
         lost.title,
         withdraw_command(lost.change_id)
     );

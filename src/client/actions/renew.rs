@@ -11,7 +11,7 @@ use crate::client::writer::Writer;
 use crate::consensus::Slot;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::store::{RenewalCommit, fitting_parts, meets_later_change, merge_parts};
+use crate::store::{fitting_parts, merge_parts};
 
 /// Casts the votes that are due, carries over what waits, and pushes. Returns the batches that the
 /// member made, and the renewals of its own proposals.
@@ -71,15 +71,13 @@ enum Batch {
 fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
     let tally = &writer.session().loaded.tally;
     let candidates = tally.candidates_for_batch(slot);
-    if candidates.len() < 2 || writer.is_under_vote(slot) {
+    if candidates.len() < 2 || is_taken(writer, slot)? {
         return Ok(Batch::Needless);
     }
     let Some((name, from)) = value_to_build_on(writer, slot)? else {
         return Ok(Batch::Needless);
     };
-    let session = writer.session();
-    let known = (&session.loaded.tally, session.loaded.objects());
-    let fitting = fitting_parts(known, slot.base, &candidates)?;
+    let fitting = fitting_parts(writer.session().carrier(slot.base)?, &candidates)?;
     if fitting.len() < 2 {
         return Ok(Batch::Needless);
     }
@@ -91,9 +89,7 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
             Batch::Awaited
         });
     }
-    let session = writer.session();
-    let known = (&session.loaded.tally, session.loaded.objects());
-    let Some(merged) = merge_parts(known, from, &fitting)? else {
+    let Some(merged) = merge_parts(writer.session().carrier(slot.base)?, from, &fitting)? else {
         return Ok(Batch::Needless);
     };
     let wanted = Wanted {
@@ -109,6 +105,11 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
     };
     let batch = bind(writer, wanted)?;
     append_proposal(writer, batch, None).map(Batch::Made)
+}
+
+/// Whether a proposal in the slot is under vote, or holds the slot while its checks run.
+fn is_taken(writer: &mut Writer, slot: &Slot) -> Result<bool> {
+    Ok(writer.is_under_vote(slot) || writer.yield_to_checks(slot)?)
 }
 
 /// The ref of a slot, and the decided value that the next decision builds on. `None` if there is
@@ -128,21 +129,22 @@ fn value_to_build_on(writer: &Writer, slot: &Slot) -> Result<Option<(RefName, Oi
     }
 }
 
-/// Renews a proposal, if it is its turn and nothing that changed since meets its change. `awaited`
+/// Renews a proposal, if it is its turn and it has no conflict with what changed since. `awaited`
 /// are the slots for which another member makes a batch.
 ///
 /// `Session::proposal_state` tells the author when no command will renew a proposal. So each
 /// condition here has its counterpart there.
 fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<Option<EntryId>> {
-    let session = writer.session();
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let tally = &writer.session().loaded.tally;
     let Some(slot) = tally.slot_for_renewal(id) else {
         return Ok(None);
     };
     // Two reviewed proposals in one slot would split the votes, so the second one waits.
-    if tally.is_reviewed(id) && (awaited.contains(&slot) || writer.is_under_vote(&slot)) {
+    if tally.is_reviewed(id) && (awaited.contains(&slot) || is_taken(writer, &slot)?) {
         return Ok(None);
     }
+    let session = writer.session();
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
     let Some(first) = tally.ref_change(id).cloned() else {
         return Ok(None);
     };
@@ -153,16 +155,10 @@ fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<O
         Some(change) => objects.contains(change)?,
         None => false,
     };
-    if !is_here {
+    if !is_here || session.lacks_answer_for(id).is_some() {
         return Ok(None);
     }
-    if meets_later_change((tally, objects), &first, slot.base)? {
-        return Ok(None);
-    }
-    let Some(commit) = RenewalCommit::new(objects, id, &first, from)? else {
-        return Ok(None);
-    };
-    let Some(merged) = commit.store(objects)? else {
+    let Some(merged) = session.carrier(slot.base)?.store(id, from)? else {
         return Ok(None);
     };
     let wanted = Wanted {
@@ -176,9 +172,10 @@ fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<O
         renews: Some(id),
         carries: Vec::new(),
     };
-    let renewal = bind(writer, wanted)?;
-    if renewal.change != first.change {
-        return Ok(None);
-    }
+    // Approvals are for the change of the first version, whatever was merged.
+    let renewal = RefProposal {
+        change: first.change,
+        ..bind(writer, wanted)?
+    };
     append_proposal(writer, renewal, None).map(Some)
 }

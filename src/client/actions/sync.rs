@@ -174,6 +174,9 @@ pub struct Waited {
     #[serde(skip_serializing_if = "String::is_empty")]
     #[schemars(default)]
     pub objection: String,
+    /// Why the proposal cannot go on. Absent unless it is the member's own, and has lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost: Option<LostProposal>,
 }
 
 /// Waits until a proposal is settled, and casts the votes that are due meanwhile. `progress` is
@@ -199,11 +202,12 @@ pub fn wait(
         let asked = participant.session().proposal(&request.proposal)?;
         finish_and_renew(&mut participant)?;
         let id = participant.session().loaded.tally.current_version(asked);
-        let view = Waited {
+        let mut view = Waited {
             id,
             proposal: participant.session().view(id)?,
             waiting: WaitingView::all(&participant),
             objection: participant.session().objection(id),
+            lost: None,
         };
         let notes = participant.session().notes.clone();
         let state = view.proposal.state;
@@ -212,7 +216,11 @@ pub fn wait(
             return Ok(Answer::yes(view).next(next).notes(notes));
         }
         if !state.is_open() {
-            let next = next_after_loss(&participant, id)?;
+            view.lost = own_loss(&participant, id)?;
+            let next = view
+                .lost
+                .as_ref()
+                .map_or(NextStep::Show(view.proposal.change_id), LostProposal::next);
             return Ok(Answer::no(Code::NotDecided, view).next(next).notes(notes));
         }
         let left = deadline.map(|end| {
@@ -240,15 +248,14 @@ pub fn wait(
     }
 }
 
-/// What the member can do about a proposal that cannot be decided any more.
-fn next_after_loss(participant: &Participant, id: EntryId) -> Result<NextStep> {
+/// Finds a proposal among the member's own that lost.
+fn own_loss(participant: &Participant, id: EntryId) -> Result<Option<LostProposal>> {
     let session = participant.session();
     let lost = match participant.member() {
         Some(member) => session.lost_proposals(member, usize::MAX)?.shown,
         None => Vec::new(),
     };
-    let own = lost.iter().find(|lost| lost.id == id);
-    Ok(own.map_or(NextStep::Show(session.change_id(id)), LostProposal::next))
+    Ok(lost.into_iter().find(|lost| lost.id == id))
 }
 
 #[cfg(test)]

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::merged::{MergeFact, merges};
 use crate::charter::{MemberKind, MemberName};
 use crate::client::time::rfc3339;
-use crate::consensus::{ConditionReport, Subject, Tally};
+use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Entry, Round, Statement, Verdict};
+use crate::repo::Objects;
 
 /// A member, as a charter lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -47,10 +49,14 @@ pub struct Dossier {
     pub rewrite: bool,
     /// All reviews, the earliest first. A member may have reviewed several times.
     pub reviews: Vec<ReviewFact>,
-    /// All reports on checks, the earliest first.
+    /// All reports on checks, the earliest first. For a part of a decided batch, those on the batch.
     pub checks: Vec<CheckFact>,
     /// The quorum, and the requirements and checks that the change touches.
     pub conditions: Vec<ConditionReport>,
+    /// What a tool merged line by line. Absent if it merged nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub merges: Vec<MergeFact>,
     /// How it was decided. `None` if it is not.
     pub decision: Option<DecisionFact>,
 }
@@ -157,14 +163,20 @@ pub struct VoteFact {
 }
 
 /// The dossier of a valid proposal. `None` if there is no such proposal.
-pub(super) fn dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
+pub(super) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Dossier> {
     let proposal = tally.proposal(id)?;
     let content = tally.content(proposal);
     let change = content.as_ref_change();
     // A renewal brings the reviews of the first version, which are older than the renewal.
     let first = tally.proposal(tally.first_version(id))?;
     let entry = tally.dag().entry(first.place.entry);
-    let report = tally.report(id)?;
+    let checked = checked_as(tally, id);
+    let mut conditions = tally.report(id)?.conditions;
+    if checked != id {
+        let of_batch = tally.report(checked)?.conditions.into_iter();
+        conditions.retain(|condition| condition.kind != ConditionKind::Check);
+        conditions.extend(of_batch.filter(|condition| condition.kind == ConditionKind::Check));
+    }
     let mut dossier = Dossier {
         proposal: id,
         subject: proposal.slot.subject.clone(),
@@ -177,7 +189,8 @@ pub(super) fn dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
         rewrite: change.is_some_and(|change| change.rewrite),
         reviews: Vec::new(),
         checks: Vec::new(),
-        conditions: report.conditions,
+        conditions,
+        merges: merges(tally, objects, id),
         decision: decision(tally, id, entry.time),
     };
     for entry in judging(tally, id) {
@@ -186,12 +199,18 @@ pub(super) fn dossier(tally: &Tally, id: EntryId) -> Option<Dossier> {
     Some(dossier)
 }
 
+/// The proposal on which the checks of a proposal count: its decided batch, or else itself.
+fn checked_as(tally: &Tally, id: EntryId) -> EntryId {
+    tally.deciding_batch(id).unwrap_or(id)
+}
+
 /// The entries that judge a proposal in any version, by the time that they claim. Entries of one
 /// time come after their ancestors. Those of a member stay in the order in which the member made
 /// them, even if its clock was set back.
 fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
     let dag = tally.dag();
-    let distinct: BTreeSet<_> = tally.versions(id).flat_map(|v| tally.judging(v)).collect();
+    let judged = tally.versions(id).chain(tally.deciding_batch(id));
+    let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();
     let mut indices = Vec::from_iter(distinct);
     indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
     let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
@@ -210,6 +229,7 @@ fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
 /// checks for one only.
 fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
     let first = tally.first_version(dossier.proposal);
+    let checked = checked_as(tally, dossier.proposal);
     let member = signer(tally, entry.charter, &entry.member);
     for statement in &entry.statements {
         match statement {
@@ -223,7 +243,7 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                     entry: entry.id,
                 });
             }
-            Statement::Check(check) if check.proposal == dossier.proposal => {
+            Statement::Check(check) if check.proposal == checked => {
                 dossier.checks.push(CheckFact {
                     member: member.clone(),
                     name: check.name.clone(),

@@ -16,9 +16,13 @@ use crate::client::session::Session;
 use crate::consensus::{Proposal, Subject};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
+use crate::quote;
 
 /// For how many lost proposals an answer tries the merge. Each costs some milliseconds.
 const MERGES_TRIED: usize = 4;
+
+/// How many places of conflicts a lost proposal names.
+const PLACES_SHOWN: usize = 12;
 
 /// A proposal that lost.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -45,12 +49,67 @@ pub struct LostProposal {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(default)]
     pub conflicts: Vec<String>,
+    /// The lines that a later decision has changed too. Absent unless lines conflict in a file that the
+    /// charter merges line by line.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub conflicting_lines: Option<Bounded<ConflictingLines>>,
+    /// The requirement that asks for a cited answer, if the proposal cites none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lacks_answer_for: Option<MemberName>,
     /// How to propose it again. `None` for a charter, whose file only its author has.
     #[serde(skip)]
     pub repeat: Option<Repeat>,
 }
 
+/// Lines of a file as its author proposed it. For removed lines, the line that follows them.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ConflictingLines {
+    /// The file.
+    pub path: String,
+    /// The first line, counted from 1.
+    pub first: usize,
+    /// The last line.
+    pub last: usize,
+}
+
 impl LostProposal {
+    /// What its author must mend, as words that follow "the proposal". `None` if nothing is known.
+    pub fn obstacle(&self) -> Option<String> {
+        match &self.lacks_answer_for {
+            Some(name) => Some(format!(
+                "must cite an answer for {name} (add --because QUESTION)"
+            )),
+            None => Some(format!("conflicts in {}", self.conflict_places()?)),
+        }
+    }
+
+    /// The files and lines that conflict, quoted and in a row. `None` if none is known.
+    fn conflict_places(&self) -> Option<String> {
+        let lines = self.conflicting_lines.clone().unwrap_or_default();
+        let mut places = Vec::new();
+        for ConflictingLines { path, first, last } in &lines.shown {
+            let file = quote::path(path);
+            places.push(if first == last {
+                format!("{file}:{first}")
+            } else {
+                format!("{file}:{first}-{last}")
+            });
+        }
+        for path in &self.conflicts {
+            if !lines.shown.iter().any(|place| place.path == *path) {
+                places.push(quote::path(path));
+            }
+        }
+        if lines.more > 0 {
+            places.push(format!("and {} more places", lines.more));
+        }
+        if places.is_empty() {
+            None
+        } else {
+            Some(places.join(", "))
+        }
+    }
+
     /// What its author can do about it.
     pub fn next(&self) -> NextStep {
         match &self.repeat {
@@ -86,8 +145,11 @@ impl Session {
     ) -> Result<Bounded<LostProposal>> {
         let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
         // An answer is never lost work: its question is answered, whoever proposed the winner.
+        // Nor is a batch: its parts go on without it.
         let is_own = |p: &&Proposal| {
-            p.proposer == *author && !matches!(p.slot.subject, Subject::Question(_))
+            p.proposer == *author
+                && !matches!(p.slot.subject, Subject::Question(_))
+                && tally.parts(p.id).is_empty()
         };
         let unsettled: Vec<_> = tally.unsettled().filter(is_own).collect();
         let standing = self.ref_standing(unsettled.iter().map(|p| p.id))?;
@@ -117,6 +179,11 @@ impl Session {
             // What a proposal replaces by name is withdrawn, and so it is not in the list.
             let stands_for = if self.replaced_by(proposal).is_some() {
                 None
+            } else if tally.first_version(proposal.id) != proposal.id {
+                // A tool made the renewal. That says nothing about the author's other work.
+                let renewed = tally.first_version(proposal.id);
+                lost.iter()
+                    .position(|(old, _)| tally.first_version(old.id) == renewed)
             } else if same.is_some() {
                 same
             } else {
@@ -133,10 +200,31 @@ impl Session {
         let lost = lost.into_iter();
         let views = lost.map(|(proposal, state)| self.lost_proposal(proposal, state));
         let mut found = Bounded::first(views.collect(), limit);
+        for lost in &mut found.shown {
+            lost.conflicting_lines = self.conflicting_lines(lost.id);
+        }
         for lost in found.shown.iter_mut().take(MERGES_TRIED) {
             self.find_conflicts(lost, &standing);
         }
         Ok(found)
+    }
+
+    fn conflicting_lines(&self, id: EntryId) -> Option<Bounded<ConflictingLines>> {
+        let mut places = Vec::new();
+        for file in self.conflicts_since(id) {
+            for piece in file.pieces {
+                places.push(ConflictingLines {
+                    path: String::from_utf8_lossy(&file.path).into_owned(),
+                    first: piece.lines.start,
+                    last: piece.lines.start.max(piece.lines.end.saturating_sub(1)),
+                });
+            }
+        }
+        if places.is_empty() {
+            None
+        } else {
+            Some(Bounded::first(places, PLACES_SHOWN))
+        }
     }
 
     /// Tries the merge that would be the next step. If files conflict, the author has to merge by
@@ -226,6 +314,8 @@ impl Session {
             repeat: self.repeat(proposal, !reason.is_empty()),
             reason,
             conflicts: Vec::new(),
+            conflicting_lines: None,
+            lacks_answer_for: self.lacks_answer_for(proposal.id).cloned(),
             rejections: self.rejections(proposal.id),
         }
     }

@@ -17,6 +17,7 @@ pub mod fault;
 pub mod faults;
 pub mod log;
 pub mod lost;
+pub mod merged;
 pub mod next;
 pub mod objection;
 pub mod open_steps;

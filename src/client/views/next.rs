@@ -19,7 +19,6 @@ use crate::client::session::Session;
 use crate::client::{Code, NextStep, Repeat, Replacement};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
-use crate::quote;
 
 /// How many tasks an answer lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
@@ -183,6 +182,7 @@ impl Session {
         let is_due = proposal.state == ProposalState::Open
             && proposal.proposer == *member
             && proposal.to.is_some()
+            && self.loaded.tally.parts(proposal.id).is_empty()
             && proposal.has_objection();
         let step = NextStep::Repeat(Repeat {
             proposal: proposal.change_id,
@@ -211,13 +211,11 @@ impl Session {
     }
 
     fn lost_task(&self, lost: &LostProposal, member: &MemberName) -> Task {
+        let obstacle = lost.obstacle().unwrap_or_default();
         let (kind, reason) = match &lost.winner {
             // An objection is worth more than a conflict: the same commit would meet it again.
             _ if !lost.reason.is_empty() => (TaskKind::Revise, lost.reason.clone()),
-            _ if !lost.conflicts.is_empty() => (
-                TaskKind::ProposeAgain,
-                format!("conflicts in {}", quote::paths(&lost.conflicts)),
-            ),
+            _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
             Some(winner) if lost.state != ProposalState::Stale => {
                 let (id, proposer) = (winner.change_id.short(), &winner.proposer);
                 (

@@ -98,7 +98,7 @@ fn next_batch(session: &Session, name: &RefName) -> Result<Vec<EntryId>> {
     if candidates.len() < 2 || !objects.contains(from)? {
         return Ok(Vec::new());
     }
-    let mut parts = fitting_parts((tally, objects), slot.base, &candidates)?;
+    let mut parts = fitting_parts(session.carrier(slot.base)?, &candidates)?;
     if parts.len() < 2 {
         parts.clear();
     }
@@ -117,7 +117,8 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
     for proposal in proposals {
         let paths = ChangedPaths::between(session.loaded.objects(), proposal.from, proposal.to);
         let conflicts = match paths {
-            Ok(paths) => {
+            Ok(all) => {
+                let paths = all.without_edits_merged_by(session.charter()?.1.workflow());
                 let conflicts = conflicts(session, &paths, &before);
                 before.push((proposal.id, paths));
                 Some(conflicts)

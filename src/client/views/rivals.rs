@@ -20,7 +20,9 @@ impl KnownPaths {
     fn read(&mut self, session: &Session, id: EntryId, change: &RefProposal) {
         self.0.entry(id).or_insert_with(|| {
             let objects = session.loaded.objects();
-            ChangedPaths::between(objects, change.from, change.to).ok()
+            let (_, charter) = session.charter().ok()?;
+            let paths = ChangedPaths::between(objects, change.from, change.to).ok()?;
+            Some(paths.without_edits_merged_by(charter.workflow()))
         });
     }
 

@@ -10,7 +10,7 @@ use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::Printed;
 
@@ -24,6 +24,10 @@ pub struct Since {
     pub id: EntryId,
     /// The older proposal.
     pub since: EntryId,
+    /// The later value of the ref that the newer proposal starts from. The older one was merged with it
+    /// before the comparison. Absent if the two were compared as they are.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merged_with: Option<Oid>,
     /// The files for which the two propose other contents.
     pub files: Bounded<String>,
     /// How the two differ. `None` if they propose the same contents, or if one of them deletes the
@@ -60,18 +64,90 @@ pub enum Comparison {
 pub fn since(session: &Session, typed: &str, since: &str) -> Result<Answer<Since>> {
     let (new, old) = (session.proposal(typed)?, session.proposal(since)?);
     let (after, before) = (change(session, new)?, change(session, old)?);
-    let files = changed_files(session, before, after)?;
-    let difference = match (before.to, after.to) {
-        (Some(_), Some(_)) if !files.is_empty() => Some(compare(session, before, after, &files)?),
-        _ => None,
+    let merged_with = later_start(session, before, after)?;
+    let (files, difference) = match (merged_with, before.to, after.to) {
+        (Some(onto), Some(old), Some(new)) => beyond_merge(session, onto, old, new)?,
+        (_, old, new) => {
+            let files = changed_files(session, before, after)?;
+            if files.is_empty() || old.is_none() || new.is_none() {
+                (files, None)
+            } else {
+                let difference = compare(session, before, after, &files)?;
+                (files, Some(difference))
+            }
+        }
     };
     let view = Since {
         id: new,
         since: old,
+        merged_with,
         files: Bounded::first(files, SHOWN),
         difference,
     };
     Ok(Answer::yes(view).notes(session.notes.clone()))
+}
+
+/// The value that the newer proposal starts from, if the ref has moved forward to it since the older
+/// one, and both move the ref forward.
+fn later_start(
+    session: &Session,
+    before: &RefProposal,
+    after: &RefProposal,
+) -> Result<Option<Oid>> {
+    let (Some(old), Some(new), Some(_), Some(_)) = (before.from, after.from, before.to, after.to)
+    else {
+        return Ok(None);
+    };
+    if old == new
+        || before.rewrite
+        || after.rewrite
+        || !session.loaded.objects().is_ancestor(old, new)?
+    {
+        return Ok(None);
+    }
+    Ok(Some(new))
+}
+
+/// The files and lines in which `new` differs from Git's own merge of `old` into `onto`. Only files
+/// count, so it does not matter whether the author merged or rebased.
+fn beyond_merge(
+    session: &Session,
+    onto: Oid,
+    old: Oid,
+    new: Oid,
+) -> Result<(Vec<String>, Option<Difference>)> {
+    let merge = session.repo.try_merge(onto, old)?;
+    let edited = merge
+        .repo
+        .objects()?
+        .changed_paths(Some(merge.commit), Some(new))?;
+    // To leave a conflict as Git left it is a choice too, such as keeping a file that the ref has
+    // removed. These files are compared with the ref.
+    let mut left = merge.conflicts;
+    left.retain(|path| edited.binary_search(path).is_err());
+
+    let mut files = Vec::new();
+    let mut all = Printed {
+        text: String::new(),
+        is_cut: false,
+    };
+    for (start, paths) in [(merge.commit, edited), (onto, left)] {
+        let names: Vec<_> = paths
+            .iter()
+            .map(|path| String::from_utf8_lossy(path).into_owned())
+            .collect();
+        if let Some(shown) = names.chunks(SHOWN).next() {
+            let room = DIFFERENCE.saturating_sub(all.text.len());
+            let printed = merge.repo.diff_text(start, new, shown, room)?;
+            all.text.push_str(&printed.text);
+            all.is_cut |= printed.is_cut || names.len() > SHOWN;
+        }
+        files.extend(names);
+    }
+    if files.is_empty() {
+        return Ok((files, None));
+    }
+    Ok((files, Some(Difference::of(Comparison::Diff, all))))
 }
 
 /// What a proposal asks of a ref, if its commits are here.

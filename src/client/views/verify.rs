@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault::{FaultView, evidence_of, first_faults};
+use super::merged::{MergeFact, merges};
 use crate::audit::{
     Backing, DecisionAudit, Holder, ObjectCheck, Place, Policy, ProtectedValue, RefAudit,
     Verification, Violation, audit_ref, known_values, set_back_from, values_of,
@@ -20,7 +21,7 @@ use crate::client::{Code, Context, NextStep};
 use crate::consensus::{Evidence, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Round;
-use crate::repo::Repo;
+use crate::repo::{Objects, Repo};
 use crate::store::{BindingError, BoundField, KeptRemotes, LaneProblem};
 use crate::wording::broken_slot;
 
@@ -84,6 +85,10 @@ pub struct AuditedDecision {
     pub precommits: BTreeMap<MemberName, EntryId>,
     /// Members whose approvals counted.
     pub approvals: Vec<MemberName>,
+    /// What a tool merged line by line. Absent if it merged nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub merges: Vec<MergeFact>,
     /// The ref's value before the decision.
     pub from: Option<Oid>,
     /// The ref's value after the decision.
@@ -96,7 +101,7 @@ pub struct AuditedDecision {
 
 impl AuditedDecision {
     /// Returns `None` if the proposal is not decided.
-    fn of(tally: &Tally, audit: &DecisionAudit) -> Option<Self> {
+    fn of(tally: &Tally, objects: &Objects, audit: &DecisionAudit) -> Option<Self> {
         let id = audit.proposal;
         let (proposal, decision) = (tally.proposal(id)?, tally.decision(id)?);
         let content = tally.content(proposal);
@@ -112,6 +117,10 @@ impl AuditedDecision {
             round: decision.round,
             precommits: decision.precommits,
             approvals: approvals.into_iter().cloned().collect(),
+            merges: match audit.objects {
+                ObjectCheck::Same => merges(tally, objects, id),
+                ObjectCheck::Differs(_) | ObjectCheck::Unreadable(_) => Vec::new(),
+            },
             from: change.and_then(|change| change.from),
             to: change.and_then(|change| change.to),
             problem,
@@ -421,7 +430,7 @@ fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> V
     let decisions = last
         .shown
         .iter()
-        .filter_map(|audit| AuditedDecision::of(tally, audit));
+        .filter_map(|audit| AuditedDecision::of(tally, session.loaded.objects(), audit));
     Verified {
         ledger: session.ledger(),
         pinned,

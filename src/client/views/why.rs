@@ -175,7 +175,10 @@ fn explain(
         .iter()
         .filter(|origin| origin.state == OriginState::Decided);
     let ids: BTreeSet<_> = decided.filter_map(|origin| origin.decision).collect();
-    let decisions: Vec<_> = ids.iter().filter_map(|id| dossier(tally, *id)).collect();
+    let decisions: Vec<_> = ids
+        .iter()
+        .filter_map(|id| dossier(tally, session.loaded.objects(), *id))
+        .collect();
     let is_decided = origins
         .iter()
         .all(|origin| origin.state == OriginState::Decided);
@@ -227,7 +230,7 @@ fn part_with(
 
 /// Explains a proposal that was asked about by its id.
 fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<WhyView>> {
-    let Some(found) = dossier(&session.loaded.tally, id) else {
+    let Some(found) = dossier(&session.loaded.tally, session.loaded.objects(), id) else {
         return Err(Error::internal(format!("Proposal {id} is not known.")));
     };
     let is_decided = found.decision.is_some();

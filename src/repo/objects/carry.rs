@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use super::change::TreeFile;
 use super::database::{ObjectKind, Objects};
 use super::tree::{self, Entry};
 use crate::id::Oid;
@@ -30,14 +31,27 @@ struct Sides<'a> {
 /// A folder or file in the new tree, without its name. `None` means that there is none.
 type Item = Option<(u32, Oid)>;
 
+/// Files that both sides changed, merged, by their paths.
+type Merged<'a> = BTreeMap<&'a [u8], TreeFile>;
+
 impl Objects {
     /// Stores the tree of `onto` with a change, and returns its id. Returns `None` if `onto` also
     /// changed one of the paths, as compared with the commit before the change.
     pub fn carry(&self, change: Carried, onto: Oid) -> Result<Option<Oid>, RepoError> {
+        self.carry_merged(change, onto, &Merged::new())
+    }
+
+    /// The same as [`Objects::carry`], but takes a file that both sides changed from `merged`.
+    pub fn carry_merged(
+        &self,
+        change: Carried,
+        onto: Oid,
+        merged: &Merged<'_>,
+    ) -> Result<Option<Oid>, RepoError> {
         let trees = [change.from, change.to, onto].map(|commit| self.tree_of(self.peel(commit)?));
         let [before, after, onto] = trees;
         let (before, after, onto) = (Some(before?), Some(after?), Some(onto?));
-        let Some(tree) = self.carry_folder(before, after, onto)? else {
+        let Some(tree) = self.carry_folder(b"", [before, after, onto], merged)? else {
             return Ok(None);
         };
         match tree {
@@ -53,9 +67,9 @@ impl Objects {
     /// limit this work.
     fn carry_folder(
         &self,
-        before: Option<Oid>,
-        after: Option<Oid>,
-        onto: Option<Oid>,
+        prefix: &[u8],
+        [before, after, onto]: [Option<Oid>; 3],
+        merged: &Merged<'_>,
     ) -> Result<Option<Option<Oid>>, RepoError> {
         if before == after || after == onto {
             return Ok(Some(onto));
@@ -79,23 +93,28 @@ impl Objects {
         for entry in parse(onto, &raw_onto)? {
             names.entry(entry.name).or_default().onto = Some(entry);
         }
-        let mut merged = Vec::new();
+        let mut entries = Vec::new();
         for (name, sides) in names {
-            match self.carry_item(sides)? {
-                Some(Some((mode, oid))) => merged.push(Entry { name, mode, oid }),
+            match self.carry_item(&[prefix, name].concat(), sides, merged)? {
+                Some(Some((mode, oid))) => entries.push(Entry { name, mode, oid }),
                 Some(None) => {}
                 None => return Ok(None),
             }
         }
-        if merged.is_empty() {
+        if entries.is_empty() {
             return Ok(Some(None));
         }
-        let written = self.write(ObjectKind::Tree, &tree::encode_tree(merged))?;
+        let written = self.write(ObjectKind::Tree, &tree::encode_tree(entries))?;
         Ok(Some(Some(written)))
     }
 
     /// Merges the entries of one name. Returns `None` if the changes of the two sides conflict.
-    fn carry_item(&self, sides: Sides<'_>) -> Result<Option<Item>, RepoError> {
+    fn carry_item(
+        &self,
+        path: &[u8],
+        sides: Sides<'_>,
+        merged: &Merged<'_>,
+    ) -> Result<Option<Item>, RepoError> {
         let (before, after, onto) = (item(sides.before), item(sides.after), item(sides.onto));
         if before == after || after == onto {
             return Ok(Some(onto));
@@ -105,10 +124,10 @@ impl Objects {
         }
         let here = [sides.before, sides.after, sides.onto];
         if !here.iter().flatten().all(Entry::is_tree) {
-            return Ok(None);
+            return Ok(merged.get(path).map(|file| Some((file.mode, file.oid))));
         }
-        let [before, after, onto] = here.map(|entry| entry.map(|entry| entry.oid));
-        let folder = self.carry_folder(before, after, onto)?;
+        let trees = here.map(|entry| entry.map(|entry| entry.oid));
+        let folder = self.carry_folder(&[path, b"/"].concat(), trees, merged)?;
         Ok(folder.map(|tree| tree.map(|oid| (tree::TREE, oid))))
     }
 }

@@ -26,16 +26,36 @@ const STATE_HEADER: &str = "git-quorum state v1\n";
 
 /// A file, symbolic link or submodule on one side of a change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Item {
-    mode: u32,
-    oid: Oid,
+pub struct TreeFile {
+    /// The mode, as the tree has it.
+    pub mode: u32,
+    /// The content.
+    pub oid: Oid,
+}
+
+impl TreeFile {
+    /// Returns whether this is neither a symbolic link nor a submodule.
+    pub fn is_regular(self) -> bool {
+        matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
+    }
+}
+
+/// A path that differs between two commits.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ChangedFile {
+    /// The whole path.
+    pub path: Vec<u8>,
+    /// The file before. `None` if the change adds it.
+    pub old: Option<TreeFile>,
+    /// The file after. `None` if the change removes it.
+    pub new: Option<TreeFile>,
 }
 
 /// A changed path, with both sides. A side is `None` if the path does not exist there.
 struct Change<'a> {
     path: &'a [u8],
-    old: Option<Item>,
-    new: Option<Item>,
+    old: Option<TreeFile>,
+    new: Option<TreeFile>,
 }
 
 impl Objects {
@@ -106,6 +126,24 @@ impl Objects {
             Ok(())
         })?;
         Ok(paths)
+    }
+
+    /// Returns the same paths as [`Objects::changed_paths`], each with both sides.
+    pub fn changed_files(
+        &self,
+        from: Option<Oid>,
+        to: Option<Oid>,
+    ) -> Result<Vec<ChangedFile>, RepoError> {
+        let mut files = Vec::new();
+        self.each_change(from, to, &mut |Change { path, old, new }| {
+            files.push(ChangedFile {
+                path: path.to_vec(),
+                old,
+                new,
+            });
+            Ok(())
+        })?;
+        Ok(files)
     }
 
     /// Calls `sink` for each changed path between two commits, sorted by the bytes of the path.
@@ -256,14 +294,14 @@ fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<Entry<'_>>, RepoError> {
     tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }
 
-fn item(entry: Entry<'_>) -> Item {
-    Item {
+fn item(entry: Entry<'_>) -> TreeFile {
+    TreeFile {
         mode: entry.mode,
         oid: entry.oid,
     }
 }
 
-fn mode(item: Option<Item>) -> String {
+fn mode(item: Option<TreeFile>) -> String {
     format!("{:06o}", item.map_or(0, |item| item.mode))
 }
 
@@ -275,8 +313,8 @@ struct Contents<'a> {
 
 impl Contents<'_> {
     /// Returns the digest of the content of one side of a change.
-    fn digest(&mut self, item: Option<Item>) -> Result<Digest, RepoError> {
-        let Some(Item { mode, oid }) = item else {
+    fn digest(&mut self, item: Option<TreeFile>) -> Result<Digest, RepoError> {
+        let Some(TreeFile { mode, oid }) = item else {
             return Ok(Digest::new([0; 32]));
         };
         if mode == tree::GITLINK {

@@ -70,6 +70,12 @@ pub fn commit_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
     from_git2(hashed.map_err(|e| database("hash a commit", &e))?)
 }
 
+/// Returns the id of a blob with these bytes in a repository of this format. Stores nothing.
+pub fn blob_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
+    let hashed = git2::Oid::hash_object_ext(ObjectType::Blob, raw, git2_format(format));
+    from_git2(hashed.map_err(|e| database("hash a blob", &e))?)
+}
+
 /// Makes libgit2 keep no copies of what it reads, from now on and in the whole process. Otherwise
 /// it keeps up to 256 MiB. That only helps if objects are needed again soon.
 pub fn keep_no_copies() {

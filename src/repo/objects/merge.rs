@@ -8,6 +8,7 @@ use tempfile::TempDir;
 use crate::id::{ObjectFormat, Oid};
 use crate::repo::process::git::parse_oid;
 use crate::repo::process::git::{self, GitCommand, Output};
+use crate::repo::repository::quoted;
 use crate::repo::{Repo, RepoError};
 
 /// The settings that affect the result of a merge, with git's own defaults. They are pinned, so
@@ -42,6 +43,17 @@ pub enum MergeOutcome {
     Commit(Oid),
     /// The paths with conflicts, without unprintable characters.
     Conflict(Vec<String>),
+}
+
+/// A merge that is only looked at. Its objects are gone with this value.
+#[derive(Debug)]
+pub struct TrialMerge {
+    /// The repository, with the objects of the merge.
+    pub repo: Repo,
+    /// A commit with the merged files. Conflicts in texts have their markers.
+    pub commit: Oid,
+    /// The paths with conflicts.
+    pub conflicts: Vec<Vec<u8>>,
 }
 
 impl Repo {
@@ -81,21 +93,48 @@ impl Repo {
 
     /// Returns the paths that conflict when [`Repo::merge`] merges these commits. Stores nothing.
     pub fn merge_conflicts(&self, ours: Oid, theirs: Oid) -> Result<Vec<String>, RepoError> {
-        // Git writes the merged files, so it gets a repository that is gone afterwards.
+        let (_, output) = self.merge_aside(ours, theirs)?;
+        conflict(&output)
+    }
+
+    /// Merges two commits as [`Repo::merge`] does, also if they conflict. Stores nothing.
+    pub fn try_merge(&self, ours: Oid, theirs: Oid) -> Result<TrialMerge, RepoError> {
+        let (repo, output) = self.merge_aside(ours, theirs)?;
+        let mut parts = output.stdout.split(|byte| *byte == 0);
+        let tree = parse_oid("merge-tree", parts.next().unwrap_or_default())?;
+        let paths = parts.take_while(|path| !path.is_empty());
+        let nobody = Ident {
+            name: "git-quorum".to_owned(),
+            email: String::new(),
+            seconds: 0,
+        };
+        Ok(TrialMerge {
+            commit: repo.commit_tree(tree, &[], "", &nobody)?,
+            conflicts: paths.map(<[u8]>::to_vec).collect(),
+            repo,
+        })
+    }
+
+    /// Runs `git merge-tree`. Git writes the merged files, so it gets a temporary folder for them.
+    /// Returns the repository with that folder, and what Git printed.
+    fn merge_aside(&self, ours: Oid, theirs: Oid) -> Result<(Repo, Output), RepoError> {
+        let aside = self.with_scratch_objects()?;
         let empty = self.empty_repository()?;
-        let command = GitCommand::new(&self.env, empty.path(), "merge-tree")
+        let mut command = GitCommand::new(&self.env, empty.path(), "merge-tree")
             .git_dir(empty.path())
             .env(
                 "GIT_ALTERNATE_OBJECT_DIRECTORIES",
-                self.common_dir.join("objects"),
+                quoted(&self.common_dir.join("objects")),
             );
+        if let Some(folder) = aside.scratch_objects() {
+            command = command.env("GIT_OBJECT_DIRECTORY", folder);
+        }
         let output = pinned(command, self.object_format())
             .args(["--write-tree", "-z", "--name-only", "--no-messages"])
             .args([ours.to_string(), theirs.to_string()])
             .output()?;
         match output.status.code() {
-            Some(0) => Ok(Vec::new()),
-            Some(1) => conflict(&output),
+            Some(0 | 1) => Ok((aside, output)),
             _ => Err(git::failed("merge-tree", &output).into()),
         }
     }

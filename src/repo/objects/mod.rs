@@ -19,4 +19,4 @@ pub mod merge;
 mod rev_list;
 mod tree;
 
-pub use database::{MAX_BYTES, Object, ObjectKind, Objects, commit_id, keep_no_copies};
+pub use database::{MAX_BYTES, Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};

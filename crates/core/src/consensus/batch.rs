@@ -50,6 +50,7 @@ impl Tally {
                 && can_be_checked_in_batch(&node.charter, change)
                 && self.slot_for_renewal(proposal.id).as_ref() == Some(slot)
                 && self.is_reviewed(proposal.id)
+                && !self.must_be_checked_alone(proposal.id)
             {
                 candidates.push(proposal.id);
             }
@@ -94,6 +95,15 @@ impl Tally {
         !is_backed || (unsound.contains(&id) && !self.others_have_looked(proposal, member))
     }
 
+    /// Returns whether a proposal is among those that are known not to match their objects, and has
+    /// no prevote quorum. Fewer prevotes prove nothing against what the member has seen itself.
+    pub fn is_refuted(&self, id: EntryId, mismatched: &BTreeSet<EntryId>) -> bool {
+        mismatched.contains(&id)
+            && !self
+                .proposal(id)
+                .is_some_and(|proposal| self.is_past_doubt(proposal))
+    }
+
     /// Returns whether more than f other members have prevoted a proposal.
     fn others_have_looked(&self, proposal: &Proposal, member: &MemberName) -> bool {
         let charter = self.charter_in_force();
@@ -118,11 +128,22 @@ impl Tally {
         member: &MemberName,
         unsound: &BTreeSet<EntryId>,
     ) -> bool {
-        let mut rivals = self.rivals(slot);
-        rivals.any(|rival| {
-            self.state(rival.id) == Some(State::Approved)
-                && !self.is_doubtful(rival.id, member, unsound)
-        })
+        !self.under_vote(slot, member, unsound).is_empty()
+    }
+
+    /// Returns the accepted proposals in a slot that are not doubtful to a member.
+    pub fn under_vote(
+        &self,
+        slot: &Slot,
+        member: &MemberName,
+        unsound: &BTreeSet<EntryId>,
+    ) -> Vec<EntryId> {
+        let rivals = self.rivals(slot).map(|rival| rival.id);
+        rivals
+            .filter(|id| {
+                self.state(*id) == Some(State::Approved) && !self.is_doubtful(*id, member, unsound)
+            })
+            .collect()
     }
 
     /// Returns how many members may make a batch in this slot before a member does. Returns `None`

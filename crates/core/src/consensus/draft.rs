@@ -18,6 +18,8 @@ pub struct Draft {
     pub(super) entry: EntryIndex,
     /// Renewals and batches that do not match their objects, or whose objects are not here.
     pub(super) unsound: BTreeSet<EntryId>,
+    /// Those of them that are known not to match.
+    pub(super) mismatched: BTreeSet<EntryId>,
 }
 
 impl Draft {
@@ -46,6 +48,7 @@ impl Draft {
             charter,
             entry,
             unsound: BTreeSet::new(),
+            mismatched: BTreeSet::new(),
         }
     }
 
@@ -53,6 +56,12 @@ impl Draft {
     /// here. The member does not vote for them before others have.
     pub fn distrust(&mut self, unsound: BTreeSet<EntryId>) {
         self.unsound = unsound;
+    }
+
+    /// Sets the renewals and batches that are known not to match their objects. The member does not
+    /// vote for them before a quorum has.
+    pub fn refute(&mut self, mismatched: BTreeSet<EntryId>) {
+        self.mismatched = mismatched;
     }
 
     /// Returns the statements so far.

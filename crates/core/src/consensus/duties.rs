@@ -288,9 +288,10 @@ impl SlotDuties<'_> {
             tally,
             member,
             unsound,
+            mismatched,
             ..
         } = self.draft;
-        tally.is_doubtful(id, member, unsound)
+        tally.is_doubtful(id, member, unsound) || tally.is_refuted(id, mismatched)
     }
 
     /// Rule 5c: returns the proposals to try, in order: those that the guide prevoted, then the

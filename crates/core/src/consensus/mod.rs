@@ -16,6 +16,7 @@ mod duties;
 mod evidence;
 mod faults;
 mod hand_over;
+mod holding;
 mod home;
 mod judge;
 mod known_votes;

@@ -16,6 +16,7 @@ pub enum TimerEvent {
     /// The member went to the round.
     Entered,
     /// The member first saw accepted proposals that wait for this slot. The round is the first one.
+    /// With a round k > 0: it first saw k renewals and batches with all approvals in the slot.
     Queued,
 }
 

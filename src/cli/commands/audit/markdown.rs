@@ -86,6 +86,10 @@ pub fn page(report: &Report) -> String {
         ],
         report.decisions.iter().map(decision),
     );
+    for row in &report.decisions {
+        let merges = row.merges().iter().map(texts::dossier::merge_words);
+        page.items(merges.map(|words| format!("No. {}: {words}", row.number)));
+    }
     if let Some(delays) = &report.delays {
         page.line(&escaped(&delay_words(delays)));
     }

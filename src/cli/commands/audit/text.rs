@@ -222,6 +222,9 @@ fn decision(row: &DecisionRow) -> Text {
     if let Some(batch) = row.batch() {
         text.push_str(&format!(", in batch {}", batch.short()));
     }
+    for fact in row.merges() {
+        text.push_str(&format!("\n        {}", texts::dossier::merge_words(fact)));
+    }
     text
 }
 

@@ -9,6 +9,7 @@ use crate::audit::RefAudit;
 use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
 use crate::client::views::dossier::{Dossier, Signer};
 use crate::client::views::fault::FaultView;
+use crate::client::views::merged::MergeFact;
 use crate::client::views::proposal::ProposalState;
 use crate::client::views::verify::ViolationView;
 use crate::consensus::Subject;
@@ -318,6 +319,15 @@ pub struct DecisionRow {
 }
 
 impl DecisionRow {
+    /// What a tool merged for this decision. Empty for a part, because its batch lists all merges.
+    pub fn merges(&self) -> &[MergeFact] {
+        if self.batch().is_some() {
+            &[]
+        } else {
+            &self.dossier.merges
+        }
+    }
+
     /// The decided batch of which this is a part. `None` if it was decided itself.
     pub fn batch(&self) -> Option<EntryId> {
         self.dossier.decision.as_ref()?.batch

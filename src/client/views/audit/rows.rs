@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use super::period::{History, Moment};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
-use crate::audit::{DecisionAudit, RefAudit, Verification, commits_let_in};
+use crate::audit::{DecisionAudit, ObjectCheck, RefAudit, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::session::Session;
 use crate::client::views::certificate::certificate_text;
@@ -14,6 +14,7 @@ use crate::client::views::fault::convicted;
 use crate::client::views::verify::problem_of;
 use crate::consensus::Tally;
 use crate::id::EntryId;
+use crate::repo::Objects;
 
 /// A proposal that was decided, by votes for itself or as a part of a batch.
 pub(super) struct Decided<'a> {
@@ -74,6 +75,7 @@ pub(super) fn decided<'a>(
 /// Makes the rows of the report.
 pub(super) struct RowMaker<'a> {
     tally: &'a Tally,
+    objects: &'a Objects,
     suspects: Suspects,
     refs: &'a [RefAudit],
     /// The place of each decision on the present chain of its ref, from 0.
@@ -103,6 +105,7 @@ impl<'a> RowMaker<'a> {
         }
         Self {
             tally,
+            objects: session.loaded.objects(),
             suspects: Suspects {
                 removed: removed_members(tally),
                 convicted: convicted(&verified.faults),
@@ -118,7 +121,11 @@ impl<'a> RowMaker<'a> {
     /// The row of a proposal. `None` if the proposal is not known.
     pub fn row(&self, number: usize, found: &Decided<'_>) -> Option<DecisionRow> {
         let id = found.proposal;
-        let dossier = dossier(self.tally, id)?;
+        let mut dossier = dossier(self.tally, self.objects, id)?;
+        // Commits that differ are no merge, and no approval covers them.
+        if !matches!(found.decision.objects, ObjectCheck::Same) {
+            dossier.merges.clear();
+        }
         let mut problem = None;
         // The commits of a batch are those of its parts, and merges of them.
         if found.decision.proposal == id {

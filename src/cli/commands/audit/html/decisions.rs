@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::parts::{Index, day, minute, said, value};
 use crate::cli::commands::audit::text::duration;
-use crate::cli::texts::dossier::signers;
+use crate::cli::texts::dossier::{merge_words, signers};
 use crate::client::views::audit::report::{DecisionRow, Report};
 use crate::client::views::dossier::{CheckFact, DecisionFact, Dossier, ReviewFact};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
@@ -104,6 +104,9 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                             @if dossier.rewrite { ", " strong class="bad" { "replaces history" } }
                             @if row.landed == Some(false) { ", not landed yet" }
                         }
+                    }
+                    @for fact in &dossier.merges {
+                        dt { "Merged" } dd { (said(&merge_words(fact))) }
                     }
                     @for report in &dossier.conditions { (condition(report)) }
                     @if with_certificate && let Some(text) = &row.certificate {

@@ -1,0 +1,239 @@
+//! Computes the files of a renewal, or of each merge of a batch (`ledger-spec/change.md`, and
+//! `ledger-spec/version-2.md`, section 3).
+//!
+//! Tools make renewals and batches with this code. Tools, gates and verifiers check them with it.
+//! Only [`Carrier::store`] writes objects.
+
+use std::collections::BTreeMap;
+
+use super::budget::Budget;
+use super::changed_paths::{ChangedPaths, ChangedSince, folded};
+use super::file_merge::{FileMerge, FileMerger, MergedFile, Versions};
+use super::renewal::RenewalCommit;
+use crate::charter::{Charter, Workflow};
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::lines;
+use crate::repo::{ChangedFile, Objects, RepoError};
+
+/// A file that keeps a change from being carried over.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FileConflict {
+    /// The path.
+    pub path: Vec<u8>,
+    /// The pieces that conflict. Empty if the file is not merged line by line.
+    pub pieces: Vec<lines::Conflict>,
+}
+
+/// What a change does to the latest value of its ref.
+#[derive(Default)]
+struct Plan {
+    /// The files that differ afterwards, by path.
+    files: Vec<ChangedFile>,
+    /// Those that are merged line by line.
+    merged: BTreeMap<Vec<u8>, MergedFile>,
+    conflicts: Vec<FileConflict>,
+    /// The bytes that all merges so far have cost, with these.
+    cost: usize,
+}
+
+/// Carries changes to the value of a decision, each on top of the one before.
+pub struct Carrier<'a> {
+    pub(super) tally: &'a Tally,
+    pub(super) objects: &'a Objects,
+    workflow: &'a Workflow,
+    since: ChangedSince<'a>,
+    merger: FileMerger<'a>,
+    /// What each carried change did, in order.
+    carried: Vec<ChangedPaths>,
+    /// The bytes that their merges have cost.
+    cost: usize,
+}
+
+impl<'a> Carrier<'a> {
+    /// Starts a renewal or batch on the decision `base`, under this charter.
+    pub fn new(
+        tally: &'a Tally,
+        objects: &'a Objects,
+        charter: &'a Charter,
+        base: EntryId,
+    ) -> Self {
+        Self {
+            tally,
+            objects,
+            workflow: charter.workflow(),
+            since: ChangedSince::until(base, (tally, objects)),
+            merger: FileMerger::new(objects),
+            carried: Vec::new(),
+            cost: 0,
+        }
+    }
+
+    /// Limits what merges read. Beyond the budget, each file that needs a merge conflicts.
+    pub(super) fn within(mut self, budget: Budget) -> Self {
+        self.merger.budget = budget;
+        self
+    }
+
+    /// Returns what is left of the budget.
+    pub(super) fn budget(&self) -> Budget {
+        self.merger.budget
+    }
+
+    /// Returns why a change cannot be carried. The list is empty if it can.
+    pub fn conflicts(mut self, change: &RefProposal) -> Result<Vec<FileConflict>, RepoError> {
+        Ok(self.plan(change)?.conflicts)
+    }
+
+    /// Carries a change in memory. Returns `false` if it conflicts.
+    pub(super) fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
+        let plan = self.plan(change)?;
+        if !plan.conflicts.is_empty() {
+            return Ok(false);
+        }
+        self.apply(plan);
+        Ok(true)
+    }
+
+    /// Carries a proposal and stores its merge. `onto` is the value of the base, or the merge before.
+    /// Returns `None` if the rules permit no merge, or if the ref has the commit already.
+    pub fn store(&mut self, id: EntryId, onto: Oid) -> Result<Option<Oid>, RepoError> {
+        let Some(change) = self.tally.ref_change(id) else {
+            return Ok(None);
+        };
+        let Some(commit) = RenewalCommit::new(self.objects, id, change, onto)? else {
+            return Ok(None);
+        };
+        let plan = self.plan(change)?;
+        if !plan.conflicts.is_empty() || !self.has_approved_files(change)? {
+            return Ok(None);
+        }
+        let mut files = BTreeMap::new();
+        for (path, merged) in &plan.merged {
+            self.objects.write_blob(&merged.content)?;
+            files.insert(path.as_slice(), merged.file);
+        }
+        let stored = commit.store_merged(self.objects, &files)?;
+        if stored.is_some() {
+            self.apply(plan);
+        }
+        Ok(stored)
+    }
+
+    /// Carries a change in memory. Returns whether exactly this leads from the commit `before` to
+    /// `after`. `digest` is the change digest of the two.
+    pub(super) fn confirm(
+        &mut self,
+        change: &RefProposal,
+        before: Oid,
+        after: Oid,
+        digest: Digest,
+    ) -> Result<bool, RepoError> {
+        let plan = self.plan(change)?;
+        if !plan.conflicts.is_empty() {
+            return Ok(false);
+        }
+        let is_same = if plan.merged.is_empty() {
+            digest == change.change
+        } else {
+            self.objects.changed_files(Some(before), Some(after))? == plan.files
+                && self.has_approved_files(change)?
+                && self.has_results(&plan)?
+        };
+        self.apply(plan);
+        Ok(is_same)
+    }
+
+    /// Returns whether the commits of a first version have the change that members approved.
+    fn has_approved_files(&self, change: &RefProposal) -> Result<bool, RepoError> {
+        Ok(self.objects.change_digest(change.from, change.to)? == change.change)
+    }
+
+    /// Returns whether the stored files have the merged contents. An equal SHA-1 is not enough.
+    fn has_results(&self, plan: &Plan) -> Result<bool, RepoError> {
+        for merged in plan.merged.values() {
+            if self.objects.blob_digest(merged.file.oid)? != Digest::of(&merged.content) {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    fn apply(&mut self, plan: Plan) {
+        for merged in plan.merged.into_values() {
+            self.merger.keep(merged);
+        }
+        self.carried.push(ChangedPaths::of(plan.files));
+        self.cost = plan.cost;
+    }
+
+    fn plan(&mut self, change: &RefProposal) -> Result<Plan, RepoError> {
+        let own = self.objects.changed_files(change.from, change.to)?;
+        let mut plan = Plan {
+            cost: self.cost,
+            ..Plan::default()
+        };
+        let Some(mut later) = self.since.changes(change)? else {
+            for file in own {
+                plan.add_conflict(file, Vec::new());
+            }
+            return Ok(plan);
+        };
+        later.extend(&self.carried);
+        for file in own {
+            let name = folded(&file.path);
+            let meeting: Vec<_> = later
+                .iter()
+                .copied()
+                .filter(|paths| paths.meets(&name))
+                .collect();
+            if meeting.is_empty() {
+                plan.files.push(file);
+            } else if self.workflow.merges_lines_of(&file.path)
+                && let Some(versions) = versions(&file, &meeting)
+            {
+                match self.merger.merge(&versions, &mut plan.cost)? {
+                    FileMerge::Clean(merged) => {
+                        plan.files.push(ChangedFile {
+                            path: file.path.clone(),
+                            old: Some(versions.latest),
+                            new: Some(merged.file),
+                        });
+                        plan.merged.insert(file.path, merged);
+                    }
+                    FileMerge::Lines(pieces) => plan.add_conflict(file, pieces),
+                    FileMerge::Impossible => plan.add_conflict(file, Vec::new()),
+                }
+            } else {
+                plan.add_conflict(file, Vec::new());
+            }
+        }
+        Ok(plan)
+    }
+}
+
+impl Plan {
+    fn add_conflict(&mut self, file: ChangedFile, pieces: Vec<lines::Conflict>) {
+        self.conflicts.push(FileConflict {
+            path: file.path,
+            pieces,
+        });
+    }
+}
+
+/// Returns the versions of a file in its change, and in the later changes that meet it. Returns `None`
+/// if the file is absent in one of them, or if another path meets it.
+fn versions(file: &ChangedFile, meeting: &[&ChangedPaths]) -> Option<Versions> {
+    let mut since = Vec::new();
+    for paths in meeting {
+        let later = paths.sole_file(&file.path)?;
+        since.extend([later.old?, later.new?]);
+    }
+    Some(Versions {
+        old: file.old?,
+        new: file.new?,
+        latest: *since.last()?,
+        since,
+    })
+}

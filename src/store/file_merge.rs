@@ -1,0 +1,154 @@
+//! Merges one file with what became of it since: modes, limits and contents
+//! (`ledger-spec/version-2.md`, section 3). Stores nothing.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use super::budget::Budget;
+use crate::id::Oid;
+use crate::lines;
+use crate::repo::{ObjectKind, Objects, RepoError, TreeFile, blob_id};
+
+/// The versions of a file that a merge reads.
+pub(super) struct Versions {
+    /// The file before the change.
+    pub old: TreeFile,
+    /// The file after the change.
+    pub new: TreeFile,
+    /// Each version that the ref has had since.
+    pub since: Vec<TreeFile>,
+    /// The version that the ref has now.
+    pub latest: TreeFile,
+}
+
+impl Versions {
+    fn all(&self) -> impl Iterator<Item = &TreeFile> {
+        self.since
+            .iter()
+            .chain([&self.old, &self.new, &self.latest])
+    }
+
+    /// Returns the mode of the result, or `None` if the modes conflict.
+    fn mode(&self) -> Option<u32> {
+        if !self.all().all(|file| file.is_regular()) {
+            None
+        } else if self.new.mode == self.old.mode {
+            Some(self.latest.mode)
+        } else if self.since.iter().all(|file| file.mode == self.old.mode) {
+            Some(self.new.mode)
+        } else {
+            None
+        }
+    }
+}
+
+/// The result of a merge, which need not be in the object database.
+#[derive(Debug, Clone)]
+pub(super) struct MergedFile {
+    pub file: TreeFile,
+    pub content: Rc<[u8]>,
+}
+
+pub(super) enum FileMerge {
+    Clean(MergedFile),
+    /// These pieces conflict.
+    Lines(Vec<lines::Conflict>),
+    /// Kinds, modes, sizes or NUL bytes rule out a merge.
+    Impossible,
+}
+
+/// Makes the merges of one renewal or batch.
+pub(super) struct FileMerger<'a> {
+    objects: &'a Objects,
+    /// The results for earlier parts of the batch.
+    results: BTreeMap<Oid, Rc<[u8]>>,
+    /// What the caller lets all merges read. No merge is possible once it is exceeded.
+    pub budget: Budget,
+}
+
+impl<'a> FileMerger<'a> {
+    pub fn new(objects: &'a Objects) -> Self {
+        Self {
+            objects,
+            results: BTreeMap::new(),
+            budget: Budget::default(),
+        }
+    }
+
+    /// Keeps a result for later merges.
+    pub fn keep(&mut self, merged: MergedFile) {
+        self.results.insert(merged.file.oid, merged.content);
+    }
+
+    /// Merges a file, and adds its cost to `total`: the bytes that the renewal or batch has cost.
+    pub fn merge(
+        &mut self,
+        versions: &Versions,
+        total: &mut usize,
+    ) -> Result<FileMerge, RepoError> {
+        let Some(mode) = versions.mode() else {
+            return Ok(FileMerge::Impossible);
+        };
+        let distinct: BTreeSet<_> = versions.all().map(|file| file.oid).collect();
+        // Sizes come first: a few pushed bytes can unpack to a huge file.
+        let mut cost = 0;
+        for oid in &distinct {
+            let size = self.size(*oid)?;
+            if size > lines::FILE_BYTES || *total + cost + size > lines::TOTAL_BYTES {
+                return Ok(FileMerge::Impossible);
+            }
+            cost += size;
+        }
+        *total += cost;
+        self.budget.spend(cost);
+        if self.budget.is_exceeded() {
+            return Ok(FileMerge::Impossible);
+        }
+
+        // The merge wants the latest version last, and gains nothing from a repeated one.
+        let mut between: BTreeSet<_> = versions.since.iter().map(|file| file.oid).collect();
+        between.remove(&versions.old.oid);
+        between.remove(&versions.latest.oid);
+        let mut contents = Vec::new();
+        for oid in between.into_iter().chain([versions.latest.oid]) {
+            contents.push(self.read(oid)?);
+        }
+        let (old, new) = (self.read(versions.old.oid)?, self.read(versions.new.oid)?);
+        if !contents
+            .iter()
+            .chain([&old, &new])
+            .all(|file| lines::is_mergeable(file))
+        {
+            return Ok(FileMerge::Impossible);
+        }
+        let since: Vec<&[u8]> = contents.iter().map(Rc::as_ref).collect();
+        Ok(match lines::merge(&old, &new, &since) {
+            Ok(content) => {
+                let oid = blob_id(&content, versions.new.oid.format())?;
+                FileMerge::Clean(MergedFile {
+                    file: TreeFile { mode, oid },
+                    content: content.into(),
+                })
+            }
+            Err(conflicts) => FileMerge::Lines(conflicts),
+        })
+    }
+
+    fn size(&self, oid: Oid) -> Result<usize, RepoError> {
+        if let Some(content) = self.results.get(&oid) {
+            return Ok(content.len());
+        }
+        let (_, size) = self
+            .objects
+            .read_header(oid)?
+            .ok_or(RepoError::Missing(oid))?;
+        Ok(usize::try_from(size).unwrap_or(usize::MAX))
+    }
+
+    fn read(&self, oid: Oid) -> Result<Rc<[u8]>, RepoError> {
+        match self.results.get(&oid) {
+            Some(content) => Ok(Rc::clone(content)),
+            None => Ok(self.objects.expect(oid, ObjectKind::Blob)?.into()),
+        }
+    }
+}

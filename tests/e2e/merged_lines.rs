@@ -1,0 +1,338 @@
+//! Tests changes of one file by a team of three: approvals stay, one run of the tests covers a batch,
+//! and a conflict goes back to its author.
+
+use git_quorum::id::{EntryId, Oid};
+use git_quorum::ledger::{RefProposal, Statement};
+use serde_json::json;
+
+use crate::forgery::{merge_like, tests_pass};
+use crate::lab::prevote;
+use crate::world::{Seat, Team, id};
+
+const THREE: [&str; 3] = ["alice", "bob", "carol"];
+const FILE: &str = "src/list";
+
+/// Twenty numbered lines, of which these are replaced.
+fn text(edits: &[(usize, &str)]) -> String {
+    let mut lines: Vec<_> = (1..=20).map(|number| format!("line {number}\n")).collect();
+    for (number, new) in edits {
+        lines[number - 1] = format!("{new}\n");
+    }
+    lines.concat()
+}
+
+/// Bob's approved changes wait, because alice's change of line 1 has landed first.
+struct Day {
+    team: Team,
+    waiting: Vec<String>,
+}
+
+impl Day {
+    fn new(edits: &[(usize, &str)]) -> Self {
+        let team = Team::with_options(&THREE, &["--check", "true", "--lines", "/src/"]);
+        let mut day = Self {
+            team,
+            waiting: Vec::new(),
+        };
+        let [alice, bob, _] = day.seats();
+        std::fs::create_dir(alice.dir.join("src")).unwrap();
+        alice.commit(FILE, &text(&[]));
+        alice.git(&["push", "-q", "origin", "HEAD:main"]);
+        let first = propose(&alice, &[(1, "first")]);
+        day.waiting = edits.iter().map(|edit| propose(&bob, &[*edit])).collect();
+        for change in &day.waiting {
+            alice.approve(change);
+        }
+        bob.approve(&first);
+        day.pass(&first);
+        day
+    }
+
+    fn seats(&self) -> [Seat; 3] {
+        [0, 1, 2].map(|n| self.team.seats[n].clone())
+    }
+
+    fn gate(&self) {
+        self.team.seats[0]
+            .at(self.team.server.clone())
+            .ok(&["install", "--server"]);
+    }
+
+    /// Carol reports that the tests pass, and the proposal lands. Nobody carries anything over.
+    fn pass(&self, proposal: &str) {
+        let [alice, _, carol] = self.seats();
+        carol.ok(&["check", proposal, "--name", "tests", "--pass"]);
+        alice.run(&["land"]);
+        carol.ok(&["land"]);
+    }
+
+    fn fail(&self, proposal: &str) {
+        self.team.seats[2].run(&["check", proposal, "--name", "tests", "--fail", "-m", "red"]);
+    }
+
+    /// Alice makes a batch, without waiting for her turn.
+    fn batch(&self) -> String {
+        let alice = &self.team.seats[0];
+        alice.git(&["config", "quorum.patience", "0"]);
+        let batch = carry_one(alice);
+        alice.git(&["config", "--unset", "quorum.patience"]);
+        batch
+    }
+
+    fn on_main(&self) -> String {
+        self.team
+            .world
+            .git(&self.team.server, &["show", &format!("main:{FILE}")])
+            + "\n"
+    }
+}
+
+fn propose(seat: &Seat, edits: &[(usize, &str)]) -> String {
+    seat.git(&["fetch", "-q", "origin"]);
+    seat.git(&["checkout", "-q", "--detach", "origin/main"]);
+    seat.commit(FILE, &text(edits));
+    id(&seat.ok(&["propose", "-m", &format!("{edits:?}")]))
+}
+
+/// Syncs, which must make exactly one renewal or batch.
+fn carry_one(seat: &Seat) -> String {
+    let synced = seat.sync();
+    assert_eq!(synced["renewed"].as_array().unwrap().len(), 1, "{synced}");
+    id(&synced["renewed"][0])
+}
+
+const EDITS: [(usize, &str); 6] = [
+    (1, "first"),
+    (4, "b"),
+    (7, "c"),
+    (10, "d"),
+    (13, "e"),
+    (16, "f"),
+];
+
+#[test]
+fn a_merged_change_keeps_its_approvals_and_lands_once_the_result_is_tested() {
+    let day = Day::new(&EDITS[1..2]);
+    day.gate();
+    let [alice, bob, carol] = day.seats();
+    let renewal = carry_one(&bob);
+    alice.sync();
+    assert_eq!(alice.state(&renewal), "open");
+    day.pass(&renewal);
+    assert_eq!(day.on_main(), text(&EDITS[..2]));
+
+    let merges = json!([{
+        "change_id": day.waiting[0],
+        "result": renewal,
+        "files": {"shown": [FILE], "more": 0},
+        "approvals": ["alice", "bob"],
+        "checks": {"tests": ["carol"]},
+    }]);
+    assert_eq!(carol.verify()["decisions"]["shown"][1]["merges"], merges);
+    for command in [
+        &["verify"][..],
+        &["why", &renewal],
+        &["audit"],
+        &["audit", "--format", "html"],
+        &["audit", "--format", "md"],
+    ] {
+        let run = carol.run(command);
+        let words = "approved by alice, bob; check tests passed on the result (carol)";
+        assert!(
+            run.out.contains(words),
+            "{command:?}: {}{}",
+            run.out,
+            run.err
+        );
+    }
+}
+
+fn lands_as_one_batch(count: usize) {
+    let day = Day::new(&EDITS[1..=count]);
+    day.gate();
+    let batch = day.batch();
+    for seat in day.seats() {
+        assert_eq!(
+            seat.sync()["renewed"],
+            json!([]),
+            "the batch holds the slot"
+        );
+    }
+    day.pass(&batch);
+    assert_eq!(day.on_main(), text(&EDITS[..=count]));
+    let carol = &day.team.seats[2];
+    let merges = &carol.verify()["decisions"]["shown"][1]["merges"];
+    assert_eq!(merges.as_array().unwrap().len(), count);
+    let part = &carol.ok(&["why", &day.waiting[0]])["decisions"]["shown"][0];
+    assert_eq!(part["merges"][0]["result"], batch);
+    assert_eq!(part["checks"][0]["passed"], true);
+}
+
+#[test]
+fn two_changes_of_one_file_land_with_one_run_of_the_tests() {
+    lands_as_one_batch(2);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn groups_of_three_and_five_lose_no_line() {
+    lands_as_one_batch(3);
+    lands_as_one_batch(5);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_part_that_fails_does_not_block_the_others() {
+    let day = Day::new(&EDITS[1..5]);
+    let [alice, bob, _] = day.seats();
+    day.fail(&day.batch());
+    // One by one, until the cause is found.
+    day.pass(&carry_one(&bob));
+    assert_eq!(alice.sync()["lost"]["shown"], json!([]));
+    day.fail(&carry_one(&bob));
+    day.pass(&day.batch());
+    assert_eq!(
+        day.on_main(),
+        text(&[EDITS[0], EDITS[1], EDITS[3], EDITS[4]])
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_batch_that_nobody_tests_holds_its_slot_for_a_time_only() {
+    let day = Day::new(&EDITS[1..3]);
+    let bob = &day.team.seats[1];
+    day.batch();
+    assert_eq!(bob.sync()["renewed"], json!([]));
+    bob.git(&["config", "quorum.patience", "0"]);
+    day.pass(&id(&bob.sync()["renewed"][0]));
+    assert_eq!(day.on_main(), text(&EDITS[..3]));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_conflict_names_its_lines_and_reviewers_see_only_the_resolution() {
+    let day = Day::new(&[(10, "other work")]);
+    let [alice, bob, carol] = day.seats();
+    let old = propose(&bob, &[(1, "first"), (5, "mine"), (15, "reviewed")]);
+    let winner = propose(&alice, &[(1, "first"), (5, "theirs"), (20, "from main")]);
+    carol.approve(&winner);
+    day.pass(&winner);
+    // The renewal of his other work does not hide the conflict.
+    for command in [&["sync"][..], &["status"], &["next"], &["wait", &old]] {
+        let run = bob.run(command);
+        let said = run.out + &run.err;
+        assert!(
+            said.contains("conflicts in src/list:5"),
+            "{command:?}: {said}"
+        );
+    }
+    bob.git(&["fetch", "-q", "origin"]);
+    let resolved = text(&[
+        (1, "first"),
+        (5, "both"),
+        (15, "reviewed"),
+        (20, "from main"),
+    ]);
+    for way in [
+        &["merge", "-s", "ours", "--no-edit", "origin/main"][..],
+        &["checkout", "--detach", "origin/main"],
+    ] {
+        bob.git(way);
+        bob.commit(FILE, &resolved);
+        let new = id(&bob.ok(&["propose", "--replaces", &old]));
+        carol.sync();
+        let since = carol.ok(&["show", &new, "--since", &old]);
+        let shown = since["difference"]["text"].as_str().unwrap();
+        assert!(
+            ["\n-mine", "\n-theirs", "\n+both"]
+                .iter()
+                .all(|line| shown.contains(line)),
+            "{shown}"
+        );
+        assert!(
+            !shown.contains("reviewed") && !shown.contains("from main"),
+            "{shown}"
+        );
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_change_that_must_now_cite_an_answer_goes_back_to_its_author() {
+    let team = Team::new(&THREE[..2]);
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    bob.propose("early");
+    let charter = id(&alice.ok(&[
+        "charter", "require", "design", "--kind", "agent", "--answer",
+    ]));
+    bob.approve(&charter);
+    team.settle(&charter);
+    assert_eq!(bob.sync()["lost"]["shown"][0]["lacks_answer_for"], "design");
+    let refused = bob.no(6, "WOULD_NOT_COUNT", &["propose", "-m", "again"]);
+    assert!(refused.to_string().contains("--because"), "{refused}");
+}
+
+/// With three members f is 0, so one prevote is "more than f".
+#[test]
+fn one_lying_prevote_gets_a_forged_merge_no_honest_vote() {
+    for are_objects_shown in [true, false] {
+        let day = Day::new(&EDITS[1..2]);
+        let [alice, bob, _] = day.seats();
+        let (world, server) = (&day.team.world, &day.team.server);
+        let first: EntryId = day.waiting[0].parse().unwrap();
+        let tally = world.load(server).tally;
+        let change = tally.ref_change(first).unwrap().clone();
+        let base = tally.slot_for_renewal(first).unwrap().base;
+        let decided = tally.ref_change(base).unwrap();
+
+        bob.git(&["fetch", "-q", "origin"]);
+        let forged = bob.commit(FILE, &text(&[EDITS[0], EDITS[1], (9, "back door")]));
+        let objects = world.open(&bob.dir.join(".git")).objects().unwrap();
+        let to: Oid = merge_like(
+            &objects,
+            first,
+            &change,
+            decided.to.unwrap(),
+            forged.parse().unwrap(),
+        );
+        let digest = objects.change_digest(decided.to, Some(to)).unwrap();
+        let state = objects
+            .state_digest(decided.state, digest, Some(to))
+            .unwrap();
+        let renewal = RefProposal {
+            base,
+            from: decided.to,
+            to: Some(to),
+            renews: Some(first),
+            state,
+            ..change
+        };
+        let lie = say(&day, "bob", Statement::Propose(renewal));
+        if are_objects_shown {
+            bob.git(&["push", "-q", "origin", &format!("{to}:refs/heads/aside")]);
+            alice.git(&["fetch", "-q", "origin"]);
+        }
+        say(&day, "carol", tests_pass(lie));
+        say(&day, "bob", prevote(lie, 0));
+        alice.run(&["sync"]);
+        assert_eq!(alice.state(&lie.to_string()), "approved");
+        let rounds = world.load(server).tally.report(lie).unwrap().rounds;
+        assert_eq!(
+            rounds[0].prevotes[&lie].len(),
+            1,
+            "shown: {are_objects_shown}"
+        );
+    }
+}
+
+/// Puts a statement on a member's lane, without its tool.
+fn say(day: &Day, member: &str, statement: Statement) -> EntryId {
+    let (world, server) = (&day.team.world, &day.team.server);
+    let mut members = THREE;
+    members.sort_by_key(|name| *name != member);
+    let parents = members.map(|name| world.tip(server, name));
+    let (id, oid) = world.forge(server, member, &parents, vec![statement]);
+    day.team.place(member, oid);
+    id
+}
