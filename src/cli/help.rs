@@ -94,6 +94,10 @@ pub const SETTINGS: &[Row] = &[
         "The remote to exchange lanes with, in place of origin or the only one.",
     ),
     (
+        "quorum.runner",
+        "A command that runs proposed code apart from your keys.",
+    ),
+    (
         "quorum.patience",
         "How long a member waits for others before it goes on to another round, in seconds, or as 500ms. By default as long as the charter says (patience_seconds, 10 if not set). Best the same for all members.",
     ),

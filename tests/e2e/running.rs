@@ -3,6 +3,8 @@
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::Stdio;
 
+use git_quorum::ledger::{RefProposal, Statement};
+
 use crate::e2e::checks::reports;
 use crate::world::{Seat, Team, id};
 
@@ -46,6 +48,25 @@ fn unapproved_code_runs_only_in_a_runner() {
     assert!(!watch(bob).contains("checking"));
     bob.git(&["config", "quorum.runner", "env INSIDE=yes"]);
     assert!(watch(bob).contains("tests passed"));
+}
+
+#[test]
+fn a_proposal_that_does_not_match_its_objects_is_not_run() {
+    let team = team(2, "true");
+    let (alice, bob) = (&team.seats[0], &team.seats[1]);
+    let honest = alice.propose("a");
+    alice.ok(&["withdraw", &honest]);
+    let loaded = team.world.load(&team.server);
+    let change = loaded.tally.ref_change(honest.parse().unwrap()).unwrap();
+    let lie = Statement::Propose(RefProposal {
+        change: change.state,
+        ..change.clone()
+    });
+    let (_, oid) = team.world.forge(&team.server, "alice", &[], vec![lie]);
+    team.place("alice", oid);
+    bob.git(&["config", "quorum.runner", "env"]);
+    let news = watch(bob);
+    assert!(!news.contains("checking"), "{news}");
 }
 
 #[test]

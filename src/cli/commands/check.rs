@@ -49,12 +49,15 @@ use crate::ledger::{CheckReport, limits};
 /// proposal, nothing is reported, and the exit status is 6 too.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]))]
-#[command(group = clap::ArgGroup::new("which").required(true).args(["check", "name"]))]
 pub struct CheckArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     /// The name of the check in the charter.
-    #[arg(value_name = "NAME")]
+    #[arg(
+        value_name = "NAME",
+        required_unless_present = "name",
+        conflicts_with = "name"
+    )]
     check: Option<String>,
     /// The same as an option.
     #[arg(long, value_name = "NAME")]

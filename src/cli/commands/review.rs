@@ -2,12 +2,13 @@
 
 use super::trial::TrialArgs;
 use crate::charter::limits::COMMAND_BYTES;
+use crate::cli::notes::describe;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, texts};
+use crate::cli::{CommandResult, Failure, texts};
 use crate::client::actions::ProposalAnswer;
 use crate::client::actions::review::{note_on_renewal, review, review_anyway};
 use crate::client::actions::run::shell_command;
@@ -121,7 +122,7 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
             if let Some(next) = tried.next {
                 error = error.next(next);
             }
-            return Err(error.into());
+            return Err(Failure::from(error).with_notes(tried.notes.iter().map(describe)));
         }
         evidence.extend(tried.view.evidence(line));
         notes = tried.notes;

@@ -260,6 +260,8 @@ impl Watcher<'_> {
             &now,
             participant.member(),
         )?);
+        // A report causes the other events, and a new run follows from them.
+        events.sort_by_key(|event| event.kind == EventKind::Checking);
         let mut notes = session.notes.clone();
         notes.retain(|note| !self.noted.contains(note));
         self.noted.extend(notes.iter().cloned());
