@@ -155,7 +155,7 @@ fn act(crew: &Crew, member: &str, task: &Value, changes: &[Change]) -> bool {
             let again = ["propose", "--replaces", id];
             return crew.try_quorum(member, &again).status.success();
         }
-        "vote" | "land" => {}
+        "vote" | "land" | "question" => {}
         other => panic!("nobody expects to {other}: {task}"),
     }
     false

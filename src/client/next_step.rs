@@ -72,6 +72,21 @@ pub enum NextStep {
     },
     /// Propose the answer to this question.
     Answer(EntryId),
+    /// Read the patch of a proposal that was just shown.
+    ReadPatch(EntryId),
+    /// Propose to move the ledger to the latest format version.
+    ProposeUpgrade,
+    /// Read this question.
+    ShowQuestion(EntryId),
+    /// Look at what is new in a revision, to judge it then.
+    ReviewSince {
+        /// The revision.
+        proposal: EntryId,
+        /// The proposal that the member has reviewed.
+        since: EntryId,
+    },
+    /// Wait for tasks, other than those that this word of an earlier answer stands for.
+    AwaitTasks(Option<String>),
     /// List questions and their answers.
     ListQuestions,
     /// Look at a move of a ref that nobody decided, and accept it in a proposal.

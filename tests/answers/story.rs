@@ -83,6 +83,30 @@ fn every_command_of_a_decision_answers_in_text_and_json() {
 }
 
 #[test]
+fn an_agent_is_primed_waits_and_comments() {
+    let mut stage = Stage::new();
+    let seats = team(&stage);
+    let (alice, bob) = (&seats[0], &seats[1]);
+    let wait = ["next", "--wait", "--timeout", "0"];
+    assert_snapshot!("next_wait_idle", stage.show(bob, &wait));
+    stage.commit(alice, "main.rs", "fn main() { greet(); }\n");
+    let proposed = alice.ok(&["propose", "-m", "Say hello"]);
+    let id = &proposed["id"].as_str().unwrap()[..12];
+    let seen = bob.ok(&wait)["seen"].as_str().unwrap().to_owned();
+    assert_snapshot!("next_wait", stage.show(bob, &wait).replace(&seen, "<seen>"));
+    assert_snapshot!("prime", stage.show(bob, &["prime"]));
+    assert!(
+        bob.run(&["prime"]).out.len() < 2500,
+        "1,000 tokens, with room for more tasks"
+    );
+    assert_snapshot!(
+        "comment",
+        stage.show(bob, &["comment", id, "-m", "To whom?"])
+    );
+    assert_snapshot!("show_full", stage.show(bob, &["show", id, "--full"]));
+}
+
+#[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_revision_is_proposed_compared_and_watched() {
     let mut stage = Stage::new();

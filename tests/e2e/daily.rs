@@ -117,7 +117,7 @@ fn ten_open_proposals_fit_into_500_characters() {
 }
 
 /// A watching process that is ended when the test fails.
-struct Watching(Child);
+pub struct Watching(pub Child);
 
 impl Drop for Watching {
     fn drop(&mut self) {

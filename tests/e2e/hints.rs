@@ -357,7 +357,7 @@ fn the_next_step_depends_on_who_asks() {
     let look = format!("git quorum show {}", &proposal[..12]);
     assert_eq!(next(bob, &["sync"]), look);
     assert_eq!(next(bob, &["status", &proposal]), look);
-    assert!(next(bob, &["show", &proposal]).starts_with("git diff "));
+    assert!(next(bob, &["show", &proposal]).starts_with("git quorum diff "));
     let rejected = next(carol, &["review", &proposal, "--reject", "-m", "no"]);
     assert!(rejected.starts_with("git quorum wait "), "{rejected}");
     bob.sync();

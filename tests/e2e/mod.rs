@@ -12,6 +12,7 @@ mod daily;
 mod earlier_authors;
 mod git_options;
 mod hints;
+mod inbox;
 mod inputs;
 mod lanes;
 mod last_word;

@@ -34,6 +34,12 @@ const ROWS: &[&[&str]] = &[
     &["status", ID],
     &["status", NAME],
     &["next"],
+    &["next", "--wait", "--timeout", "0"],
+    &["next", "--wait", "--since", NAME],
+    &["prime"],
+    &["comment", NAME, "-m", TEXT],
+    &["comment", ID, "-m", TEXT],
+    &["show", ID, "--full"],
     &["next", "--member", NAME],
     &["queue"],
     &["log"],
@@ -148,6 +154,7 @@ fn hostile_proposal(team: &Team) -> String {
     for seat in [bob, carol, dave] {
         seat.ok(&[&["review", &*proposal, "--approve"][..], &evidence].concat());
     }
+    bob.ok(&["comment", &proposal, "-m", TITLE]);
     let options = ["--option", TITLE, "--reading", TITLE];
     let question = ["ask", "slug", "-m", TITLE, "--description", TEXT];
     bob.ok(&[&question[..], &options].concat());
@@ -169,7 +176,12 @@ fn no_text_of_others_begins_a_line_of_an_answer() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];
     let proposal = hostile_proposal(&team);
-    alice.sync();
+    for row in [
+        &["watch", "--once"][..],
+        &["next", "--wait", "--timeout", "0"],
+    ] {
+        assert_not_forged(row, &alice.run(row));
+    }
     let shown = alice.run(&["show", &proposal]);
     assert_not_forged(&["show"], &shown);
     assert!(

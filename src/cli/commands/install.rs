@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::prime::AGENTS_LINE;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -101,7 +102,10 @@ fn clone_text(installed: &InstalledClone) -> String {
         None => String::new(),
     };
     let tail = "They keep you from mistakes; what others may do is up to the server's gate.\n";
-    format!("{head}{}{fetch}{tail}", change_lines(&installed.changes))
+    format!(
+        "{head}{}{fetch}{tail}For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n",
+        change_lines(&installed.changes)
+    )
 }
 
 fn server_text(installed: &InstalledServer) -> String {

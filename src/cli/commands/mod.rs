@@ -13,6 +13,7 @@ mod check_certificate;
 mod check_proof;
 mod checkout;
 mod checkpoint;
+mod comment;
 mod compare;
 mod completions;
 mod demo;
@@ -29,6 +30,7 @@ mod land;
 mod log;
 mod man;
 mod next;
+mod prime;
 mod propose;
 mod questions;
 mod queue;
@@ -69,10 +71,12 @@ command_table! {
     Review(review::ReviewArgs) "review" in Work;
     Reject(reject::RejectArgs) "reject" in Work;
     Try(trial::TryArgs) "try" in Work;
+    Comment(comment::CommentArgs) "comment" in Work;
     Check(check::CheckArgs) "check" in Work;
     Withdraw(withdraw::WithdrawArgs) "withdraw" in Work;
     Wait(wait::WaitArgs) "wait" in Work;
     Watch(watch::WatchArgs) "watch" in Work;
+    Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;
     Queue(queue::QueueArgs) "queue" in Look;

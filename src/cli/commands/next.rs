@@ -1,4 +1,6 @@
-//! `git quorum next`: what waits for one member. Does no network.
+//! `git quorum next`: what waits for one member. Only `--wait` uses the network.
+
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,12 +11,14 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, hints, shell};
+use crate::client::actions::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
 use crate::client::views::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
-use crate::client::{Answer, Bounded, NextStep};
+use crate::client::{Answer, Bounded, NextStep, WriteOptions};
+use crate::quote;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole answer has
 /// at most 500.
-const ROOM: usize = 400;
+pub const ROOM: usize = 400;
 
 /// The longest title in a line, in characters.
 const TITLE: usize = 30;
@@ -22,18 +26,41 @@ const TITLE: usize = 30;
 /// The longest reason in a line, in characters.
 const REASON: usize = 60;
 
-/// Show what waits for you in this clone; run `git quorum sync` first.
+/// How many new tasks a wait lists.
+const NEW_TASKS_SHOWN: usize = 6;
+
+/// Show what waits for you, or wait until something does.
 ///
-/// Each task comes with its command. These are proposals to review, checks to run, your own
-/// proposals that lost, votes to cast and decisions to land. This command does no network.
+/// Each task comes with its command: reviews, checks, questions, comments, and your own changes
+/// that were rejected or conflict. Without --wait, the command only reads this clone, and also lists
+/// votes and landings.
+///
+/// With --wait it exchanges entries, votes, renews and lands, until something new needs your
+/// judgement. Its answer ends with the command that waits again. If the remote is away, it keeps
+/// trying. Beside your `git quorum watch` in the same clone it only reads.
 #[derive(Debug, clap::Args)]
 pub struct NextArgs {
     /// The member [default: quorum.member of this clone].
-    #[arg(long, value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
     member: Option<String>,
     /// List everything, not only the first few.
     #[arg(long)]
     all: bool,
+    /// Do what needs no judgement, and return when something needs yours.
+    #[arg(long)]
+    wait: bool,
+    /// With --wait: pass over the tasks that the answer with this word has shown.
+    #[arg(long, value_name = "SEEN", requires = "wait")]
+    since: Option<String>,
+    /// With --wait: return after this many seconds, with exit status 0.
+    #[arg(long, value_name = "S", default_value_t = 100, requires = "wait")]
+    timeout: u64,
+    /// With --wait: the member's key file [default: quorum.key of this clone].
+    #[arg(long, value_name = "FILE", env = "GIT_QUORUM_KEY")]
+    key: Option<std::ffi::OsString>,
+    /// With --wait: sign with the ssh-agent at SSH_AUTH_SOCK.
+    #[arg(long, requires = "wait")]
+    agent: bool,
 }
 
 /// What waits for a member, with each next step as a command line.
@@ -45,6 +72,9 @@ pub struct Listed {
     tasks: Bounded<ListedTask>,
     /// How many open proposals wait for other members only.
     waiting: usize,
+    /// How the wait ended. Absent without --wait.
+    #[serde(flatten)]
+    state: Option<InboxState>,
 }
 
 /// Something that a member can do now, and how.
@@ -57,7 +87,7 @@ struct ListedTask {
 }
 
 impl Listed {
-    fn of(agenda: Agenda) -> Self {
+    pub fn of(agenda: Agenda) -> Self {
         let Bounded { shown, more } = agenda.tasks;
         Self {
             member: agenda.member,
@@ -66,6 +96,7 @@ impl Listed {
                 more,
             },
             waiting: agenda.waiting,
+            state: None,
         }
     }
 }
@@ -79,6 +110,10 @@ fn with_command(task: Task) -> ListedTask {
 pub const EXAMPLES: Examples = &[
     ("git quorum next", "What you can do now."),
     (
+        "git quorum next --wait",
+        "Vote and land, until something needs your judgement.",
+    ),
+    (
         "git quorum next --member bob --all",
         "Everything that waits for bob.",
     ),
@@ -87,6 +122,9 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<Listed>();
 
 pub fn run(args: NextArgs) -> CommandResult {
+    if args.wait {
+        return wait(args);
+    }
     let context = shell::context();
     let session = shell::open_session_to_read(&context)?;
     let (limit, room) = if args.all {
@@ -108,13 +146,86 @@ pub fn run(args: NextArgs) -> CommandResult {
     reply(answer, |listed| text(listed, room), never)
 }
 
-/// The tasks that have room, then how many more there are, and how much waits for others.
-fn text(listed: &Listed, room: usize) -> Text {
-    let waiting = match listed.waiting {
+fn wait(args: NextArgs) -> CommandResult {
+    let request = AwaitTasks {
+        since: args.since.unwrap_or_default().parse()?,
+        timeout: Duration::from_secs(args.timeout),
+        limit: if args.all {
+            usize::MAX
+        } else {
+            NEW_TASKS_SHOWN
+        },
+    };
+    let options = WriteOptions {
+        member: args.member,
+        key: args.key.map(Into::into),
+        agent: args.agent,
+        ..WriteOptions::default()
+    };
+    let found = await_tasks(&shell::open_repo()?, &shell::context(), &options, &request)?;
+    let listed = Listed {
+        state: Some(found.view.state),
+        ..Listed::of(found.view.agenda)
+    };
+    let mut text = inbox_text(&listed);
+    let mut next = found.next;
+    // An idle member gets this answer again and again, so it has one line.
+    if listed.tasks.shown.is_empty()
+        && shell::printer() == Printer::Lines
+        && let Some(step) = next.take()
+    {
+        text.push_str(&format!("; next: {}", hints::step(&step).text));
+    }
+    reply(
+        Answer::yes(listed).next(next).notes(found.notes),
+        |_| Text::from(text),
+        never,
+    )
+}
+
+/// What failed, the new tasks, and a line about all others.
+fn inbox_text(listed: &Listed) -> String {
+    let mut lines = Vec::new();
+    let mut rest = Vec::new();
+    if let Some(state) = &listed.state {
+        if let Some(Outage { since, reason }) = &state.outage {
+            lines.push(format!(
+                "no exchange since {since}: {}",
+                quote::continued(reason)
+            ));
+        }
+        if let Some(reason) = &state.not_landed {
+            lines.push(format!("could not land: {}", quote::continued(reason)));
+        }
+        if state.still_due > 0 {
+            rest.push(format!("{} still due: git quorum next", state.still_due));
+        }
+    }
+    lines.extend(listed.tasks.shown.iter().map(|task| line(task, usize::MAX)));
+    if listed.tasks.shown.is_empty() {
+        let what = if rest.is_empty() { "due" } else { "new" };
+        rest.insert(0, format!("nothing {what}"));
+        rest.extend(waiting_text(listed.waiting));
+    } else if listed.tasks.more > 0 {
+        rest.insert(0, format!("… and {} more", listed.tasks.more));
+    }
+    if !rest.is_empty() {
+        lines.push(rest.join("; "));
+    }
+    lines.join("\n")
+}
+
+fn waiting_text(waiting: usize) -> Option<String> {
+    match waiting {
         0 => None,
         1 => Some("1 proposal waits for others".to_owned()),
         more => Some(format!("{more} proposals wait for others")),
-    };
+    }
+}
+
+/// The tasks that have room, then how many more there are, and how much waits for others.
+pub fn text(listed: &Listed, room: usize) -> Text {
+    let waiting = waiting_text(listed.waiting);
     let tasks = &listed.tasks;
     if tasks.shown.is_empty() {
         let others = waiting.map_or(String::new(), |waiting| format!("; {waiting}"));
@@ -126,7 +237,7 @@ fn text(listed: &Listed, room: usize) -> Text {
     let mut used = 0_usize;
     let mut lines = Vec::new();
     for task in &tasks.shown {
-        let shown = line(task);
+        let shown = line(task, REASON);
         used = used.saturating_add(shown.chars().count() + 1);
         // The first task is shown even if it does not fit.
         if used > room && !lines.is_empty() {
@@ -144,7 +255,7 @@ fn text(listed: &Listed, room: usize) -> Text {
 }
 
 /// A task in one line: what, why, and the command.
-fn line(ListedTask { task, command }: &ListedTask) -> String {
+fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> String {
     let title = format!("\"{}\"", start_of(&task.title, TITLE));
     let what = match task.kind {
         TaskKind::Review => format!("review {title} by {}", task.proposer),
@@ -154,11 +265,13 @@ fn line(ListedTask { task, command }: &ListedTask) -> String {
         TaskKind::ProposeAgain => format!("propose {title} again"),
         TaskKind::Vote => format!("vote for {title}"),
         TaskKind::Land => format!("land {title}"),
+        TaskKind::Comment => format!("read a comment on {title}"),
+        TaskKind::Question => format!("read the question {title} by {}", task.proposer),
     };
     let reason = if task.reason.is_empty() {
         String::new()
     } else {
-        format!(" ({})", start_of(&task.reason, REASON))
+        format!(" ({})", start_of(&task.reason, longest_reason))
     };
     let advice = match &task.step {
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
@@ -180,6 +293,7 @@ mod tests {
             title: "A title that is as long as a title may be ".repeat(4),
             proposer: "a-member-with-a-name-of-32-bytes".parse().unwrap(),
             reason: "a reason that goes on and on ".repeat(9),
+            comment: None,
             step: NextStep::Review(EntryId::new([number; 32])),
         };
         let tasks = (0..count).map(|number| task(u8::try_from(number).unwrap()));

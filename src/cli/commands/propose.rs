@@ -8,6 +8,7 @@ use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, texts};
 use crate::client::Writer;
 use crate::client::actions::propose::{Propose, Proposed, Target, propose};
+use crate::client::owed::record_owed;
 use crate::quote;
 
 /// How many changed files the answer names.
@@ -122,6 +123,7 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let answer = propose(&mut writer, &context, &request)?;
+    record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)
 }
 

@@ -1,20 +1,26 @@
 //! `git quorum status`: the state of the ledger here, or of one proposal. Does no network.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::SHOWN;
+use crate::client::owed::{Owed, OwedKind, record_owed};
 use crate::client::views::status::{
     Overview, ProposalStatus, SubjectView, overview, proposal_status,
 };
+use crate::client::{Answer, Bounded, SHOWN};
 
 /// Show protected refs and open proposals, or how far one proposal is.
 ///
 /// Reads only this clone; `git quorum sync` fetches first. A proposal is in one of these states:
 /// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
 /// queued (it waits for its turn), rejected, withdrawn, stale (its ref has moved on), superseded (a
-/// rival was decided), contained (the ref has everything that it would bring).
+/// conflicting rival was decided), contained (the ref has everything that it would bring).
+///
+/// The last lines say who owes what, and for how long this clone has seen that.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough.
@@ -40,30 +46,78 @@ pub const EXAMPLES: Examples = &[
     ("git quorum status --json", "The same for a program."),
 ];
 
-pub const DATA: Data = Data::either::<Overview, ProposalStatus>();
+/// A view, and what members owe to its proposals.
+#[derive(Debug, Serialize, JsonSchema)]
+struct WithOwed<V> {
+    #[serde(flatten)]
+    view: V,
+    /// Who owes what, the longest wait first.
+    owed: Bounded<Owed>,
+}
+
+pub const DATA: Data = Data::either::<WithOwed<Overview>, WithOwed<ProposalStatus>>();
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session_to_read(&context)?;
-    match args.id {
-        Some(typed) => {
-            let id = session.change(&typed)?;
-            reply(
-                proposal_status(&session, id, SHOWN)?,
-                proposal_status_text,
-                never,
-            )
-        }
-        None => {
-            let limit = if args.all { usize::MAX } else { SHOWN };
-            let text = if args.mine {
-                proposals_text
-            } else {
-                overview_text
-            };
-            reply(overview(&session, limit, args.mine)?, text, never)
-        }
+    if let Some(typed) = args.id {
+        let answer = proposal_status(&session, session.change(&typed)?, SHOWN)?;
+        let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
+        return reply_with_owed(answer, owed, proposal_status_text);
     }
+    let limit = if args.all { usize::MAX } else { SHOWN };
+    let text = if args.mine {
+        proposals_text
+    } else {
+        overview_text
+    };
+    let answer = overview(&session, limit, args.mine)?;
+    let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
+    reply_with_owed(answer, owed, text)
+}
+
+fn reply_with_owed<V: Serialize>(
+    found: Answer<V>,
+    owed: Bounded<Owed>,
+    text: fn(&V) -> Text,
+) -> CommandResult {
+    let mut lines = vec![text(&found.view)];
+    lines.extend(owed.shown.iter().map(owed_line));
+    if owed.more > 0 {
+        lines.push(Text::of(Role::Faint, format!("… and {} more", owed.more)));
+    }
+    let answer = Answer::yes(WithOwed {
+        view: found.view,
+        owed,
+    });
+    reply(
+        answer.next(found.next).notes(found.notes),
+        |_| Text::lines(lines),
+        never,
+    )
+}
+
+fn owed_line(owed: &Owed) -> Text {
+    let what = match owed.kind {
+        OwedKind::Review => "review",
+        OwedKind::Check => "check",
+        OwedKind::Revision => "revision",
+        OwedKind::Vote => "vote",
+        OwedKind::Renewal => "renewal",
+    };
+    let minutes = owed.seconds / 60;
+    let time = match minutes {
+        0 => "under 1 min".to_owned(),
+        1..120 => format!("{minutes} min"),
+        120..2880 => format!("{} h", minutes / 60),
+        _ => format!("{} days", minutes / 1440),
+    };
+    let others = match owed.others {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    let (member, id) = (&owed.member, owed.change_id.short());
+    Text::from(format!("{member}: {what} due for {time} ({id}{others})"))
 }
 
 fn proposal_status_text(status: &ProposalStatus) -> Text {

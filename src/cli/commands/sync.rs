@@ -7,6 +7,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
 use crate::client::actions::sync::{Synced, WaitingView, sync};
+use crate::client::owed::record_owed;
 
 /// Fetch lanes, cast every vote that is due, and push.
 ///
@@ -35,7 +36,13 @@ pub fn run(args: SyncArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut participant = Participant::open(session, &context, &args.write.into())?;
-    reply(sync(&mut participant)?, synced_text, incomplete)
+    let answer = sync(&mut participant)?;
+    record_owed(
+        participant.session(),
+        &*context.clock,
+        &answer.view.proposals.shown,
+    );
+    reply(answer, synced_text, incomplete)
 }
 
 fn synced_text(synced: &Synced) -> Text {

@@ -121,13 +121,20 @@ fn event_text(event: &Event) -> String {
         EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
         EventKind::Proposed => format!("proposed{by}: {title}"),
         EventKind::Approved => format!("approved{by}: {title}"),
-        EventKind::Rejected => format!("rejected{by}: {title}"),
         EventKind::Checking => format!("checking {title}: {}", quote::continued(reason)),
         EventKind::Checked => format!("checked {title}: {}", quote::continued(reason)),
         EventKind::Unchecked => format!("could not check {title}: {}", quote::continued(reason)),
+        EventKind::Rejected if reason.is_empty() => format!("rejected{by}: {title}"),
+        EventKind::Rejected => format!("rejected{by}: {title} ({})", quote::line(reason)),
+        EventKind::Commented => format!("comment{by}: {title} ({})", quote::line(reason)),
+        EventKind::Asked => format!("asked{by}: {title}"),
         EventKind::Decided => format!("decided: {title}"),
         EventKind::Landed => format!("landed: {title}"),
         EventKind::Contained => format!("contained in its ref already: {title}"),
+        EventKind::Lost if !event.conflicts.is_empty() => format!(
+            "your proposal conflicts in {}: {title}; `git quorum next` says more",
+            quote::paths(&event.conflicts)
+        ),
         EventKind::Lost => {
             format!("your proposal is {reason}: {title}; `git quorum next` says more")
         }

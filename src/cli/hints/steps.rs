@@ -75,6 +75,18 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::Answer(id) => {
             Hint::command(format!("git quorum answer {} ANSWER -m WHY", id.short()))
         }
+        NextStep::ReadPatch(id) => Hint::command(format!("git quorum diff {}", id.short())),
+        NextStep::ProposeUpgrade => Hint::command("git quorum charter upgrade"),
+        NextStep::ShowQuestion(id) => Hint::command(format!("git quorum questions {}", id.short())),
+        NextStep::ReviewSince { proposal, since } => Hint::command(format!(
+            "git quorum show {} --since {}",
+            proposal.short(),
+            since.short()
+        )),
+        NextStep::AwaitTasks(None) => Hint::command("git quorum next --wait"),
+        NextStep::AwaitTasks(Some(seen)) => {
+            Hint::command(format!("git quorum next --wait --since {seen}"))
+        }
         NextStep::ListQuestions => Hint::command("git quorum questions"),
         NextStep::Ratify { decided, found } => match (decided, found) {
             (Some(decided), Some(found)) => Hint::both(

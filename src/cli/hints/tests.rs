@@ -25,7 +25,16 @@ fn steps() -> Vec<NextStep> {
         N::Status(_) => Some(N::Overview),
         N::Overview => Some(N::Show(id)),
         N::Show(_) => Some(N::Why(id)),
-        N::Why(_) => Some(N::Review(id)),
+        N::Why(_) => Some(N::ShowQuestion(id)),
+        N::ShowQuestion(_) => Some(N::ReadPatch(id)),
+        N::ReadPatch(_) => Some(N::ProposeUpgrade),
+        N::ProposeUpgrade => Some(N::ReviewSince {
+            proposal: id,
+            since: id,
+        }),
+        N::ReviewSince { .. } => Some(N::AwaitTasks(None)),
+        N::AwaitTasks(None) => Some(N::AwaitTasks(Some("0".to_owned()))),
+        N::AwaitTasks(Some(_)) => Some(N::Review(id)),
         N::Review(_) => Some(N::ReadChange { from: oid, to: oid }),
         N::ReadChange { .. } => Some(N::Approve(id)),
         N::Approve(_) => Some(N::Check {

@@ -4,12 +4,17 @@ use crate::client::views::entry::EntryView;
 use crate::ledger::{Statement, Verdict};
 pub use crate::quote::indented;
 
-/// An entry: a head, and a line for each statement.
-pub fn lines(entry: &EntryView) -> String {
-    let mut text = format!(
+/// The ids of an entry, its author and its time.
+pub fn head(entry: &EntryView) -> String {
+    format!(
         "entry {}\ncommit {}\n{} number {}, {}",
         entry.id, entry.commit, entry.member, entry.seq, entry.time
-    );
+    )
+}
+
+/// An entry: a head, and a line for each statement.
+pub fn lines(entry: &EntryView) -> String {
+    let mut text = head(entry);
     for (number, statement) in entry.statements.iter().enumerate() {
         let mut discounts = entry.discounted.iter();
         let discount = discounts.find(|discount| discount.statement == number);
@@ -96,7 +101,8 @@ pub fn statement_text(statement: &Statement) -> String {
     }
 }
 
-fn evidence(items: &[String]) -> String {
+/// Evidence, one item a line.
+pub fn evidence(items: &[String]) -> String {
     let lines = items.iter().map(|item| format!("\n    evidence: {item}"));
     lines.collect()
 }

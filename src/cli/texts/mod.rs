@@ -5,3 +5,4 @@ pub mod entry;
 pub mod fault;
 pub mod proposal;
 pub mod question;
+pub mod shown;

@@ -15,6 +15,11 @@ use crate::wording::approval_count;
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
 pub fn lines(proposal: &ProposalView) -> Text {
+    lines_with(proposal, &format!("  {}", proposal.title))
+}
+
+/// The same with another end of the first line than the title.
+pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     let ProposalView {
         approvals,
         rejections,
@@ -25,10 +30,7 @@ pub fn lines(proposal: &ProposalView) -> Text {
     let mut text = Text::of(Role::Id, proposal.change_id.short())
         .with(Role::Plain, "  ")
         .with(Role::of_state(state.as_str()), format!("{state:<10}"))
-        .with(
-            Role::Plain,
-            format!(" {:#}  {}", proposal.subject, proposal.title),
-        );
+        .with(Role::Plain, format!(" {:#}{end}", proposal.subject));
     if let Some(ForcedMove { decided, found }) = proposal.accepts {
         let (decided, found) = (ref_value(decided), ref_value(found));
         text.push_str(&format!(

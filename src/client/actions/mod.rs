@@ -4,7 +4,9 @@
 pub mod charter;
 pub mod check;
 pub mod checkpoint;
+pub mod comment;
 pub mod doctor;
+pub mod inbox;
 pub mod init;
 pub mod install;
 pub mod join;

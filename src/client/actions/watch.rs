@@ -16,9 +16,11 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::note::Note;
+use crate::client::owed::record_owed;
 use crate::client::participant::Participant;
 use crate::client::session::Session;
 use crate::client::views::proposal::{ProposalState, ProposalView};
+use crate::client::watch_mark::{Duty, mark_watching};
 use crate::client::{Context, Identity, Retry, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -46,16 +48,20 @@ pub struct Event {
     /// What happened.
     #[serde(rename = "event")]
     pub kind: EventKind,
-    /// The proposal. `None` if the event is about the remote.
+    /// The proposal or question. `None` if the event is about the remote.
     pub proposal: Option<EntryId>,
     /// The id of its first version. Renewals keep it.
     pub change_id: Option<EntryId>,
     /// The title of the proposal. Empty if there is none.
     pub title: String,
-    /// Who proposed, approved or rejected it. `None` for other events.
+    /// Who proposed, judged, commented or asked. `None` for other events.
     pub member: Option<MemberName>,
     /// Why it happened. Empty if the kind says everything.
     pub reason: String,
+    /// The files that conflict, if the member's own proposal is lost.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub conflicts: Vec<String>,
 }
 
 /// A kind of event.
@@ -86,6 +92,10 @@ pub enum EventKind {
     Failed,
     /// What failed before works again.
     Recovered,
+    /// A member asked a question.
+    Asked,
+    /// A member commented on a proposal. The reason is the start of the comment.
+    Commented,
 }
 
 /// One report of [`watch`].
@@ -108,6 +118,8 @@ pub struct Watched {
 struct Seen {
     /// All proposals.
     known: BTreeSet<EntryId>,
+    /// All questions and comments, by entry.
+    remarks: BTreeMap<EntryId, Event>,
     /// Those that are not settled, or that have not landed, by change id.
     open: BTreeMap<EntryId, ProposalView>,
 }
@@ -142,6 +154,13 @@ pub fn watch_and_check(
     if checker.is_some() {
         // An observer would wait for ever.
         Identity::resolve(repo, options)?;
+    }
+    let mut marks = Vec::new();
+    if !request.once {
+        marks.extend(mark_watching(repo, options, Duty::Exchanges));
+        if checker.is_some() {
+            marks.extend(mark_watching(repo, options, Duty::Checks));
+        }
     }
     let mut watcher = Watcher {
         checker,
@@ -265,6 +284,7 @@ impl Watcher<'_> {
         let mut notes = session.notes.clone();
         notes.retain(|note| !self.noted.contains(note));
         self.noted.extend(notes.iter().cloned());
+        record_owed(session, &*self.context.clock, now.open.values());
         self.seen = now;
 
         let entries = session.loaded.tally.dag().entries().len();
@@ -288,6 +308,7 @@ impl Seen {
     fn of(session: &Session) -> Result<Self> {
         let open = session.open_proposals(usize::MAX)?.shown.into_iter();
         Ok(Self {
+            remarks: remarks(session),
             known: session.loaded.tally.proposals().map(|p| p.id).collect(),
             open: open
                 .map(|proposal| (proposal.change_id, proposal))
@@ -317,7 +338,72 @@ fn events_between(
         let is_own = member == Some(&proposal.proposer);
         events.extend(events_of(before.open.get(&id), proposal, is_own));
     }
+    for event in &mut events {
+        explain(session, event, member)?;
+    }
+    for (entry, event) in &now.remarks {
+        if !before.remarks.contains_key(entry) {
+            events.push(event.clone());
+        }
+    }
     Ok(events)
+}
+
+/// Adds the reason to a rejection, and the conflicts to a loss of the watching member.
+fn explain(session: &Session, event: &mut Event, watching: Option<&MemberName>) -> Result<()> {
+    match (
+        event.kind,
+        event.change_id,
+        event.member.as_ref().or(watching),
+    ) {
+        (EventKind::Rejected, Some(id), Some(reviewer)) => {
+            event.reason = session.review_reason(id, reviewer).unwrap_or_default();
+        }
+        (EventKind::Lost, Some(id), Some(author)) => {
+            let all = session.lost_proposals(author, usize::MAX)?.shown;
+            if let Some(lost) = all.into_iter().find(|lost| lost.change_id == id) {
+                event.conflicts = lost.conflicts;
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Returns an event for each question and comment, by entry.
+fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
+    let tally = &session.loaded.tally;
+    let mut events = BTreeMap::new();
+    for (id, asked) in tally.questions() {
+        let event = Event {
+            kind: EventKind::Asked,
+            proposal: Some(id),
+            change_id: Some(id),
+            title: asked.title.clone(),
+            member: session.asker(id).cloned(),
+            reason: String::new(),
+            conflicts: Vec::new(),
+        };
+        events.insert(id, event);
+    }
+    for proposal in tally
+        .proposals()
+        .filter(|proposal| !tally.comments(proposal.id).is_empty())
+    {
+        for comment in session.comments_on(proposal.id) {
+            let event = Event {
+                kind: EventKind::Commented,
+                proposal: Some(session.latest_version(proposal.id)),
+                change_id: Some(session.change_id(proposal.id)),
+                title: tally.content(proposal).title().to_owned(),
+                member: Some(comment.entry.member.clone()),
+                reason: comment.start,
+                conflicts: Vec::new(),
+            };
+            events.insert(comment.entry.id, event);
+        }
+    }
+    events
 }
 
 /// What happened to one proposal. `old` is its earlier view. `None` if it is new.
@@ -328,6 +414,7 @@ fn events_of(old: Option<&ProposalView>, new: &ProposalView, is_own: bool) -> Ve
         change_id: Some(new.change_id),
         title: new.title.clone(),
         member: member.cloned(),
+        conflicts: Vec::new(),
         reason,
     };
     let mut events = Vec::new();
@@ -389,6 +476,7 @@ impl Event {
             change_id: None,
             title: String::new(),
             member: None,
+            conflicts: Vec::new(),
             reason,
         }
     }

@@ -26,6 +26,7 @@ pub mod proposal;
 pub(super) mod proposal_step;
 pub mod question;
 pub mod queue;
+pub(in crate::client) mod remarks;
 mod rivals;
 pub(in crate::client) mod said;
 pub mod show;

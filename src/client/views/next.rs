@@ -10,18 +10,21 @@ pub use super::excerpt::start_of;
 use super::log::known_author;
 use super::lost::LostProposal;
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::{check_step, next_for};
+use super::proposal_step::{after_objection, check_step, next_for};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep, Repeat, Replacement};
+use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
 
 /// How many tasks an answer lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
+
+/// How many revisions back a member's review is looked for.
+const REVISIONS: usize = 8;
 
 /// What waits for a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -52,6 +55,9 @@ pub struct Task {
     /// The next step.
     #[serde(skip)]
     pub step: NextStep,
+    /// The entry with the comment, if the task is to read one.
+    #[serde(skip)]
+    pub comment: Option<EntryId>,
 }
 
 /// A kind of task. The order is the one in which to do them.
@@ -72,6 +78,10 @@ pub enum TaskKind {
     Vote,
     /// Move the ref to the decision.
     Land,
+    /// Read a comment, and reply if it asks for that.
+    Comment,
+    /// Read a question that has no answer.
+    Question,
 }
 
 /// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
@@ -115,14 +125,22 @@ impl Session {
                 _ => {}
             }
         }
-        // Whoever judges should see first what has passed its checks.
-        to_review.sort_by_key(|proposal| !missing_checks(proposal).is_empty());
+        // Second looks are short, and their authors have waited longest. Then comes what has passed
+        // its checks.
+        to_review.sort_by_cached_key(|proposal| {
+            (
+                self.reviewed_before(proposal, member).is_none(),
+                !missing_checks(proposal).is_empty(),
+            )
+        });
         let decided: Vec<_> = open
             .iter()
             .filter(|proposal| !proposal.state.is_open())
             .collect();
 
-        let reviews = to_review.iter().map(|proposal| self.review_task(proposal));
+        let reviews = to_review
+            .iter()
+            .map(|proposal| self.review_task(proposal, member));
         let checks = open
             .iter()
             .flat_map(|proposal| check_tasks(proposal, member));
@@ -147,6 +165,11 @@ impl Session {
         tasks.extend(own);
         tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
         tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &decided));
+        tasks.extend(
+            open.iter()
+                .flat_map(|open| self.comment_tasks(open, member)),
+        );
+        tasks.extend(self.question_tasks(member));
         Agenda {
             member: member.clone(),
             tasks: Bounded::first(tasks, limit),
@@ -154,7 +177,54 @@ impl Session {
         }
     }
 
-    fn review_task(&self, proposal: &ProposalView) -> Task {
+    /// The last proposal that this one revises and that the member has reviewed.
+    fn reviewed_before(&self, proposal: &ProposalView, member: &MemberName) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let revised = std::iter::successors(Some(proposal.change_id), |id| {
+            let old = self.replaced_by(tally.proposal(*id)?)?;
+            Some(self.change_id(old))
+        });
+        revised
+            .skip(1)
+            .take(REVISIONS)
+            .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
+    }
+
+    fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+        let mut tasks = Vec::new();
+        for comment in self.comments_for(proposal, member) {
+            let reason = format!("{}: {}", comment.entry.member, comment.start);
+            let step = NextStep::Show(proposal.change_id);
+            tasks.push(Task {
+                comment: Some(comment.entry.id),
+                ..Task::of(TaskKind::Comment, proposal, reason, step)
+            });
+        }
+        tasks
+    }
+
+    /// The questions that a voting member should know of, beside those that it is to answer.
+    fn question_tasks(&self, member: &MemberName) -> Vec<Task> {
+        if !self
+            .charter()
+            .is_ok_and(|(_, charter)| charter.votes(member))
+        {
+            return Vec::new();
+        }
+        let to_answer = self.questions_for(member);
+        self.oldest_questions()
+            .into_iter()
+            .filter(|id| !to_answer.contains(id))
+            .filter_map(|id| self.answer_task(id))
+            .map(|task| Task {
+                kind: TaskKind::Question,
+                step: NextStep::ShowQuestion(task.proposal),
+                ..task
+            })
+            .collect()
+    }
+
+    fn review_task(&self, proposal: &ProposalView, member: &MemberName) -> Task {
         let mut reasons = Vec::new();
         if !proposal.rejections.is_empty() {
             reasons.push(self.objection(proposal.id));
@@ -172,7 +242,13 @@ impl Session {
             }
         }
         let reason = start_of(&reasons.join(", "), REASON);
-        let step = NextStep::Review(proposal.change_id);
+        let step = match self.reviewed_before(proposal, member) {
+            Some(since) if proposal.to.is_some() => NextStep::ReviewSince {
+                proposal: proposal.change_id,
+                since,
+            },
+            _ => NextStep::Review(proposal.change_id),
+        };
         Task::of(TaskKind::Review, proposal, reason, step)
     }
 
@@ -181,13 +257,9 @@ impl Session {
     fn revise_task(&self, proposal: &ProposalView, member: &MemberName) -> Option<Task> {
         let is_due = proposal.state == ProposalState::Open
             && proposal.proposer == *member
-            && proposal.to.is_some()
-            && self.loaded.tally.parts(proposal.id).is_empty()
+            && proposal.parts.is_empty()
             && proposal.has_objection();
-        let step = NextStep::Repeat(Repeat {
-            proposal: proposal.change_id,
-            with: Replacement::Revised,
-        });
+        let step = after_objection(proposal, Some(member));
         let reason = self.objection(proposal.id);
         is_due.then(|| Task::of(TaskKind::Revise, proposal, reason, step))
     }
@@ -207,6 +279,7 @@ impl Session {
             proposer: dag.entry(dag.find(id)?).member.clone(),
             reason: String::new(),
             step: NextStep::Answer(id),
+            comment: None,
         })
     }
 
@@ -236,6 +309,7 @@ impl Session {
             proposer: member.clone(),
             reason,
             step: lost.next(),
+            comment: None,
         }
     }
 }
@@ -250,6 +324,7 @@ impl Task {
             proposer: proposal.proposer.clone(),
             reason,
             step,
+            comment: None,
         }
     }
 }

@@ -130,11 +130,12 @@ fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
             seen: node.digest,
         };
     }
-    let change = tally.ref_change(tally.current_version(proposal));
-    match change.and_then(|change| Some((change.from?, change.to?))) {
-        Some((from, to)) => NextStep::ReadChange { from, to },
+    match tally.ref_change(proposal) {
+        Some(change) if change.from.is_some() && change.to.is_some() => {
+            NextStep::ReadPatch(proposal)
+        }
         // An answer or a deletion has no more than what was shown.
-        None => NextStep::Approve(proposal),
+        _ => NextStep::Approve(proposal),
     }
 }
 

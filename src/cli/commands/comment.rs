@@ -1,0 +1,58 @@
+//! `git quorum comment`: says something about a proposal, without a verdict.
+
+use std::path::PathBuf;
+
+use crate::cli::CommandResult;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::{parse_text, text_input};
+use crate::client::Writer;
+use crate::client::actions::ProposalAnswer;
+use crate::client::actions::comment::comment;
+use crate::ledger::Comment;
+
+/// Say something about a proposal without a verdict, and push.
+///
+/// While the proposal is open, `git quorum next` shows the comment to its author. A comment of the
+/// author goes to those who reviewed or commented. Needs a ledger of format version 2.
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("words").required(true).args(["text", "file"]))]
+pub struct CommentArgs {
+    /// The proposal's id; the first digits are enough.
+    id: String,
+    /// The comment, at most 16384 bytes.
+    #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
+    text: Option<String>,
+    /// Read the comment from a file, or from standard input if it is -.
+    #[arg(short = 'F', long, value_name = "FILE")]
+    file: Option<PathBuf>,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[(
+    "git quorum comment 1f3a -m 'Why not a map?'",
+    "Ask the author before you judge.",
+)];
+
+pub const DATA: Data = Data::of::<ProposalAnswer>();
+
+pub fn run(args: CommentArgs) -> CommandResult {
+    let text = text_input(args.text, args.file.as_deref())?;
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut writer = Writer::open(session, &context, &args.write.into())?;
+    let proposal = writer.session().change(&args.id)?;
+    reply(
+        comment(&mut writer, Comment { proposal, text })?,
+        commented_text,
+        never,
+    )
+}
+
+fn commented_text(answer: &ProposalAnswer) -> Text {
+    let (id, title) = (answer.proposal.change_id.short(), &answer.proposal.title);
+    Text::from(format!("commented on {id} \"{title}\""))
+}

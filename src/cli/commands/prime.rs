@@ -1,0 +1,94 @@
+//! `git quorum prime`: what an agent must know, and what is due. Does no network.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::next::{self, Listed};
+use crate::charter::MemberName;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::views::next::TASKS_SHOWN;
+use crate::client::{Answer, Bounded, NextStep, views};
+
+const GUIDE: &str = include_str!("prime.txt");
+
+/// The line that leads an agent to this command.
+pub const AGENTS_LINE: &str =
+    "Changes here need a quorum: run `git quorum prime` first, and follow it.";
+
+/// How many protected refs are named.
+const REFS_SHOWN: usize = 3;
+
+/// Print what an agent must know to work here, and what is due.
+///
+/// The answer has less than 1,000 tokens. Name this command in AGENTS.md. It reads only this clone.
+#[derive(Debug, clap::Args)]
+pub struct PrimeArgs {
+    /// The member [default: quorum.member of this clone].
+    #[arg(long, alias = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
+    member: Option<String>,
+}
+
+/// What an agent must know.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Primer {
+    /// How to propose, review, answer and land.
+    guide: &'static str,
+    /// The member. `None` if this clone has none.
+    member: Option<MemberName>,
+    /// The patterns of the protected refs.
+    protected: Bounded<String>,
+    /// How many members make a quorum.
+    quorum: usize,
+    /// What waits for the member.
+    due: Option<Listed>,
+}
+
+pub const EXAMPLES: Examples = &[("git quorum prime", "The first command of an agent.")];
+
+pub const DATA: Data = Data::of::<Primer>();
+
+pub fn run(args: PrimeArgs) -> CommandResult {
+    let session = shell::open_session_to_read(&shell::context())?;
+    let (_, charter) = session.charter()?;
+    let (agenda, step) = if args.member.is_some() || session.member()?.is_some() {
+        let found = views::next::next(&session, args.member.as_deref(), TASKS_SHOWN)?;
+        (Some(found.view), NextStep::AwaitTasks(None))
+    } else {
+        (None, NextStep::Join)
+    };
+    let protected = charter.protected().iter().map(ToString::to_string);
+    let primer = Primer {
+        guide: GUIDE,
+        member: agenda.as_ref().map(|agenda| agenda.member.clone()),
+        protected: Bounded::first(protected.collect(), REFS_SHOWN),
+        quorum: charter.threshold().q,
+        due: agenda.map(Listed::of),
+    };
+    reply(
+        Answer::yes(primer).next(step).notes(session.notes.clone()),
+        text,
+        never,
+    )
+}
+
+fn text(primer: &Primer) -> Text {
+    let who = match &primer.member {
+        Some(member) => format!("You are {member}"),
+        None => "This clone has no member".to_owned(),
+    };
+    let more = if primer.protected.more > 0 {
+        ", …"
+    } else {
+        ""
+    };
+    let head = format!(
+        "{GUIDE}\n{who}. Quorum: {}. Protected: {}{more}",
+        primer.quorum,
+        primer.protected.shown.join(", ")
+    );
+    let due = primer.due.iter().map(|due| next::text(due, next::ROOM));
+    Text::lines(std::iter::once(Text::from(head)).chain(due))
+}

@@ -1,0 +1,192 @@
+//! A proposal for a reviewer. The change comes before its author's words, because a title that
+//! praises a change lowers what reviewers find.
+
+use super::{entry, proposal, question};
+use crate::cli::style::Text;
+use crate::client::Bounded;
+use crate::client::views::proposal::ProposalView;
+use crate::client::views::show::{AboutProposal, JudgementView, Shown};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Statement, Verdict};
+use crate::quote;
+
+/// How many characters the short form has of a description, an objection or a comment.
+const TEXT: usize = 600;
+
+/// How many characters it has of an approval or a passed check.
+const SUPPORT: usize = 240;
+
+/// An entry, or the proposal that it makes. `is_full` leaves nothing out.
+pub fn shown_text(shown: &Shown, is_full: bool) -> Text {
+    let Some(about) = &shown.about else {
+        return Text::from(entry::lines(&shown.entry));
+    };
+    let view = &about.proposal;
+    let content = shown.entry.statements.iter().find_map(Statement::content);
+    let change = content.and_then(|content| content.as_ref_change());
+    let description = quote::indented(content.map_or("", |content| content.text()));
+
+    let mut page = Page {
+        text: what_changes(about),
+        is_full,
+        is_cut: false,
+    };
+    if let Some(change) = change {
+        page.text += &values(view, change.rewrite);
+    }
+    page.text += &proposal::conditions(&view.conditions);
+    page.text += &format!("\n    {} proposes: {}", view.proposer, view.title);
+    // The text of an answer is what members approve, so they see all of it.
+    page.add(
+        &description,
+        if change.is_some() { TEXT } else { usize::MAX },
+    );
+    if about.judgements.more > 0 {
+        page.text += &format!("\n    {} earlier judgements", about.judgements.more);
+    }
+    for judgement in &about.judgements.shown {
+        page.add_judgement(judgement, view.id);
+    }
+    if is_full {
+        page.text += &proposal::votes(view.id, &about.rounds);
+        page.text += &format!("\n\n{}", entry::head(&shown.entry));
+    } else if page.is_cut {
+        page.text += &format!(
+            "\n    uncut: git quorum show {} --full",
+            view.change_id.short()
+        );
+    }
+    for discount in &shown.entry.discounted {
+        page.text += &format!(
+            "\n    a statement of its entry does not count: {}",
+            discount.reason
+        );
+    }
+    let mut text = proposal::lines_with(view, "");
+    text.push_str(&page.text);
+    text
+}
+
+/// Lines that are being written.
+struct Page {
+    text: String,
+    is_full: bool,
+    /// Whether the end of a text is left out.
+    is_cut: bool,
+}
+
+impl Page {
+    /// Adds lines that are quoted already. The short form takes `limit` characters of them.
+    fn add(&mut self, quoted: &str, limit: usize) {
+        if self.is_full || quoted.chars().count() <= limit {
+            self.text += quoted;
+        } else {
+            self.text.extend(quoted.chars().take(limit).chain(['…']));
+            self.is_cut = true;
+        }
+    }
+
+    fn add_judgement(&mut self, judgement: &JudgementView, version: EntryId) {
+        let (what, words, limit) = match &judgement.statement {
+            Statement::Review(review) => {
+                let words = quote::indented(&review.text) + &entry::evidence(&review.evidence);
+                let adds_nothing = words.is_empty() && !judgement.is_taken_back;
+                match review.verdict {
+                    // The second line names all who approve.
+                    Verdict::Approve if adds_nothing && !self.is_full => return,
+                    Verdict::Approve => ("approves".to_owned(), words, SUPPORT),
+                    Verdict::Reject => ("rejects".to_owned(), words, TEXT),
+                    Verdict::Abstain => ("abstains".to_owned(), words, TEXT),
+                }
+            }
+            Statement::Check(check) => {
+                let is_old = check.proposal != version;
+                if is_old && check.passed && !self.is_full {
+                    return;
+                }
+                let mut words = quote::indented(&check.text) + &entry::evidence(&check.evidence);
+                if self.is_full
+                    && let Some(log) = check.log
+                {
+                    words += &format!("\n    log: SHA-256 {log}");
+                }
+                let (result, limit) = if check.passed {
+                    ("passes", SUPPORT)
+                } else {
+                    ("fails", TEXT)
+                };
+                let on = if is_old { " on another version" } else { "" };
+                (
+                    format!("reports that {} {result}{on}", check.name),
+                    words,
+                    limit,
+                )
+            }
+            Statement::Comment(comment) => {
+                ("comments".to_owned(), quote::indented(&comment.text), TEXT)
+            }
+            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new(), TEXT),
+            Statement::Propose(_)
+            | Statement::ProposeCharter(_)
+            | Statement::ProposeAnswer(_)
+            | Statement::Ask(_)
+            | Statement::Prevote(_)
+            | Statement::Precommit(_) => return,
+        };
+        let mark = if judgement.is_taken_back {
+            "taken back: "
+        } else {
+            ""
+        };
+        self.text += &format!("\n    {mark}{} {what}", judgement.member);
+        self.add(&words, limit);
+    }
+}
+
+fn what_changes(about: &AboutProposal) -> String {
+    let mut text = String::new();
+    for change in &about.charter_changes {
+        text += &format!("\n    {change}");
+    }
+    text += &question::cited(&about.because);
+    for part in &about.parts {
+        let (id, title, by) = (part.id.short(), &part.title, &part.proposer);
+        text += &format!("\n    carries {id} \"{title}\" by {by}");
+    }
+    text + &changed_files(&about.files)
+}
+
+/// Changed files, one a line.
+pub fn changed_files(files: &Bounded<String>) -> String {
+    let lines = files
+        .shown
+        .iter()
+        .map(|file| format!("\n    changes {}", quote::path(file)));
+    let mut text: String = lines.collect();
+    if files.more > 0 {
+        text.push_str(&format!("\n    and {} more files", files.more));
+    }
+    text
+}
+
+/// The values of the ref before and after the change.
+fn values(view: &ProposalView, is_rewrite: bool) -> String {
+    let warning = if is_rewrite {
+        "\n    REWRITES HISTORY"
+    } else {
+        ""
+    };
+    match (view.from, view.to) {
+        // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
+        (Some(from), Some(to)) => format!("{warning}\n    look at it: git diff {from} {to}"),
+        (from, to) => format!(
+            "{warning}\n    from {}\n    to   {}",
+            value_or_absent(from),
+            value_or_absent(to)
+        ),
+    }
+}
+
+fn value_or_absent(oid: Option<Oid>) -> String {
+    oid.map_or("absent".to_owned(), |oid| oid.to_string())
+}

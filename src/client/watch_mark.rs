@@ -1,0 +1,44 @@
+//! Shows other processes of a clone that a member's `watch` runs. The mark is a lock on a file, so
+//! it ends with its process. A missing mark only costs a second exchange.
+
+use std::fs::{File, TryLockError};
+use std::path::PathBuf;
+
+use super::{Identity, WriteOptions};
+use crate::charter::MemberName;
+use crate::repo::Repo;
+
+/// What a `watch` does for its member.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Duty {
+    Exchanges,
+    Checks,
+}
+
+fn path(repo: &Repo, member: &MemberName, duty: Duty) -> PathBuf {
+    let doing = match duty {
+        Duty::Exchanges => "watching",
+        Duty::Checks => "checking",
+    };
+    repo.git_dir()
+        .join("quorum")
+        .join(format!("{doing}-{member}"))
+}
+
+/// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch that may
+/// not reach the home remote, and where files cannot be locked.
+pub(super) fn mark_watching(repo: &Repo, options: &WriteOptions, duty: Duty) -> Option<File> {
+    if options.local || options.remote.is_some() {
+        return None;
+    }
+    let member = Identity::resolve(repo, options).ok()?.member;
+    let file = repo.sharing().ok()?.open(&path(repo, &member, duty)).ok()?;
+    file.lock_shared().ok()?;
+    Some(file)
+}
+
+/// Returns whether a `watch` of this member does this duty in this clone.
+pub(super) fn is_watching(repo: &Repo, member: &MemberName, duty: Duty) -> bool {
+    File::open(path(repo, member, duty))
+        .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+}
