@@ -16,7 +16,7 @@ use crate::id::{EntryId, Oid};
 use crate::install::{is_installed, lacks_lane2, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{Expect, RefEdit, RefError, Repo, RepoError, TransportError};
-use crate::store::{Loaded, Trust, is_upgraded, load};
+use crate::store::{Loaded, is_upgraded, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
 
@@ -103,7 +103,8 @@ fn examine_ledger(
     remote: Option<&str>,
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
-    let loaded = match load(repo, ledger, Trust::Cache) {
+    // The hooks also read what a plain fetch has brought.
+    let loaded = match load_with_incoming(repo, ledger) {
         Ok(loaded) => loaded,
         Err(error) => {
             findings.add(

@@ -167,9 +167,18 @@ fn a_member_without_an_old_lane_shows_the_upgrade_to_another_server() {
 fn an_older_installation_pulls_decisions_after_one_exchange() {
     let team = Team::of_version_1(&["alice", "bob", "carol"]);
     let (alice, carol) = (&team.seats[0], &team.seats[2]);
+    // The hooks allow any value until they know a first decision.
+    team.decide("first");
     carol.ok(&["install"]);
     carol.git(&["config", "--unset", "remote.origin.fetch", "lane2"]);
     upgrade(&team);
+    carol.git(&["fetch", "-q"]);
+    assert!(
+        carol
+            .run(&["doctor"])
+            .out
+            .contains("do not bring the lanes")
+    );
     carol.sync();
     let proposal = alice.propose("later");
     decide(&team, &proposal);
