@@ -171,7 +171,7 @@ fn stock_git_agrees(team: &Team) {
         let commit = entry["commit"].as_str().unwrap();
         seat.git(&["-c", &setting, "verify-commit", commit]);
         let raw = seat.git(&["cat-file", "commit", commit]) + "\n";
-        let tampered = raw.replace("\"v\":1}", "\"v\":2}");
+        let tampered = raw.replace("\"v\":2}", "\"v\":3}");
         assert_ne!(raw, tampered);
         let forged = team
             .world
