@@ -25,6 +25,7 @@ mod file;
 mod going_on;
 mod identity;
 mod input;
+mod landing_account;
 mod list;
 mod missing_refs;
 mod next_step;

@@ -119,6 +119,46 @@ impl Participant {
         check_whole(&self.session().repo)
     }
 
+    fn remote(&self) -> Option<&GitRemote> {
+        match self {
+            Participant::Member(writer) => writer.remote(),
+            Participant::Observer(observer) => observer.remote.as_ref(),
+        }
+    }
+
+    /// The name of the remote. Empty without one.
+    pub(super) fn remote_name(&self) -> &str {
+        self.remote().map_or("", |remote| remote.name())
+    }
+
+    /// The names of the refs that the remote showed last.
+    pub(super) fn remote_ref_names(&self) -> Vec<String> {
+        let shown = self
+            .remote()
+            .into_iter()
+            .flat_map(|remote| remote.refs().keys());
+        shown.cloned().collect()
+    }
+
+    /// Fetches again.
+    pub(super) fn fetch_again(&mut self) -> Result<()> {
+        match self {
+            Participant::Member(writer) => writer.refresh(),
+            Participant::Observer(observer) => observer.refresh(),
+        }
+    }
+
+    /// Pushes updates of refs, without another try.
+    pub(super) fn push_once(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        match self {
+            Participant::Member(writer) => writer.push(updates),
+            Participant::Observer(observer) => match &mut observer.remote {
+                Some(remote) => remote.push_from(&mut observer.session, None, updates),
+                None => Ok(PushOutcome::Done),
+            },
+        }
+    }
+
     /// Casts the votes that are due, if there is a key for them, and pushes them with these
     /// updates.
     pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {

@@ -6,7 +6,7 @@ use super::loaded::Loaded;
 use super::upgrade::{Upgrade, lane_refs};
 use crate::charter::MemberName;
 use crate::consensus::{Admission, ShownLanes, lanes_to_relay, leads_to, own_tips};
-use crate::id::Oid;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
 
@@ -26,7 +26,9 @@ pub(super) fn own_refs_to_push(
             // A proposal's ref never moves, so a remote that has it lacks nothing.
             Some(LaneRef::Proposal(_)) if remote_refs.contains_key(name) => false,
             Some(LaneRef::Proposal(id)) => tally.proposal(id).is_some_and(|proposal| {
-                Some(&proposal.proposer) == member && tally.decided_in(&proposal.slot).is_empty()
+                Some(&proposal.proposer) == member
+                    && (tally.decided_in(&proposal.slot).is_empty()
+                        || is_decided_alone(loaded, remote_refs, id))
             }),
             _ => false,
         };
@@ -35,6 +37,24 @@ pub(super) fn own_refs_to_push(
         }
     }
     lacking
+}
+
+/// Whether a quorum of one has decided a proposal that has not landed. Such a proposal is decided
+/// before its first push, and whoever lands it needs its commit.
+fn is_decided_alone(loaded: &Loaded, remote_refs: &BTreeMap<String, Oid>, id: EntryId) -> bool {
+    let tally = &loaded.tally;
+    let in_force = tally.dag().charter(tally.charter_in_force());
+    if in_force.is_none_or(|node| node.charter.threshold().q > 1) {
+        return false;
+    }
+    let Some(change) = tally.ref_change(id) else {
+        return false;
+    };
+    let value = remote_refs.get(change.name.as_str()).copied();
+    // The last decision is enough: its commit builds on those before it.
+    tally
+        .ref_progress(&change.name, value)
+        .is_some_and(|progress| progress.ahead.last() == Some(&id))
 }
 
 /// Returns refs of other members that the remote lacks: undecided proposals, and lanes whose tip

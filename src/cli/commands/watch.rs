@@ -28,7 +28,7 @@ pub struct WatchArgs {
     /// The longest pause between two exchanges, in seconds. After news, pauses are shorter.
     #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     interval: u64,
-    /// Move protected refs to their decisions.
+    /// Move protected refs to their decisions. Needs no member, and goes on after a refusal.
     #[arg(long)]
     land: bool,
     /// Exchange once, print what is new, and end.

@@ -6,11 +6,12 @@ use serde::Serialize;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::participant::Participant;
+use crate::client::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Expect, RefEdit};
-use crate::store::{BindingError, RefUpdate, check_binding};
+use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use crate::wording::approval_count;
 
 /// Refs that were moved.
@@ -71,23 +72,7 @@ struct Landings {
 /// The answer is no when decisions of a ref cannot move it. The other refs have moved then.
 pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Answer<LandAnswer>> {
     participant.check_whole()?;
-    participant.finish(&[])?;
-    let found = match proposal {
-        Some(typed) => Landings {
-            moving: land_one(participant, typed)?.into_iter().collect(),
-            stuck: Vec::new(),
-        },
-        None => land_all(participant)?,
-    };
-    for landing in &found.moving {
-        check_landing(participant, landing)?;
-    }
-    if participant.has_remote() {
-        let updates: Vec<_> = found.moving.iter().map(|l| l.update.clone()).collect();
-        participant.finish(&updates)?;
-    } else {
-        land_here(participant, &found.moving)?;
-    }
+    let found = move_refs(participant, proposal)?;
     let landed = found.moving.into_iter().map(|landing| Landed {
         name: landing.update.name,
         from: landing.old,
@@ -112,6 +97,67 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
         Answer::yes(view)
     };
     Ok(answer.notes(session.notes.clone()))
+}
+
+/// Moves refs, and returns the moves. Plans again after each lost race: an old plan would move a
+/// ref back that somebody else has landed further.
+fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<Landings> {
+    let mut last = PushReply::default();
+    for _ in 0..PUSH_TRIES {
+        // Entries go first: the gate of a forge judges a ref by the entries that it holds.
+        participant.finish(&[])?;
+        let found = plan(participant, proposal)?;
+        if !participant.has_remote() {
+            land_here(participant, &found.moving)?;
+            return Ok(found);
+        }
+        if found.moving.is_empty() {
+            return Ok(found);
+        }
+        let updates: Vec<_> = found.moving.iter().map(|l| l.update.clone()).collect();
+        match participant.push_once(&updates)? {
+            PushOutcome::Behind { reasons, lines } => {
+                last = PushReply::new(reasons, lines);
+                participant.fetch_again()?;
+            }
+            PushOutcome::Refused { reasons, lines } => {
+                last = PushReply::new(reasons, lines);
+                // Each host has its own words for a lost race, so the refs must show it.
+                if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
+                    return Err(last.refused(participant.remote_name()));
+                }
+            }
+            outcome @ (PushOutcome::Done | PushOutcome::Elsewhere(_)) => {
+                PushReply::require_done(outcome, participant.remote_name())?;
+                return Ok(found);
+            }
+        }
+    }
+    Err(last.busy(participant.remote_name()))
+}
+
+/// Finds the moves that decisions allow, and compares them with their objects.
+fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
+    let found = match proposal {
+        Some(typed) => Landings {
+            moving: land_one(participant, typed)?.into_iter().collect(),
+            stuck: Vec::new(),
+        },
+        None => land_all(participant)?,
+    };
+    for landing in &found.moving {
+        check_landing(participant, landing)?;
+    }
+    Ok(found)
+}
+
+/// Whether some ref has left the value that its landing starts from.
+fn have_moved(participant: &Participant, landings: &[Landing]) -> bool {
+    landings.iter().any(|landing| {
+        participant
+            .current(&landing.update.name)
+            .is_ok_and(|now| now != landing.old)
+    })
 }
 
 /// The landing of one decision. `None` if it has landed already.

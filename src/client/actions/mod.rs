@@ -12,6 +12,7 @@ pub mod install;
 pub mod join;
 pub mod keygen;
 pub mod land;
+mod lander;
 mod last_word;
 mod making;
 pub mod propose;
@@ -55,7 +56,8 @@ impl ProposalAnswer {
             entries: writer.appended().to_vec(),
             proposal: writer.session().view(id)?,
         };
-        let next = next_for(&view.proposal, Some(writer.member()));
+        let next = next_for(&view.proposal, Some(writer.member()))
+            .filter(|step| writer.session().can_take(step));
         let session = writer.session();
         let notes = notes_on_last_word(session, &view.proposal, writer.member());
         Ok(Answer::yes(view)

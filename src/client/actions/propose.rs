@@ -92,7 +92,8 @@ impl Proposed {
             entries: writer.appended().to_vec(),
             proposal: writer.session().view(id)?,
         };
-        let next = next_for(&view.proposal, Some(writer.member()));
+        let next = next_for(&view.proposal, Some(writer.member()))
+            .filter(|step| writer.session().can_take(step));
         Ok(Answer::yes(view)
             .next(next)
             .notes(writer.session().notes.clone()))

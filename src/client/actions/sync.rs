@@ -117,7 +117,7 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     } else if let Some(task) = agenda.first() {
         Some(task.step.clone())
     } else if let Some(proposal) = open.first() {
-        next_for(proposal, participant.member())
+        next_for(proposal, participant.member()).filter(|step| participant.session().can_take(step))
     } else {
         None
     };
@@ -212,7 +212,8 @@ pub fn wait(
         let notes = participant.session().notes.clone();
         let state = view.proposal.state;
         if state.is_decided() || state == ProposalState::Contained {
-            let next = next_for(&view.proposal, participant.member());
+            let next = next_for(&view.proposal, participant.member())
+                .filter(|step| participant.session().can_take(step));
             return Ok(Answer::yes(view).next(next).notes(notes));
         }
         if !state.is_open() {

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::land::land;
+use super::lander::{Lander, LandingNews};
 use super::renew::finish_and_renew;
 use super::run::{CheckStage, Checker};
 use super::sync::{Pace, SHORTEST};
@@ -21,7 +22,7 @@ use crate::client::participant::Participant;
 use crate::client::session::Session;
 use crate::client::views::proposal::{ProposalState, ProposalView};
 use crate::client::watch_mark::{Duty, mark_watching};
-use crate::client::{Context, Identity, Retry, WriteOptions};
+use crate::client::{Code, Context, Identity, Retry, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
 
@@ -172,6 +173,7 @@ pub fn watch_and_check(
         noted: Vec::new(),
         failures: 0,
         pace: Pace::default(),
+        lander: Lander::default(),
     };
     let mut events = 0;
     loop {
@@ -207,6 +209,7 @@ struct Watcher<'a> {
     /// How many looks in a row have failed.
     failures: u32,
     pace: Pace,
+    lander: Lander,
 }
 
 impl Watcher<'_> {
@@ -221,7 +224,7 @@ impl Watcher<'_> {
                 }
                 Ok((news, pause))
             }
-            Err(error) if self.request.once || error.retry() == Retry::Never => Err(error),
+            Err(error) if self.is_final(error.code) => Err(error),
             Err(error) => {
                 let pause = pause_after(self.failures);
                 self.failures = self.failures.saturating_add(1);
@@ -257,6 +260,44 @@ impl Watcher<'_> {
         Ok(events)
     }
 
+    /// Whether a failure ends the watch.
+    fn is_final(&self, code: Code) -> bool {
+        // Nobody sits beside a landing account, and a host in maintenance answers in these ways too.
+        let may_pass =
+            self.request.land && matches!(code, Code::AccessDenied | Code::NoRemoteRepository);
+        self.request.once || (code.retry() == Retry::Never && !may_pass)
+    }
+
+    /// Lands decisions if that is asked for, and updates `seen`. Returns an event if landing has
+    /// stopped working, or works again.
+    fn land_decided(
+        &mut self,
+        participant: &mut Participant,
+        seen: &mut Seen,
+    ) -> Result<Option<Event>> {
+        if !self.request.land {
+            return Ok(None);
+        }
+        let open = seen.open.values();
+        let decided: Vec<_> = open
+            .filter(|it| it.state == ProposalState::Decided)
+            .collect();
+        let news = if self.request.once && !decided.is_empty() {
+            land(participant, None)?;
+            None
+        } else {
+            self.lander
+                .attempt(participant, &decided, self.context.clock.now())
+        };
+        if !decided.is_empty() {
+            *seen = Seen::of(participant.session())?;
+        }
+        Ok(news.map(|news| match news {
+            LandingNews::Failed(error) => Event::of_remote(EventKind::Failed, error.to_string()),
+            LandingNews::Recovered => Event::of_remote(EventKind::Recovered, String::new()),
+        }))
+    }
+
     fn look(&mut self) -> Result<(Vec<News>, Duration)> {
         let session = Session::open(self.repo.clone(), self.context)?;
         let mut participant = Participant::open(session, self.context, self.options)?;
@@ -264,14 +305,7 @@ impl Watcher<'_> {
         let mut events = self.advance_checks(&mut participant)?;
         participant.fetch_landings()?;
         let mut now = Seen::of(participant.session())?;
-        let can_land = now
-            .open
-            .values()
-            .any(|proposal| proposal.state == ProposalState::Decided);
-        if self.request.land && can_land {
-            land(&mut participant, None)?;
-            now = Seen::of(participant.session())?;
-        }
+        let landing = self.land_decided(&mut participant, &mut now)?;
         let session = participant.session();
         events.extend(events_between(
             session,
@@ -292,7 +326,7 @@ impl Watcher<'_> {
         let due = participant.waiting().iter().map(|waiting| waiting.left);
         let pause = due.min().unwrap_or(usual).max(SHORTEST).min(usual);
         let notes = notes.into_iter().map(News::Note);
-        let news = notes.chain(events.into_iter().map(News::Event));
+        let news = notes.chain(events.into_iter().chain(landing).map(News::Event));
         // The participant ends here, and with it the lock on the sign state.
         Ok((news.collect(), pause))
     }

@@ -170,6 +170,7 @@ impl Session {
                 .flat_map(|open| self.comment_tasks(open, member)),
         );
         tasks.extend(self.question_tasks(member));
+        tasks.retain(|task| self.can_take(&task.step));
         Agenda {
             member: member.clone(),
             tasks: Bounded::first(tasks, limit),

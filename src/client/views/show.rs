@@ -108,7 +108,9 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
     };
     let member = session.member()?;
     let usual_step = match &about {
-        Some(about) => next_for(&about.proposal, member.as_ref()),
+        Some(about) => {
+            next_for(&about.proposal, member.as_ref()).filter(|step| session.can_take(step))
+        }
         None => None,
     };
     let next = match usual_step {

@@ -161,7 +161,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         .shown
         .iter()
         .any(|proposal| proposal.state == ProposalState::Decided);
-    let next = if can_land {
+    let next = if can_land && session.can_take(&NextStep::Land(None)) {
         Some(NextStep::Land(None))
     } else {
         lost.shown.first().map(LostProposal::next)
@@ -219,7 +219,7 @@ pub fn proposal_status(
             let own = lost.iter().find(|lost| lost.id == id);
             own.map(LostProposal::next)
         }
-        member => next_for(&proposal, member.as_ref()),
+        member => next_for(&proposal, member.as_ref()).filter(|step| session.can_take(step)),
     };
     let view = ProposalStatus {
         id,
