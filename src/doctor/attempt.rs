@@ -67,10 +67,11 @@ impl TestPush<'_> {
         target: &str,
         new: Option<Oid>,
     ) -> AttemptOutcome {
+        // A forge's `reference-transaction` hook allows the lock only for an edit that changes nothing.
         let edit = RefEdit {
             name: target.to_owned(),
             old: Expect::Any,
-            new,
+            new: self.repo.read(target).unwrap_or(new),
         };
         let _held = match self.repo.hold(&[edit]) {
             Ok(held) => held,

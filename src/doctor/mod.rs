@@ -11,8 +11,10 @@ mod names;
 mod server;
 mod settings;
 mod sharing;
+mod single_hook;
 mod targets;
 
 pub use clone::examine_clone;
 pub use findings::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 pub use server::examine_server;
+pub(crate) use single_hook::{TRIAL_PUSH, try_single_hook};

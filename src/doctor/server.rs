@@ -6,18 +6,17 @@ use super::leftovers::examine_leftovers;
 use super::names::{RefsOf, examine_names};
 use super::settings::{examine_permissions, examine_receiving, examine_repository};
 use super::sharing::examine_sharing;
+use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
 use super::targets::{targets, throw_away};
 use crate::audit::{Backing, Holder, Place, audit_ref, set_back_from};
 use crate::charter::{Charter, RefName};
 use crate::gate::settings::LEDGER_KEY;
 use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
 use crate::id::{EntryId, Oid};
-use crate::install::lost_program;
+use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LaneRef;
 use crate::repo::{Repo, RepoError, is_executable};
 use crate::store::{Loaded, Trust, load};
-
-const INSTALL: &str = "git quorum install --server";
 
 /// What the attempts on a server need.
 struct ServerTests<'a> {
@@ -27,6 +26,8 @@ struct ServerTests<'a> {
     refs: std::collections::BTreeMap<String, Oid>,
     /// A commit that exists and that no decision names: the genesis.
     stray: Oid,
+    /// The command that receives the attempts.
+    receive_pack: &'a str,
 }
 
 /// Examines a bare repository that people push to.
@@ -34,25 +35,31 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     let mut findings = Findings::default();
     examine_repository(repo, Weight::Needed, &mut findings)?;
     examine_leftovers(repo, &mut findings);
-    examine_hook(repo, &mut findings)?;
-    let pinned = repo
-        .config(LEDGER_KEY)?
-        .and_then(|text| text.parse::<EntryId>().ok());
+    let single = SingleHook::find(repo.git_dir());
+    let pinned = if let Some(gate) = &single {
+        examine_script(repo, gate, &mut findings);
+        Some(gate.ledger)
+    } else {
+        examine_hook(repo, &mut findings)?;
+        repo.config(LEDGER_KEY)?
+            .and_then(|text| text.parse::<EntryId>().ok())
+    };
     let wording = Wording {
         holds: "a ledger is pinned",
         missing: "no ledger is pinned, so the gate refuses everything or is not installed",
     };
     findings.judge("pinned", Weight::Needed, pinned.is_some(), wording, INSTALL);
     if let Some(ledger) = pinned {
-        examine_ledger(repo, ledger, &mut findings)?;
+        examine_ledger(repo, ledger, single, &mut findings)?;
     }
     examine_receiving(repo, &mut findings)?;
     let hooks = repo.git_dir().join("hooks");
     let config = repo.git_dir().join("config");
-    examine_permissions(
-        &[repo.git_dir(), &config, &hooks, &hooks.join("proc-receive")],
-        &mut findings,
-    );
+    let script = match &single {
+        Some(gate) => gate.path(repo.git_dir()),
+        None => hooks.join("proc-receive"),
+    };
+    examine_permissions(&[repo.git_dir(), &config, &hooks, &script], &mut findings);
     examine_sharing(repo, &mut findings)?;
     Ok(Diagnosis {
         kind: RepositoryKind::Server,
@@ -147,7 +154,12 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
     Ok(())
 }
 
-fn examine_ledger(repo: &Repo, ledger: EntryId, findings: &mut Findings) -> Result<(), RepoError> {
+fn examine_ledger(
+    repo: &Repo,
+    ledger: EntryId,
+    single: Option<SingleHook>,
+    findings: &mut Findings,
+) -> Result<(), RepoError> {
     let loaded = match load(repo, ledger, Trust::Cache) {
         Ok(loaded) => loaded,
         Err(error) => {
@@ -192,18 +204,22 @@ fn examine_ledger(repo: &Repo, ledger: EntryId, findings: &mut Findings) -> Resu
     };
     let refs = repo.list(&[])?;
     let stray = dag.entry(genesis).oid;
+    let lone = match &single {
+        Some(gate) if !gate.shadow => lone_script(repo, gate, findings),
+        _ => None,
+    };
+    let receive_pack = lone.as_ref().map(LoneHook::receive_pack);
     let tests = ServerTests {
         repo,
         loaded: &loaded,
         charter: &node.charter,
         refs,
         stray,
+        receive_pack: receive_pack.as_deref().unwrap_or(RECEIVE_PACK),
     };
-    tests.try_protected(findings);
-    tests.try_lanes(findings);
-    tests.try_ways_round(findings)?;
-    tests.try_ordinary(findings);
-    tests.try_each_hook_alone(findings)?;
+    if single.is_none() || lone.is_some() {
+        tests.try_all(single, findings)?;
+    }
     let names = tests.refs.keys().map(String::as_str);
     examine_names(
         &node.charter,
@@ -217,10 +233,32 @@ fn examine_ledger(repo: &Repo, ledger: EntryId, findings: &mut Findings) -> Resu
 }
 
 impl ServerTests<'_> {
+    fn try_all(
+        &self,
+        single: Option<SingleHook>,
+        findings: &mut Findings,
+    ) -> Result<(), RepoError> {
+        self.try_protected(findings);
+        self.try_lanes(findings);
+        self.try_ways_round(findings)?;
+        self.try_ordinary(findings);
+        let Some(target) = targets(self.charter, &self.refs).into_iter().next() else {
+            return Ok(());
+        };
+        match single {
+            None => self.try_proc_receive_alone(&target, findings),
+            Some(gate) if gate.forge.is_some_and(Forge::uses_own_hooks) => {
+                try_without_push(self.repo, &target, self.stray, findings)
+            }
+            Some(_) => {}
+        }
+        Ok(())
+    }
+
     fn try_push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
         TestPush {
             repo: self.repo,
-            receive_pack: RECEIVE_PACK,
+            receive_pack: self.receive_pack,
             atomic: false,
         }
         .send(name, new)
@@ -410,7 +448,7 @@ impl ServerTests<'_> {
         let alias = Alias::create(self.repo, format!("refs/{}/alias", throw_away()), target)?;
         let trial = TestPush {
             repo: self.repo,
-            receive_pack: RECEIVE_PACK,
+            receive_pack: self.receive_pack,
             atomic: false,
         };
         let outcome = trial.push_locking(alias.name(), target, Some(self.stray));
@@ -440,7 +478,7 @@ impl ServerTests<'_> {
         };
         let trial = TestPush {
             repo: self.repo,
-            receive_pack: RECEIVE_PACK,
+            receive_pack: self.receive_pack,
             atomic: true,
         };
         findings.should_pass(&attempt, &trial.send(name, Some(self.stray)));
@@ -448,26 +486,16 @@ impl ServerTests<'_> {
 
     /// Tests `proc-receive` without any other hook. It must hold by itself, because of all server
     /// hooks only this one fails closed.
-    fn try_each_hook_alone(&self, findings: &mut Findings) -> Result<(), RepoError> {
-        let Some(target) = targets(self.charter, &self.refs).into_iter().next() else {
-            return Ok(());
-        };
+    fn try_proc_receive_alone(&self, target: &str, findings: &mut Findings) {
         let check = "proc-receive-alone";
-        let folder = tempfile::tempdir().map_err(|source| RepoError::Io {
-            path: std::env::temp_dir(),
-            source,
-        })?;
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
-        let copied = std::fs::copy(&hook, folder.path().join("proc-receive"));
-        let path = folder.path().to_str().filter(|path| !path.contains('\''));
-        let (Ok(_), Some(path)) = (copied, path) else {
+        let Some(lone) = LoneHook::copy(&hook, "proc-receive") else {
             let why = "proc-receive could not be copied, so it was not tested alone";
             let mend = "run git quorum install --server; the folder that TMPDIR names must be \
                         writable, and its path must be plain text";
-            findings.not_tested(check, why, mend);
-            return Ok(());
+            return findings.not_tested(check, why, mend);
         };
-        let receive_pack = format!("git -c core.hooksPath='{path}' receive-pack");
+        let receive_pack = lone.receive_pack();
         let trial = TestPush {
             repo: self.repo,
             receive_pack: &receive_pack,
@@ -479,8 +507,7 @@ impl ServerTests<'_> {
             what: &what,
             mend: INSTALL,
         };
-        findings.should_be_refused(&attempt, &trial.send(&target, Some(self.stray)));
-        Ok(())
+        findings.should_be_refused(&attempt, &trial.send(target, Some(self.stray)));
     }
 
     /// Examines whether somebody moved a protected ref back to an older decision. Such a value is a

@@ -4,6 +4,7 @@
 //! - [`scene`] is what a push is judged by, as plain data. [`judge()`] turns it into rulings.
 //! - `server_state` reads the scene from a server's repository, [`clone`] reads it from a clone.
 //! - [`push`] takes the lock, judges, and moves refs. `pre_receive` judges early and moves nothing.
+//! - [`single_hook`] is the gate of a forge, where Git moves the refs. [`shadow`] only records.
 //!
 //! Knows nothing of the terminal and of the command line.
 
@@ -31,6 +32,8 @@ mod ruling;
 pub mod scene;
 mod server_state;
 pub mod settings;
+pub mod shadow;
+pub mod single_hook;
 mod unfounded;
 mod worktrees;
 

@@ -34,6 +34,7 @@ refusal_codes! {
     CheckedOut "CHECKED_OUT";
     Conflict "CONFLICT";
     Contradicts "CONTRADICTS";
+    EntriesFirst "ENTRIES_FIRST";
     FoldedName "FOLDED_NAME";
     Immutable "IMMUTABLE";
     LaneDeleted "LANE_DELETED";

@@ -281,6 +281,12 @@ pub(super) fn links_among(repo: &Repo, push: &Push) -> Result<Links, Refusal> {
 ///
 /// `namespace` is the value of `GIT_NAMESPACE` that the hook was started with.
 pub(super) fn check_repository(repo: &Repo, namespace: Option<&str>) -> Result<EntryId, Refusal> {
+    check_usable(repo, namespace)?;
+    pinned_ledger(repo)
+}
+
+/// Refuses if nothing can be judged in this repository, whatever its ledger is.
+pub(super) fn check_usable(repo: &Repo, namespace: Option<&str>) -> Result<(), Refusal> {
     if namespace.is_some_and(|name| !name.is_empty()) {
         return Err(Refusal::unavailable(
             "GIT_NAMESPACE is set, so refs have other names than those that the gate guards",
@@ -305,7 +311,7 @@ pub(super) fn check_repository(repo: &Repo, namespace: Option<&str>) -> Result<E
             "the server's operator must clone it again without a filter",
         ));
     }
-    pinned_ledger(repo)
+    Ok(())
 }
 
 fn pinned_ledger(repo: &Repo) -> Result<EntryId, Refusal> {

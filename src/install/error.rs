@@ -46,6 +46,22 @@ pub enum InstallError {
     },
     #[error("{} cannot be made executable, so Git would ignore it", .0.display())]
     NotExecutable(PathBuf),
+    #[error(
+        "--auto-land needs a gate that moves refs itself, and on a forge or in shadow mode Git moves them"
+    )]
+    CannotAutoLand,
+    #[error(
+        "the repository is a pull mirror: its refs move by fetches, which the gate does not judge"
+    )]
+    PullMirror,
+    #[error("a gate is in place, and this installation would switch it off")]
+    OtherGate,
+    #[error("the forge runs one hook at {}, and that file does not belong to git-quorum", .0.display())]
+    PlaceTaken(PathBuf),
+    #[error(
+        "on a forge or in shadow mode, the repository must hold the ledger before the gate is installed"
+    )]
+    Unfounded,
     #[error(transparent)]
     Repo(#[from] RepoError),
 }

@@ -8,6 +8,7 @@ mod active;
 mod block;
 mod clone;
 mod error;
+mod forge;
 mod hook_file;
 mod hook_kind;
 mod layout;
@@ -15,14 +16,19 @@ mod manner;
 mod relay;
 mod script;
 mod server;
+mod single_hook;
 mod uninstall;
 mod upgrade;
 
 pub use active::{is_installed, why_not_run};
 pub use clone::{CloneOptions, InstalledClone, install_clone};
 pub use error::InstallError;
+pub use forge::Forge;
 pub use manner::Manner;
 pub use script::lost_program;
-pub use server::{InstalledServer, ServerOptions, install_server, uninstall_server};
+pub use server::{
+    GateForm, InstalledServer, ServerOptions, install_gate, install_server, uninstall_server,
+};
+pub use single_hook::SingleHook;
 pub use uninstall::{Uninstalled, uninstall_clone};
 pub(crate) use upgrade::{fetch_lane2, lacks_lane2};

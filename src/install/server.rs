@@ -11,9 +11,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::error::InstallError;
+use super::forge::Forge;
 use super::hook_file::HookFile;
 use super::layout::InstallLayout;
 use super::script::Filling;
+use super::single_hook::{SingleHook, remove_from_forge};
 use super::uninstall::{self, Uninstalled};
 use super::{relay, script};
 use crate::gate::settings::{AUTO_LAND_KEY, FOUNDED_KEY, LEDGER_KEY};
@@ -58,6 +60,17 @@ pub struct ServerOptions {
     pub program: PathBuf,
 }
 
+/// Where a gate runs, and whether it refuses.
+#[derive(Debug, Clone, Default)]
+pub struct GateForm {
+    /// The forge that owns the repository. `None` looks for traces of one.
+    pub forge: Option<Forge>,
+    /// Whether the gate only records what it would refuse.
+    pub shadow: bool,
+    /// A folder that gets a forge's scripts in place of the git directory.
+    pub into: Option<PathBuf>,
+}
+
 /// What was installed on a server.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct InstalledServer {
@@ -69,7 +82,11 @@ pub struct InstalledServer {
     pub founded: bool,
     /// Whether decided refs move by themselves.
     pub auto_land: bool,
-    /// The path of the `proc-receive` hook.
+    /// The forge that runs the gate. `None` if Git runs it.
+    pub forge: Option<Forge>,
+    /// Whether the gate only records what it would refuse.
+    pub shadow: bool,
+    /// The path of the hook that judges: `proc-receive`, or else the only one.
     pub hook: PathBuf,
     /// Each change, for people. Empty if everything was in place.
     pub changes: Vec<String>,
@@ -84,7 +101,88 @@ struct ServerPlan<'a> {
     override_path: bool,
 }
 
-/// Installs the server gate.
+/// Installs the gate that suits the server: in `pre-receive` alone on a forge and in shadow mode,
+/// and with `proc-receive` elsewhere.
+pub fn install_gate(
+    repo: &Repo,
+    options: &ServerOptions,
+    form: &GateForm,
+) -> Result<InstalledServer, InstallError> {
+    let root = form.into.as_deref().unwrap_or(repo.git_dir());
+    let present = SingleHook::find(root);
+    let named = form.forge.or(present.and_then(|gate| gate.forge));
+    let forge = named.or_else(|| Forge::of(root));
+    if forge.is_none() && !form.shadow {
+        return install_server(repo, options);
+    }
+    if options.auto_land {
+        return Err(InstallError::CannotAutoLand);
+    }
+    let layout = InstallLayout::of(repo)?;
+    if form.into.is_none() || forge.is_none() {
+        check_for_single_hook(repo, &layout, forge)?;
+    }
+    let ledger = match choose_ledger(repo, options.ledger) {
+        Ok(ledger) if check_ledger(repo, ledger)? => ledger,
+        Ok(_) | Err(InstallError::NoLedger) => return Err(InstallError::Unfounded),
+        Err(error) => return Err(error),
+    };
+    let gate = SingleHook {
+        ledger,
+        forge,
+        shadow: form.shadow,
+    };
+    if let Some(old) = present
+        && (old.path(root) != gate.path(root) || (gate.shadow && !old.shadow))
+    {
+        return Err(InstallError::OtherGate);
+    }
+    let mut changes = Vec::new();
+    gate.write(&layout, root, &options.program, &mut changes)?;
+    Ok(InstalledServer {
+        repository: root.to_owned(),
+        ledger,
+        founded: true,
+        auto_land: false,
+        forge,
+        shadow: gate.shadow,
+        hook: gate.path(root),
+        changes,
+    })
+}
+
+/// Refuses a repository in which a gate in `pre-receive` alone would not work.
+fn check_for_single_hook(
+    repo: &Repo,
+    layout: &InstallLayout,
+    forge: Option<Forge>,
+) -> Result<(), InstallError> {
+    check_repository(repo)?;
+    if forge.is_some() && repo.is_on("remote.origin.mirror")? {
+        return Err(InstallError::PullMirror);
+    }
+    if HookFile::new(layout, "proc-receive")
+        .active_script()
+        .is_some()
+    {
+        return Err(InstallError::OtherGate);
+    }
+    if forge != Some(Forge::GitLab) && layout.own_hooks_are_elsewhere() {
+        return Err(InstallError::LinkedHooks(layout.own_hooks()));
+    }
+    if forge.is_none()
+        && let Some(path) = repo.hooks_paths()?.pop()
+        && !layout.is_own_hooks(&repo.git_dir().join(&path))
+    {
+        return Err(InstallError::HooksPath(
+            path.display().to_string(),
+            layout.own_hooks(),
+        ));
+    }
+    Ok(())
+}
+
+/// Installs the gate with `proc-receive`.
 pub fn install_server(
     repo: &Repo,
     options: &ServerOptions,
@@ -129,6 +227,8 @@ pub fn install_server(
         ledger,
         founded,
         auto_land,
+        forge: None,
+        shadow: false,
         hook,
         changes,
     })
@@ -192,6 +292,7 @@ pub fn uninstall_server(repo: &Repo) -> Result<Uninstalled, InstallError> {
     for hook in &HOOKS {
         HookFile::new(&layout, hook.event).restore(&mut changes)?;
     }
+    remove_from_forge(repo.git_dir(), &mut changes)?;
     uninstall::remove_folder(&layout.chained(), |_| true, &mut changes)?;
     uninstall::remove_empty(&layout.folder());
     Ok(Uninstalled {
@@ -337,6 +438,12 @@ fn text_of(path: &Path) -> Result<String, InstallError> {
 }
 
 fn choose_ledger(repo: &Repo, asked: Option<EntryId>) -> Result<EntryId, InstallError> {
+    if let Some(gate) = SingleHook::find(repo.git_dir()) {
+        if asked.is_some_and(|asked| asked != gate.ledger) {
+            return Err(InstallError::OtherGate);
+        }
+        return Ok(gate.ledger);
+    }
     let pinned = repo.config(LEDGER_KEY)?;
     if let Some(pinned) = pinned {
         return match (pinned.parse().ok(), asked) {

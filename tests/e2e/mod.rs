@@ -14,6 +14,7 @@ mod git_options;
 mod hints;
 mod inbox;
 mod inputs;
+mod landing_account;
 mod lanes;
 mod last_word;
 mod lost;

@@ -3,6 +3,8 @@
 mod attacks;
 mod batches;
 mod early;
+#[cfg(unix)]
+mod forges;
 mod handover;
 mod landing;
 mod links;

@@ -8,16 +8,16 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
-use crate::client::actions::install::{Install, Installed, install};
+use crate::client::actions::install::{Install, Installed, install, install_gate};
 use crate::id::EntryId;
-use crate::install::{InstalledClone, InstalledServer, Manner};
+use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, Manner, ServerOptions};
 use crate::quote;
 
 /// Install hooks in this repository, beside the hooks that exist.
 ///
 /// In a clone, Git then refuses to move a protected ref without a decision, and `git fetch` brings
 /// lanes. On a server (--server, in a bare repository), the gate judges every push: protected refs
-/// move by decision only, and lanes only forward.
+/// move by decision only, and lanes only forward. On a forge, the gate runs beside the forge's hooks.
 ///
 /// Run it again at any time, and whenever the program or the repository has moved. `git quorum
 /// uninstall` removes the hooks.
@@ -33,6 +33,16 @@ pub struct InstallArgs {
     /// With --server: let protected refs move by themselves in the push that decides them.
     #[arg(long, requires = "server")]
     auto_land: bool,
+    /// With --server: the forge that owns the repository: gitea, forgejo, gitlab or gogs. Default:
+    /// the one whose files are here. Always name forgejo, which may leave none.
+    #[arg(long, value_name = "NAME", requires = "server", value_parser = parse_forge)]
+    forge: Option<Forge>,
+    /// With --forge: write the hooks below this folder, as for `gitaly hooks set`.
+    #[arg(long, value_name = "DIR", requires = "forge")]
+    into: Option<PathBuf>,
+    /// With --server: refuse nothing, and record what the gate would refuse.
+    #[arg(long, requires = "server")]
+    shadow: bool,
     /// In a clone: the remote to fetch lanes from. Default: quorum.remote, or origin, or the only
     /// one.
     #[arg(long, value_name = "NAME", conflicts_with = "server")]
@@ -48,6 +58,10 @@ pub const EXAMPLES: Examples = &[
         "git quorum install --server --auto-land",
         "Put the gate into this bare repository.",
     ),
+    (
+        "git quorum install --server --shadow",
+        "Try the gate: `git quorum doctor` lists what it would have refused.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<Installed>();
@@ -55,19 +69,38 @@ pub const DATA: Data = Data::of::<Installed>();
 pub fn run(args: InstallArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let program = this_program()?;
-    let request = if args.server {
-        Install::Server {
+    let render = if args.into.is_some() {
+        files_text
+    } else {
+        text
+    };
+    let answer = if args.server {
+        let options = ServerOptions {
             program,
             ledger: args.genesis,
             auto_land: args.auto_land,
-        }
+        };
+        let form = GateForm {
+            forge: args.forge,
+            shadow: args.shadow,
+            into: args.into,
+        };
+        install_gate(&repo, &options, &form)?
     } else {
-        Install::Clone {
-            program,
-            remote: args.remote,
-        }
+        let remote = args.remote;
+        install(&repo, &Install::Clone { program, remote })?
     };
-    reply(install(&repo, &request)?, text, never)
+    reply(answer, render, never)
+}
+
+fn parse_forge(name: &str) -> Result<Forge, String> {
+    Forge::named(&name.to_lowercase()).ok_or_else(|| {
+        let names: Vec<_> = Forge::ALL.iter().map(|forge| forge.name()).collect();
+        format!(
+            "the gate runs on {}; other hosts need a landing account (git quorum watch --land)",
+            names.join(", ")
+        )
+    })
 }
 
 /// The path of the running program, without symbolic links.
@@ -84,6 +117,18 @@ fn text(installed: &Installed) -> Text {
         Installed::Clone(installed) => clone_text(installed),
         Installed::Server(installed) => server_text(installed),
     })
+}
+
+/// The answer to `--into`.
+fn files_text(installed: &Installed) -> Text {
+    let Installed::Server(gate) = installed else {
+        return text(installed);
+    };
+    Text::from(format!(
+        "The hooks for ledger {} are written. The forge does not run them yet.\n{}",
+        gate.ledger,
+        change_lines(&gate.changes)
+    ))
 }
 
 fn clone_text(installed: &InstalledClone) -> String {
@@ -109,6 +154,14 @@ fn clone_text(installed: &InstalledClone) -> String {
 }
 
 fn server_text(installed: &InstalledServer) -> String {
+    if installed.shadow {
+        return format!(
+            "The gate is in shadow mode in {}: ledger {}.\n{}It refuses nothing.\n",
+            quote::path(&installed.repository),
+            installed.ledger,
+            change_lines(&installed.changes)
+        );
+    }
     let landing = if installed.auto_land {
         "decided refs move by themselves"
     } else {

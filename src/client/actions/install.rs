@@ -9,9 +9,11 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::usual_remote;
 use crate::client::{Code, NextStep, Note};
+use crate::doctor::{TRIAL_PUSH, try_single_hook};
 use crate::id::EntryId;
 use crate::install::{
-    self, CloneOptions, InstallError, InstalledClone, InstalledServer, ServerOptions, Uninstalled,
+    self, CloneOptions, GateForm, InstallError, InstalledClone, InstalledServer, ServerOptions,
+    Uninstalled,
 };
 use crate::repo::Repo;
 
@@ -73,21 +75,51 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
             let options = ServerOptions {
                 ledger: *ledger,
                 auto_land: *auto_land,
-                program: checked(program)?,
+                program: program.clone(),
             };
-            let installed = install::install_server(repo, &options)?;
-            let mut notes = Vec::new();
-            if !installed.founded {
-                notes.push(Note::NothingProtectedYet);
-            }
-            if repo.has_server_hook("update")? {
-                let text = "Git does not ask the update hook about protected refs, because a \
-                            decision is final. A check in the charter can take its place.";
-                notes.push(Note::Install(text.to_owned()));
-            }
-            Ok(Answer::yes(Installed::Server(installed)).notes(notes))
+            install_gate(repo, &options, &GateForm::default())
         }
     }
+}
+
+/// Installs the gate of a server in a chosen form. On a forge, it then tries a push that must fail.
+pub fn install_gate(
+    repo: &Repo,
+    options: &ServerOptions,
+    form: &GateForm,
+) -> Result<Answer<Installed>> {
+    let server = &repo.with_lasting_settings();
+    checked(&options.program)?;
+    let installed = install::install_gate(server, options, form)?;
+    let mut notes = Vec::new();
+    if !installed.founded {
+        notes.push(Note::NothingProtectedYet);
+    }
+    if installed.forge.is_none() && !installed.shadow && server.has_server_hook("update")? {
+        let text = "Git does not ask the update hook about protected refs, because a \
+                    decision is final. A check in the charter can take its place.";
+        notes.push(Note::Install(text.to_owned()));
+    }
+    let next = if form.into.is_some() {
+        Some("give the files to the forge; for GitLab, pipe a tar of custom_hooks to `gitaly hooks set`".to_owned())
+    } else if installed.shadow {
+        Some("see what the gate would have refused: git quorum doctor".to_owned())
+    } else if installed.forge.is_some() {
+        if let Some(finding) = try_single_hook(server)? {
+            let message = format!("The gate is installed, but {}.", finding.found);
+            return Err(Error::new(Code::NotSound, message).next(advice("git quorum doctor")));
+        }
+        Some(format!("in a clone, this must be refused: {TRIAL_PUSH}"))
+    } else {
+        None
+    };
+    Ok(Answer::yes(Installed::Server(installed))
+        .notes(notes)
+        .next(next.map(NextStep::Do)))
+}
+
+fn advice(words: &str) -> NextStep {
+    NextStep::Do(words.to_owned())
 }
 
 /// Which hooks to remove.
@@ -179,6 +211,25 @@ impl From<InstallError> for Error {
             InstallError::Path(_) => (Code::BadPath, None),
             InstallError::Write { .. } => (Code::WriteFailed, None),
             InstallError::NotExecutable(_) => (Code::NotExecutable, None),
+            InstallError::CannotAutoLand => (
+                Code::Usage,
+                Some(advice(
+                    "leave it out, and run in a clone: git quorum watch --land",
+                )),
+            ),
+            InstallError::PullMirror => (
+                Code::HooksNotRun,
+                Some(advice("install the gate where members push")),
+            ),
+            InstallError::OtherGate => (Code::NotConfirmed, Some(NextStep::ConfirmUninstallServer)),
+            InstallError::PlaceTaken(_) => (
+                Code::ForeignHook,
+                Some(advice("move that file away, and install again")),
+            ),
+            InstallError::Unfounded => (
+                Code::NoLedger,
+                Some(advice("create and push it in a clone: git quorum init")),
+            ),
             InstallError::Repo(_) => (Code::Git, None),
         };
         match error {

@@ -75,7 +75,11 @@ pub fn judge_transaction(
 }
 
 /// Whether the ref will be what it was, as when Git packs refs or resets a branch to itself.
-fn leaves_as_is(repo: &Repo, update: &Update, current: Option<Oid>) -> Result<bool, Refusal> {
+pub(in crate::gate) fn leaves_as_is(
+    repo: &Repo,
+    update: &Update,
+    current: Option<Oid>,
+) -> Result<bool, Refusal> {
     match (update.new, current) {
         (NewValue::Object(new), current) => Ok(current == Some(new)),
         (NewValue::Symbolic, _) => Ok(false),

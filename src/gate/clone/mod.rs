@@ -13,6 +13,7 @@ mod rule;
 mod state;
 mod transaction;
 
+pub(super) use hooks::leaves_as_is;
 pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
 pub use protected_list::lines_of;
 pub use rule::allows;

@@ -50,6 +50,9 @@ pub fn run(args: HookArgs) -> CommandResult {
     match args.name.as_str() {
         "pre-receive" => server::pre_receive(&args.args),
         "proc-receive" => server::proc_receive(),
+        "pre-receive-alone" => server::pre_receive_alone(&args.args),
+        "forge-transaction" => server::forge_transaction(&args.args),
+        "shadow" => server::shadow(&args.args),
         // The script calls this program only in the state in which updates can be refused.
         "reference-transaction" => clone::reference_transaction(),
         "pre-merge-commit" => clone::pre_merge_commit(),

@@ -1,18 +1,31 @@
 //! The hooks of a server: reads what Git sends, and answers in the form that Git expects.
 
 use std::ffi::OsString;
-use std::io::{BufReader, BufWriter};
+use std::io::{BufReader, BufWriter, Read as _};
 use std::path::PathBuf;
 
-use crate::cli::{CommandResult, Failure, Reply, clean};
-use crate::client::Code;
+use crate::cli::{CommandResult, Failure, Reply, clean, shell};
+use crate::client::{Code, rfc3339};
 use crate::gate::after_landing::run_hooks_after;
 use crate::gate::commands::Push;
-use crate::gate::pkt_line::PacketError;
 use crate::gate::pre_receive::judge_early;
 use crate::gate::proc_receive::converse;
 use crate::gate::push::{ServerRepository, receive};
+
+use crate::gate::clone::updates;
+use crate::gate::shadow::{Arrival, observe};
+use crate::gate::single_hook::{judge_push, judge_transaction};
+use crate::id::EntryId;
 use crate::store::despite_damage;
+
+/// The variables in which forges and web servers name the pusher.
+const PUSHER: [&str; 5] = [
+    "GITEA_PUSHER_NAME",
+    "GL_USERNAME",
+    "GOGS_AUTH_USER_NAME",
+    "GL_USER",
+    "REMOTE_USER",
+];
 
 /// Answers by the exit status. People read standard error.
 ///
@@ -21,7 +34,50 @@ pub fn pre_receive(args: &[OsString]) -> CommandResult {
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     let named = args.first().and_then(|arg| arg.to_str()?.parse().ok());
     let server = server(named.or_else(parent));
-    match despite_damage(|| judge_early(&server, &push)) {
+    answer(despite_damage(|| judge_early(&server, &push)))
+}
+
+/// The whole gate of a forge. The script names the ledger.
+pub fn pre_receive_alone(args: &[OsString]) -> CommandResult {
+    let ledger = named_ledger(args)?;
+    let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
+    answer(despite_damage(|| judge_push(&server(None), ledger, &push)))
+}
+
+/// The `reference-transaction` hook of a forge.
+pub fn forge_transaction(args: &[OsString]) -> CommandResult {
+    let ledger = named_ledger(args)?;
+    let mut input = Vec::new();
+    std::io::stdin()
+        .read_to_end(&mut input)
+        .map_err(unavailable)?;
+    let prepared = updates(&input).map_err(unavailable)?;
+    answer(despite_damage(|| {
+        judge_transaction(&server(None), ledger, &prepared)
+    }))
+}
+
+/// The `pre-receive` hook in shadow mode.
+pub fn shadow(args: &[OsString]) -> CommandResult {
+    let ledger = named_ledger(args)?;
+    let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
+    let arrival = Arrival {
+        time: rfc3339(shell::context().clock.entry_time()),
+        pusher: PUSHER.iter().find_map(|name| std::env::var(name).ok()),
+    };
+    print(&despite_damage(|| {
+        observe(&server(None), ledger, &push, &arrival)
+    }));
+    Reply::new((), "")
+}
+
+fn named_ledger(args: &[OsString]) -> Result<EntryId, Failure> {
+    let ledger = args.first().and_then(|arg| arg.to_str()?.parse().ok());
+    ledger.ok_or_else(|| unavailable("the hook's script names no ledger"))
+}
+
+fn answer(judged: Result<(), Vec<String>>) -> CommandResult {
+    match judged {
         Ok(()) => Reply::new((), ""),
         Err(messages) => {
             print(&messages);
@@ -71,13 +127,18 @@ fn parent() -> Option<u32> {
     parent
 }
 
-fn unavailable(error: PacketError) -> Failure {
+fn unavailable(error: impl ToString) -> Failure {
     Failure::of_code(Code::GateUnavailable, error.to_string())
         .hint("the gate took nothing; the server's operator must look into it")
 }
 
 fn print(messages: &[String]) {
+    // GitLab's web pages show only the lines with this prefix.
+    let is_for_web = std::env::var_os("GL_PROTOCOL").is_some_and(|protocol| protocol == "web");
+    let prefix = if is_for_web { "GL-HOOK-ERR: " } else { "" };
     for text in messages {
-        eprintln!("{}", clean(text));
+        for line in clean(text).lines() {
+            eprintln!("{prefix}{line}");
+        }
     }
 }

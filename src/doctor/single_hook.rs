@@ -1,0 +1,183 @@
+//! Examines what only a gate in `pre-receive` alone has: its script, its forge, and shadow mode.
+
+use std::path::Path;
+
+use tempfile::TempDir;
+
+use super::attempt::{Attempt, AttemptOutcome, TestPush};
+use super::findings::{Finding, Findings, Status, Weight, Wording};
+use crate::gate::shadow::log_path;
+use crate::id::Oid;
+use crate::install::{Forge, SingleHook, lost_program};
+use crate::ledger::LedgerRefs;
+use crate::quote::shell_path;
+use crate::repo::{Expect, RefEdit, Repo, RepoError, is_executable};
+
+pub(super) const INSTALL: &str = "git quorum install --server";
+
+/// A push that every gate refuses, and that does no harm where none runs.
+pub const TRIAL_PUSH: &str = "git push origin HEAD:refs/quorum/trial";
+
+/// How many lines of the shadow log are shown.
+const SHOWN: usize = 10;
+
+/// A folder of hooks with a copy of one hook.
+pub(super) struct LoneHook(TempDir);
+
+impl LoneHook {
+    /// Returns `None` if the hook cannot be copied.
+    pub(super) fn copy(hook: &Path, event: &str) -> Option<Self> {
+        let folder = tempfile::tempdir().ok()?;
+        std::fs::copy(hook, folder.path().join(event)).ok()?;
+        Some(Self(folder))
+    }
+
+    /// Returns the command that receives a push with no other hook.
+    pub(super) fn receive_pack(&self) -> String {
+        format!(
+            "git -c core.hooksPath={} receive-pack",
+            shell_path(self.0.path())
+        )
+    }
+}
+
+/// Copies the gate's script for attempts. A forge's own hooks refuse a push that does not come
+/// through the forge.
+pub(super) fn lone_script(
+    repo: &Repo,
+    gate: &SingleHook,
+    findings: &mut Findings,
+) -> Option<LoneHook> {
+    let lone = LoneHook::copy(&gate.path(repo.git_dir()), "pre-receive");
+    if lone.is_none() {
+        findings.not_tested(
+            "pre-receive",
+            "the script could not be copied, so it was not tested",
+            "let TMPDIR name a writable folder",
+        );
+    }
+    lone
+}
+
+/// Tries one push that the gate must refuse. Returns the finding if it was not refused.
+pub fn try_single_hook(repo: &Repo) -> Result<Option<Finding>, RepoError> {
+    let mut findings = Findings::default();
+    if let Some(gate) = SingleHook::find(repo.git_dir())
+        && let Some(lone) = lone_script(repo, &gate, &mut findings)
+    {
+        examine_script(repo, &gate, &mut findings);
+        let genesis = repo.read(&LedgerRefs::of(gate.ledger).genesis())?;
+        let trial = TestPush {
+            repo,
+            receive_pack: &lone.receive_pack(),
+            atomic: false,
+        };
+        let attempt = Attempt {
+            check: "stray-name",
+            what: "to create another name under refs/quorum/",
+            mend: INSTALL,
+        };
+        findings.should_be_refused(&attempt, &trial.send("refs/quorum/trial", genesis));
+    }
+    let mut all = findings.0.into_iter();
+    Ok(all.find(|finding| finding.weight == Weight::Needed && finding.status != Status::Proven))
+}
+
+/// Examines the script, and whether something runs it.
+pub(super) fn examine_script(repo: &Repo, gate: &SingleHook, findings: &mut Findings) {
+    let hook = gate.path(repo.git_dir());
+    let mend = if gate.shadow {
+        "git quorum install --server --shadow"
+    } else {
+        INSTALL
+    };
+    let wording = Wording {
+        holds: "the gate is in pre-receive alone, and its script is executable",
+        missing: "the gate's script is not executable, so every push gets past it",
+    };
+    findings.judge(
+        "pre-receive",
+        Weight::Needed,
+        is_executable(&hook),
+        wording,
+        mend,
+    );
+    let wording = Wording {
+        holds: "the program that the hook calls is there",
+        missing: "the program that the hook calls is not there",
+    };
+    findings.judge(
+        "program",
+        Weight::Needed,
+        lost_program(&hook).is_none(),
+        wording,
+        mend,
+    );
+    if gate.forge.is_some_and(Forge::uses_own_hooks) {
+        let wording = Wording {
+            holds: "the forge's own pre-receive, which starts the gate, is executable",
+            missing: "the forge's own pre-receive is missing or not executable, so nothing starts the gate",
+        };
+        let runs = is_executable(&repo.git_dir().join("hooks/pre-receive"));
+        let rewrite = "let the forge write its hooks again, in its site administration";
+        findings.judge("forge-hook", Weight::Needed, runs, wording, rewrite);
+    }
+    if gate.shadow {
+        return report_shadow(repo, findings);
+    }
+    let found = "only a push through the forge shows that the forge runs the gate".to_owned();
+    let trial = format!("in a clone, this must be refused: {TRIAL_PUSH}");
+    findings.add(
+        "through-forge",
+        Weight::Advised,
+        Status::NotTestable,
+        found,
+        &trial,
+    );
+}
+
+fn report_shadow(repo: &Repo, findings: &mut Findings) {
+    let path = log_path(repo);
+    let (log, count) = match std::fs::read_to_string(&path) {
+        Ok(log) => {
+            let count = log.lines().count().to_string();
+            (log, count)
+        }
+        Err(_) if !path.exists() => (String::new(), "0".to_owned()),
+        Err(error) => (String::new(), error.to_string()),
+    };
+    let found = format!(
+        "the gate is in shadow mode and refuses nothing; refusals recorded in {}: {count}",
+        path.display()
+    );
+    findings.add("shadow", Weight::Needed, Status::Missing, found, INSTALL);
+    for line in log.lines().rev().take(SHOWN) {
+        let found = format!("would have refused: {}", line.replace('\t', " "));
+        findings.add(
+            "shadow-refusal",
+            Weight::Advised,
+            Status::Missing,
+            found,
+            "",
+        );
+    }
+}
+
+/// Tries to move a protected ref without a push, as a forge does. The transaction is only prepared.
+pub(super) fn try_without_push(repo: &Repo, name: &str, stray: Oid, findings: &mut Findings) {
+    let edit = RefEdit {
+        name: name.to_owned(),
+        old: Expect::Any,
+        new: Some(stray),
+    };
+    let outcome = match repo.hold(&[edit]) {
+        Ok(_) => AttemptOutcome::LetThrough,
+        Err(error) => AttemptOutcome::of_refusal(&error.to_string()),
+    };
+    let attempt = Attempt {
+        check: "without-push",
+        what: &format!("to move {name} without a push"),
+        mend: "move away any hooks/reference-transaction of others, then: git quorum install --server",
+    };
+    findings.should_be_refused(&attempt, &outcome);
+}
