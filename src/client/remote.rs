@@ -187,6 +187,16 @@ impl PushReply {
         self.error(Code::Refused, &format!("{remote} refused the push"))
     }
 
+    /// The remote refuses a decided move. A gate says what helps, and a host's own rule does not.
+    pub fn landing_refused(self, remote: &str) -> Error {
+        if self.lines.iter().any(|line| line.contains(": refused [")) {
+            return self.refused(remote);
+        }
+        let advice = "the decision stays, and an account that may push there must land it; with a \
+                      landing account, set: git config quorum.landingAccount true";
+        self.refused(remote).next(NextStep::Do(advice.to_owned()))
+    }
+
     fn error(self, code: Code, what: &str) -> Error {
         let message = format!("{what}{}", self.explanation());
         Error::new(code, message)

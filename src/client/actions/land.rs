@@ -124,7 +124,7 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
                 last = PushReply::new(reasons, lines);
                 // Each host has its own words for a lost race, so the refs must show it.
                 if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
-                    return Err(last.refused(participant.remote_name()));
+                    return Err(last.landing_refused(participant.remote_name()));
                 }
             }
             outcome @ (PushOutcome::Done | PushOutcome::Elsewhere(_)) => {

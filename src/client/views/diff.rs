@@ -102,7 +102,8 @@ pub(in crate::client) fn step_after_look(
     session: &Session,
     id: EntryId,
 ) -> Result<Option<NextStep>> {
-    let usual = next_for(&session.view(id)?, session.member()?.as_ref());
+    let usual = next_for(&session.view(id)?, session.member()?.as_ref())
+        .filter(|step| session.can_take(step));
     if matches!(usual, Some(NextStep::Review(_))) {
         let name = session.change_id(id).short();
         return Ok(Some(NextStep::Do(format!(
