@@ -550,7 +550,12 @@ impl World {
         let (tally, who) = (&seat.tally, name(member));
         let charter = tally.charter_in_force();
         tally.dag().charter(charter)?.charter.member(&who)?;
-        if tally.upgrade_needed().is_some() {
+        // A seat builds on all that it has. A tool would not have admitted an entry of a later version.
+        let dag = tally.dag();
+        let has_later = dag
+            .entries()
+            .any(|(_, entry)| dag.version(entry.charter) > dag.version(charter));
+        if has_later || tally.upgrade_needed().is_some() {
             return None;
         }
         let mut draft = Draft::new(tally, &who, charter, &above_all(tally.dag(), &who));

@@ -308,6 +308,9 @@ fn lanes() -> Vec<Vec<u8>> {
             &[proposed(0), changed(3, variation), honest(4)].concat(),
         ));
     }
+    // The liar writes under its own upgrade, which is not decided.
+    let early = vec![op(3, 0, &[(CHARTER, UPGRADE)]), op(3 | 5 << 5, 0, &[])];
+    seeds.push(build([3, 0x08, 0, 0], &[early, honest(3)].concat()));
     let branch = |member: u8, back: u8| {
         let entry = op(
             member | 3 << 3,
