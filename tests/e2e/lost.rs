@@ -227,7 +227,7 @@ fn a_renewed_change_is_found_by_its_old_id_and_is_not_withdrawn_for_itself() {
     assert_eq!(id(&bob.ok(&["status", short])), renewal);
     assert_eq!(bob.state(short), "open");
     assert_eq!(bob.ok(&["show", short])["proposal"]["id"], json!(renewal));
-    assert!(bob.run(&["why", short]).out.starts_with(&renewal[..12]));
+    assert!(bob.run(&["why", short]).out.starts_with(short));
 
     for id in [short, &renewal] {
         let again = bob.ok(&["propose", &commit, "--merge", "--replaces", id]);

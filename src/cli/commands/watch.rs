@@ -18,7 +18,7 @@ use crate::{interrupt, quote};
 
 /// Exchange entries and vote again and again, and print what happens.
 ///
-/// One line for each new proposal, review, decision and landing, and for each proposal of yours
+/// One line for each proposal, review, comment, question, decision and landing, and for your work
 /// that lost. With --json, each line is an envelope. The command casts the votes that are due, and
 /// never judges a proposal. If the remote cannot be reached, it says so once and tries again.
 /// SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the background of a
@@ -131,12 +131,12 @@ fn event_text(event: &Event) -> String {
         EventKind::Decided => format!("decided: {title}"),
         EventKind::Landed => format!("landed: {title}"),
         EventKind::Contained => format!("contained in its ref already: {title}"),
-        EventKind::Lost if !event.conflicts.is_empty() => format!(
-            "your proposal conflicts in {}: {title}; `git quorum next` says more",
-            quote::paths(&event.conflicts)
-        ),
         EventKind::Lost => {
-            format!("your proposal is {reason}: {title}; `git quorum next` says more")
+            let what = event
+                .obstacle
+                .clone()
+                .unwrap_or_else(|| format!("is {reason}"));
+            format!("your proposal {what}: {title}; `git quorum next` says more")
         }
         EventKind::Failed => format!("failed, and is tried again: {}", quote::continued(reason)),
         EventKind::Recovered => "works again".to_owned(),

@@ -59,10 +59,9 @@ pub struct Event {
     pub member: Option<MemberName>,
     /// Why it happened. Empty if the kind says everything.
     pub reason: String,
-    /// The files that conflict, if the member's own proposal is lost.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
-    pub conflicts: Vec<String>,
+    /// What stops the member's own lost proposal, such as the lines that conflict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<String>,
 }
 
 /// A kind of event.
@@ -396,7 +395,7 @@ fn explain(session: &Session, event: &mut Event, watching: Option<&MemberName>) 
         (EventKind::Lost, Some(id), Some(author)) => {
             let all = session.lost_proposals(author, usize::MAX)?.shown;
             if let Some(lost) = all.into_iter().find(|lost| lost.change_id == id) {
-                event.conflicts = lost.conflicts;
+                event.obstacle = lost.obstacle();
             }
         }
         _ => {}
@@ -416,7 +415,7 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
             title: asked.title.clone(),
             member: session.asker(id).cloned(),
             reason: String::new(),
-            conflicts: Vec::new(),
+            obstacle: None,
         };
         events.insert(id, event);
     }
@@ -432,7 +431,7 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
                 title: tally.content(proposal).title().to_owned(),
                 member: Some(comment.entry.member.clone()),
                 reason: comment.start,
-                conflicts: Vec::new(),
+                obstacle: None,
             };
             events.insert(comment.entry.id, event);
         }
@@ -448,7 +447,7 @@ fn events_of(old: Option<&ProposalView>, new: &ProposalView, is_own: bool) -> Ve
         change_id: Some(new.change_id),
         title: new.title.clone(),
         member: member.cloned(),
-        conflicts: Vec::new(),
+        obstacle: None,
         reason,
     };
     let mut events = Vec::new();
@@ -510,7 +509,7 @@ impl Event {
             change_id: None,
             title: String::new(),
             member: None,
-            conflicts: Vec::new(),
+            obstacle: None,
             reason,
         }
     }

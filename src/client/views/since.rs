@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::diff::step_after_look;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
@@ -84,7 +85,8 @@ pub fn since(session: &Session, typed: &str, since: &str) -> Result<Answer<Since
         files: Bounded::first(files, SHOWN),
         difference,
     };
-    Ok(Answer::yes(view).notes(session.notes.clone()))
+    let next = step_after_look(session, session.latest_version(new))?;
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
 
 /// The value that the newer proposal starts from, if the ref has moved forward to it since the older
