@@ -2,6 +2,7 @@
 //! command carries it to the latest decision, or its author must propose it again.
 
 use super::error::Error;
+use super::remembered::Claim;
 use super::session::Session;
 use crate::charter::{MemberName, RefName};
 use crate::consensus::{Subject, Tally};
@@ -92,20 +93,32 @@ impl Session {
 
     /// Returns whether a proposal conflicts with a later decision. Then only its author can go on.
     pub(super) fn meets_a_decision(&self, id: EntryId) -> bool {
-        !self.conflicts_since(id).is_empty()
+        let tally = &self.loaded.tally;
+        let Some(slot) = tally.slot_for_renewal(id) else {
+            return false;
+        };
+        let claim = Claim::Conflicts {
+            first: tally.first_version(id),
+            base: slot.base,
+            charter: tally.charter_in_force(),
+        };
+        if let Some(known) = self.recall(claim) {
+            return known;
+        }
+        let Some(conflicts) = self.conflicts_since(id) else {
+            return false;
+        };
+        self.remember(claim, !conflicts.is_empty());
+        !conflicts.is_empty()
     }
 
-    /// Returns the files that keep a proposal from being renewed. Commits that are not here count as
-    /// free of conflicts.
-    pub(super) fn conflicts_since(&self, id: EntryId) -> Vec<FileConflict> {
+    /// Returns the files that keep a proposal from being renewed. `None` if no renewal is due, or if
+    /// commits are not here.
+    pub(super) fn conflicts_since(&self, id: EntryId) -> Option<Vec<FileConflict>> {
         let tally = &self.loaded.tally;
-        if let Some(slot) = tally.slot_for_renewal(id)
-            && let Some(first) = tally.ref_change(tally.first_version(id))
-            && let Ok(carrier) = self.carrier(slot.base)
-        {
-            return carrier.conflicts(first).unwrap_or_default();
-        }
-        Vec::new()
+        let slot = tally.slot_for_renewal(id)?;
+        let first = tally.ref_change(tally.first_version(id))?;
+        self.carrier(slot.base).ok()?.conflicts(first).ok()
     }
 
     /// Returns a requirement of the charter in force that asks a proposal for a cited answer, if the

@@ -33,6 +33,7 @@ mod note;
 pub mod owed;
 mod participant;
 mod ref_choice;
+mod remembered;
 mod remote;
 mod schema;
 mod seen;

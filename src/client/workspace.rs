@@ -18,7 +18,7 @@ use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_enc
 use crate::id::EntryId;
 use crate::ledger::{Precommit, Round, Statement};
 use crate::signer::state::SignState;
-use crate::store::{Author, Home, Lacking, NewEntry, Soundness, examine};
+use crate::store::{Author, Home, Lacking, NewEntry, Soundness};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -137,8 +137,7 @@ impl MemberClone {
         if let Some(known) = self.examined.borrow().get(&proposal) {
             return *known;
         }
-        let loaded = &self.session.loaded;
-        let found = examine(&loaded.tally, loaded.objects(), proposal);
+        let found = self.session.soundness(proposal);
         if found != Soundness::Unknown {
             self.examined.borrow_mut().insert(proposal, found);
         }

@@ -20,7 +20,8 @@ use super::workspace::{MemberClone, Workspace};
 use super::{Code, NextStep};
 use crate::charter::Charter;
 use crate::consensus::{
-    Admission, Discount, Draft, DueVote, Slot, Timer, TimerEvent, Waiting, own_tips, parents_for,
+    Admission, Discount, Draft, DueVote, Slot, State, Tally, Timer, TimerEvent, Waiting, own_tips,
+    parents_for,
 };
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Prevote, Round, Statement, limits};
@@ -456,27 +457,28 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         draft.add(statement).map_err(|why| would_not_count(&why))
     }
 
-    /// The renewals and batches in open slots that do not match their objects, or lack them here.
-    fn unsound(&self) -> BTreeSet<EntryId> {
-        let unreviewed = self.workspace.tally().unreviewed().into_iter();
-        unreviewed
-            .filter(|id| !self.workspace.is_sound(*id))
-            .collect()
-    }
-
-    /// The renewals and batches in open slots that are known not to match their objects.
-    fn mismatched(&self) -> BTreeSet<EntryId> {
-        let unreviewed = self.workspace.tally().unreviewed().into_iter();
-        unreviewed
-            .filter(|id| self.workspace.is_mismatched(*id))
-            .collect()
+    /// Returns the renewals and batches in open slots that are not known to match their objects, and
+    /// those of them for which prevotes of others are no substitute.
+    ///
+    /// Merges take time. So a proposal that can get no vote in `tally` is in both sets, unexamined.
+    fn doubted(&self, tally: &Tally) -> (BTreeSet<EntryId>, BTreeSet<EntryId>) {
+        let (mut unsound, mut mismatched) = (BTreeSet::new(), BTreeSet::new());
+        for id in self.workspace.tally().unreviewed() {
+            if tally.state(id) != Some(State::Approved) || self.workspace.is_mismatched(id) {
+                mismatched.insert(id);
+                unsound.insert(id);
+            } else if !self.workspace.is_sound(id) {
+                unsound.insert(id);
+            }
+        }
+        (unsound, mismatched)
     }
 
     /// Whether the member would vote for one of the proposals in a slot.
     pub fn is_under_vote(&self, slot: &Slot) -> bool {
         let tally = self.workspace.tally();
-        let mismatched = self.mismatched();
-        let accepted = tally.under_vote(slot, self.member(), &self.unsound());
+        let (unsound, mismatched) = self.doubted(tally);
+        let accepted = tally.under_vote(slot, self.member(), &unsound);
         accepted
             .iter()
             .any(|id| !tally.is_refuted(*id, &mismatched))
@@ -546,8 +548,9 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     fn add_due_votes(&mut self, draft: &mut Draft, charter: EntryId) -> Result<bool> {
         let now = self.clock.now();
         self.timers.not_after(now);
-        draft.distrust(self.unsound());
-        draft.refute(self.mismatched());
+        let (unsound, mismatched) = self.doubted(draft.tally());
+        draft.distrust(unsound);
+        draft.refute(mismatched);
         let must_relay = loop {
             let Some(node) = draft.tally().dag().charter(charter) else {
                 return Err(Error::internal("The charter in force is not known."));

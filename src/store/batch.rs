@@ -21,8 +21,21 @@ pub struct MergedParts {
 /// Returns which candidates a batch has room for, sorted. An earlier candidate goes before a later
 /// one. Leaves out those whose commits are not here.
 pub fn fitting_parts(
+    carrier: Carrier<'_>,
+    candidates: &[EntryId],
+) -> Result<Vec<EntryId>, RepoError> {
+    first_fitting(carrier, candidates, limits::PARTS)
+}
+
+/// Returns whether [`fitting_parts`] finds enough parts for a batch. Stops at the second one.
+pub fn can_form_batch(carrier: Carrier<'_>, candidates: &[EntryId]) -> Result<bool, RepoError> {
+    Ok(first_fitting(carrier, candidates, 2)?.len() == 2)
+}
+
+fn first_fitting(
     mut carrier: Carrier<'_>,
     candidates: &[EntryId],
+    most: usize,
 ) -> Result<Vec<EntryId>, RepoError> {
     let Carrier { tally, objects, .. } = carrier;
     let mut fitting = Vec::new();
@@ -34,7 +47,7 @@ pub fn fitting_parts(
             Some(to) => objects.contains(to)?,
             None => false,
         };
-        if is_here && fitting.len() < limits::PARTS && carrier.take(change)? {
+        if is_here && fitting.len() < most && carrier.take(change)? {
             fitting.push(*id);
         }
     }

@@ -81,6 +81,11 @@ impl<'a> Carrier<'a> {
         self.merger.budget
     }
 
+    /// Returns the bytes that the merges of the carried changes have cost.
+    pub fn cost(&self) -> usize {
+        self.cost
+    }
+
     /// Returns why a change cannot be carried. The list is empty if it can.
     pub fn conflicts(mut self, change: &RefProposal) -> Result<Vec<FileConflict>, RepoError> {
         Ok(self.plan(change)?.conflicts)

@@ -37,7 +37,7 @@ mod upgrade;
 mod walk;
 
 pub use append::{AppendError, Author, Home, Lacking, NewEntry};
-pub use batch::{MergedParts, fitting_parts, merge_parts, merged_paths};
+pub use batch::{MergedParts, can_form_batch, fitting_parts, merge_parts, merged_paths};
 pub use binding::{
     Binding, BindingError, BoundField, ProposedMove, check_binding, check_binding_within,
     compute_binding,

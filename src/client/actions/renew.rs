@@ -11,7 +11,11 @@ use crate::client::writer::Writer;
 use crate::consensus::Slot;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::store::{fitting_parts, merge_parts};
+use crate::store::{can_form_batch, fitting_parts, merge_parts};
+
+/// Renewals are pushed as soon as their merges cost this many bytes. A gate limits what all merges of
+/// one push cost.
+const PUSH_AT_COST: usize = 1 << 20;
 
 /// Casts the votes that are due, carries over what waits, and pushes. Returns the batches that the
 /// member made, and the renewals of its own proposals.
@@ -36,8 +40,17 @@ pub(super) fn carry_over(writer: &mut Writer) -> Result<Vec<EntryId>> {
             Batch::Needless => {}
         }
     }
+    let mut unpushed_cost = 0;
     for id in own_proposals(writer) {
-        renewed.extend(renew(writer, id, &awaited)?);
+        let Some((renewal, cost)) = renew(writer, id, &mut awaited)? else {
+            continue;
+        };
+        renewed.push(renewal);
+        unpushed_cost += cost;
+        if unpushed_cost >= PUSH_AT_COST {
+            writer.finish(&[])?;
+            unpushed_cost = 0;
+        }
     }
     if !renewed.is_empty() {
         writer.finish(&[])?;
@@ -77,8 +90,7 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
     let Some((name, from)) = value_to_build_on(writer, slot)? else {
         return Ok(Batch::Needless);
     };
-    let fitting = fitting_parts(writer.session().carrier(slot.base)?, &candidates)?;
-    if fitting.len() < 2 {
+    if !can_form_batch(writer.session().carrier(slot.base)?, &candidates)? {
         return Ok(Batch::Needless);
     }
     if !writer.is_turn_for_batch(slot)? {
@@ -89,6 +101,7 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
             Batch::Awaited
         });
     }
+    let fitting = fitting_parts(writer.session().carrier(slot.base)?, &candidates)?;
     let Some(merged) = merge_parts(writer.session().carrier(slot.base)?, from, &fitting)? else {
         return Ok(Batch::Needless);
     };
@@ -104,7 +117,12 @@ fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
         carries: merged.parts,
     };
     let batch = bind(writer, wanted)?;
-    append_proposal(writer, batch, None).map(Batch::Made)
+    let id = append_proposal(writer, batch, None)?;
+    // Its merges can use up the gate's limit for one push.
+    if !writer.session().charter()?.1.workflow().lines.is_empty() {
+        writer.finish(&[])?;
+    }
+    Ok(Batch::Made(id))
 }
 
 /// Whether a proposal in the slot is under vote, or holds the slot while its checks run.
@@ -130,17 +148,23 @@ fn value_to_build_on(writer: &Writer, slot: &Slot) -> Result<Option<(RefName, Oi
 }
 
 /// Renews a proposal, if it is its turn and it has no conflict with what changed since. `awaited`
-/// are the slots for which another member makes a batch.
+/// are the slots for which another member makes a batch, and those that were found taken. Returns
+/// the renewal, and the cost of its merges.
 ///
 /// `Session::proposal_state` tells the author when no command will renew a proposal. So each
 /// condition here has its counterpart there.
-fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<Option<EntryId>> {
+fn renew(
+    writer: &mut Writer,
+    id: EntryId,
+    awaited: &mut BTreeSet<Slot>,
+) -> Result<Option<(EntryId, usize)>> {
     let tally = &writer.session().loaded.tally;
     let Some(slot) = tally.slot_for_renewal(id) else {
         return Ok(None);
     };
     // Two reviewed proposals in one slot would split the votes, so the second one waits.
     if tally.is_reviewed(id) && (awaited.contains(&slot) || is_taken(writer, &slot)?) {
+        awaited.insert(slot);
         return Ok(None);
     }
     let session = writer.session();
@@ -155,12 +179,14 @@ fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<O
         Some(change) => objects.contains(change)?,
         None => false,
     };
-    if !is_here || session.lacks_answer_for(id).is_some() {
+    if !is_here || session.lacks_answer_for(id).is_some() || session.meets_a_decision(id) {
         return Ok(None);
     }
-    let Some(merged) = session.carrier(slot.base)?.store(id, from)? else {
+    let mut carrier = session.carrier(slot.base)?;
+    let Some(merged) = carrier.store(id, from)? else {
         return Ok(None);
     };
+    let cost = carrier.cost();
     let wanted = Wanted {
         name: first.name.clone(),
         base: slot.base,
@@ -177,5 +203,5 @@ fn renew(writer: &mut Writer, id: EntryId, awaited: &BTreeSet<Slot>) -> Result<O
         change: first.change,
         ..bind(writer, wanted)?
     };
-    append_proposal(writer, renewal, None).map(Some)
+    Ok(Some((append_proposal(writer, renewal, None)?, cost)))
 }

@@ -20,6 +20,7 @@ use crate::client::note::Note;
 use crate::client::owed::record_owed;
 use crate::client::participant::Participant;
 use crate::client::session::Session;
+use crate::client::views::lost::LostProposal;
 use crate::client::views::proposal::{ProposalState, ProposalView};
 use crate::client::watch_mark::{Duty, mark_watching};
 use crate::client::{Code, Context, Identity, Retry, WriteOptions};
@@ -371,8 +372,14 @@ fn events_between(
         let is_own = member == Some(&proposal.proposer);
         events.extend(events_of(before.open.get(&id), proposal, is_own));
     }
+    let lost = match member {
+        Some(author) if events.iter().any(|event| event.kind == EventKind::Lost) => {
+            session.lost_proposals(author, usize::MAX)?.shown
+        }
+        _ => Vec::new(),
+    };
     for event in &mut events {
-        explain(session, event, member)?;
+        explain(session, event, &lost);
     }
     for (entry, event) in &now.remarks {
         if !before.remarks.contains_key(entry) {
@@ -383,24 +390,18 @@ fn events_between(
 }
 
 /// Adds the reason to a rejection, and the conflicts to a loss of the watching member.
-fn explain(session: &Session, event: &mut Event, watching: Option<&MemberName>) -> Result<()> {
-    match (
-        event.kind,
-        event.change_id,
-        event.member.as_ref().or(watching),
-    ) {
+fn explain(session: &Session, event: &mut Event, lost: &[LostProposal]) {
+    match (event.kind, event.change_id, event.member.as_ref()) {
         (EventKind::Rejected, Some(id), Some(reviewer)) => {
             event.reason = session.review_reason(id, reviewer).unwrap_or_default();
         }
-        (EventKind::Lost, Some(id), Some(author)) => {
-            let all = session.lost_proposals(author, usize::MAX)?.shown;
-            if let Some(lost) = all.into_iter().find(|lost| lost.change_id == id) {
-                event.obstacle = lost.obstacle();
+        (EventKind::Lost, Some(id), _) => {
+            if let Some(own) = lost.iter().find(|own| own.change_id == id) {
+                event.obstacle = own.obstacle();
             }
         }
         _ => {}
     }
-    Ok(())
 }
 
 /// Returns an event for each question and comment, by entry.

@@ -211,7 +211,7 @@ impl Session {
 
     fn conflicting_lines(&self, id: EntryId) -> Option<Bounded<ConflictingLines>> {
         let mut places = Vec::new();
-        for file in self.conflicts_since(id) {
+        for file in self.conflicts_since(id)? {
             for piece in file.pieces {
                 places.push(ConflictingLines {
                     path: String::from_utf8_lossy(&file.path).into_owned(),

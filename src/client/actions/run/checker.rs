@@ -19,7 +19,7 @@ use crate::consensus::{Slot, State};
 use crate::id::EntryId;
 use crate::ledger::CheckReport;
 use crate::quote;
-use crate::store::check_binding;
+use crate::store::{Soundness, check_binding};
 
 /// When a check without a result is tried again, in milliseconds.
 const RETRY_AFTER: i64 = 600_000;
@@ -232,7 +232,14 @@ impl Checker {
             .ref_change(change.base)
             .is_some_and(|base| base.to == change.from)
             || session.ref_value(change.name.as_str())? == change.from;
-        let is_bound = builds_on_ref && check_binding(tally, session.loaded.objects(), id).is_ok();
+        if !builds_on_ref {
+            return Ok(false);
+        }
+        let is_bound = if change.is_renewal_or_batch() {
+            session.soundness(id) == Soundness::Sound
+        } else {
+            check_binding(tally, session.loaded.objects(), id).is_ok()
+        };
         if is_bound {
             self.bound.insert(id);
         }
