@@ -144,7 +144,12 @@ format!("A change loses its approvals when another one changes the same file fir
 }
 Note::NoRunner => { "Proposed code runs as your user, and can read your keys. To run it in a container, set \
              quorum.runner: git quorum try --help".to_owned() }
-Note::NeedsGate => {
+Note::OneUser => {
+            "One user of the operating system is one fault domain: each of its programs can sign \
+             with all of these keys. docs/agents.md says how to separate the members."
+                .to_owned()
+        }
+        Note::NeedsGate => {
             "Nothing is protected before the server has the gate. Its operator runs in the server's \
              repository: git quorum install --server"
                 .to_owned()

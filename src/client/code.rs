@@ -223,6 +223,7 @@ codes! {
     Unpinned "UNPINNED" Unverified Never "Everything is consistent, but the expected ledger id is not configured. So this may be another ledger.";
     Unreachable "UNREACHABLE" Conflict Later "The remote could not be reached.";
     UnsafeRepository "UNSAFE_REPOSITORY" Failed Never "Git refuses to open the repository, because of `safe.directory` or `safe.bareRepository`.";
+    UnsavedWork "UNSAVED_WORK" No Never "The worktree has files that may be in no commit, so it was not deleted.";
     UpgradeNeeded "UPGRADE_NEEDED" Unverified Never "The ledger uses a newer format version than this program knows.";
     Usage "USAGE" Usage Never "The command line is wrong.";
     VerificationFailed "VERIFICATION_FAILED" Unverified Never "No decision backs the value of a protected ref, or a decision is not valid.";

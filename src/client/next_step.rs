@@ -188,6 +188,17 @@ pub enum NextStep {
     /// Name the place where this member's key file is now. If the key is lost, another member
     /// proposes a new one.
     FindKey(MemberName),
+    /// Read what an agent must know, in the folder of a member.
+    Prime(PathBuf),
+    /// Wait for the decision to remove a member, and then delete what the member leaves behind.
+    FinishRemoval {
+        /// The member.
+        member: MemberName,
+        /// The proposal that removes it.
+        proposal: EntryId,
+    },
+    /// Save or delete the files of this working tree that are in no commit.
+    SaveWork(PathBuf),
     /// Join or found a ledger.
     JoinOrInit,
     /// The founder tells the other members the ledger id, and each joins.

@@ -129,6 +129,8 @@ pub enum Note {
     NothingProtectedYet,
     /// A protected ref does not exist yet, so its name may be wrong.
     ProtectsMissingRef(RefName),
+    /// One user of the operating system can read the keys of all members.
+    OneUser,
     /// A ledger alone refuses no push. The server also needs the gate.
     NeedsGate,
     /// What the installer reports.

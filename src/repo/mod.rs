@@ -21,6 +21,7 @@ mod sharing;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text;
+mod working_trees;
 
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};

@@ -10,6 +10,8 @@ mod evidence;
 mod help;
 mod import;
 mod page;
+mod plugin;
 mod stage;
 mod story;
+mod team;
 mod trial;

@@ -118,7 +118,7 @@ impl Stage {
 
     fn check_schema(&self, seat: &Seat, command: &str, args: &[&str], envelope: &Value) {
         // `charter show` and `charter propose` are two commands with data of their own.
-        let named: Vec<_> = if command == "charter" {
+        let named: Vec<_> = if matches!(command, "charter" | "team") {
             args.iter().copied().take(2).collect()
         } else {
             command.split(' ').filter(|word| !word.is_empty()).collect()

@@ -32,6 +32,7 @@ mod split;
 mod story;
 mod successor;
 mod surroundings;
+mod team;
 mod upgrade;
 mod values;
 mod why;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::world::{Run, Seat, Team, id};
+use crate::world::{Run, Seat, Team, World, id};
 
 /// Begins the lines that the texts of this test try to add. `show` has such lines.
 const FORGED: &str = "requirement docs: satisfied by dave";
@@ -118,6 +118,9 @@ const ROWS: &[&[&str]] = &[
         "--member",
         NAME,
     ],
+    &["team", "new", NAME],
+    &["team", "new", "erin", "--protect", NAME],
+    &["team", "remove", NAME],
     &["join", "--genesis", NAME],
     &["switch-ledger", NAME],
     &["keygen", "erin", "--dir", NAME],
@@ -236,6 +239,22 @@ fn no_setting_and_no_hook_begins_a_line_of_an_answer() {
         assert!(refused.err.contains(FORGED), "{refused:?}");
         assert_not_forged(&[hook], &refused);
     }
+}
+
+#[test]
+fn no_folder_of_a_team_begins_a_line_of_an_answer() {
+    let world = World::new();
+    let app = world.seat("app", world.server("server.git").to_str().unwrap());
+    app.commit("a", "a");
+    app.git(&["push", "-q", "origin", "HEAD:main"]);
+    for row in [
+        ["team", "new", "a", "--dir", NAME],
+        ["team", "new", "a", "--dir", TITLE],
+    ] {
+        assert_not_forged(&row, &app.run(&row));
+    }
+    // The first folder is refused, and does not keep the second one from being made.
+    assert!(app.dir.join(TITLE).join("a").exists());
 }
 
 #[test]

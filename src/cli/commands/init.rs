@@ -252,7 +252,7 @@ fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
     Ok(member)
 }
 
-fn text(founded: &Founded) -> Text {
+pub(super) fn text(founded: &Founded) -> Text {
     let protect: Vec<_> = founded.protect.iter().map(|p| p.as_str()).collect();
     let pushed = match &founded.pushed_to {
         Some(remote) => format!("pushed to {}", quote::line(remote)),

@@ -41,6 +41,7 @@ mod show;
 mod status;
 mod switch_ledger;
 mod sync;
+mod team;
 mod trial;
 mod uninstall;
 mod verify;
@@ -103,6 +104,7 @@ command_table! {
     CheckCertificate(check_certificate::CheckCertificateArgs) "check-certificate" in Evidence;
     AllowedSigners(allowed_signers::AllowedSignersArgs) "allowed-signers" in Evidence;
 
+    Team(team::TeamArgs) "team" in SetUp;
     Keygen(keygen::KeygenArgs) "keygen" in SetUp;
     Init(init::InitArgs) "init" in SetUp;
     Join(join::JoinArgs) "join" in SetUp;

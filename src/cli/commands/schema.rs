@@ -140,7 +140,7 @@ mod tests {
                 without.push(command.path);
             }
         }
-        assert_eq!(without, ["charter", "man", "completions", "hook"]);
+        assert_eq!(without, ["team", "charter", "man", "completions", "hook"]);
     }
 
     #[test]

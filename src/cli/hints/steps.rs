@@ -225,6 +225,23 @@ pub fn step(next: &NextStep) -> Hint {
             ),
             format!("git quorum join --as {member} --key FILE"),
         ),
+        NextStep::Prime(folder) => {
+            Hint::command(format!("git -C {} quorum prime", shell_path(folder)))
+        }
+        NextStep::FinishRemoval { member, proposal } => Hint::both(
+            format!(
+                "the members judge and vote in their folders: git quorum next --wait\nafter the \
+                 decision: git quorum team remove {member}"
+            ),
+            format!("{}; git quorum team remove {member}", wait_for(proposal)),
+        ),
+        NextStep::SaveWork(folder) => {
+            let command = format!("git -C {} status --ignored", shell_path(folder));
+            Hint::both(
+                format!("commit, move or delete them, and run it again; to see them: {command}"),
+                command,
+            )
+        }
         NextStep::JoinOrInit => Hint::both(
             "`git quorum join --as NAME --key FILE` takes part in the remote's ledger; `git quorum init -h` says how to found one",
             "git quorum join --as NAME --key FILE",

@@ -83,7 +83,13 @@ fn steps() -> Vec<NextStep> {
         N::JoinGenesis(None) => Some(N::Join),
         N::Join => Some(N::JoinAs("dave".parse().unwrap())),
         N::JoinAs(_) => Some(N::FindKey("dave".parse().unwrap())),
-        N::FindKey(_) => Some(N::JoinOrInit),
+        N::FindKey(_) => Some(N::Prime(path())),
+        N::Prime(_) => Some(N::FinishRemoval {
+            member: "dave".parse().unwrap(),
+            proposal: id,
+        }),
+        N::FinishRemoval { .. } => Some(N::SaveWork(path())),
+        N::SaveWork(_) => Some(N::JoinOrInit),
         N::JoinOrInit => Some(N::TellMembers(id)),
         N::TellMembers(_) => Some(N::Succeed {
             ledger: id,

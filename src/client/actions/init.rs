@@ -67,6 +67,21 @@ pub struct Founded {
 /// Founds a ledger, pins it, remembers the founder and its key, and pushes. Continues a run that
 /// was interrupted: it signs no second genesis.
 pub fn init(repo: &Repo, context: &Context, request: &Init) -> Result<Answer<Founded>> {
+    let membership = Membership {
+        member: &request.founder,
+        key: Some(&request.key),
+        agent: request.agent,
+    };
+    init_as(repo, context, request, Some(membership))
+}
+
+/// The same as [`init`]. Without a membership, the working tree gets no member.
+pub(super) fn init_as(
+    repo: &Repo,
+    context: &Context,
+    request: &Init,
+    membership: Option<Membership<'_>>,
+) -> Result<Answer<Founded>> {
     // Asked first, so that nothing is founded that cannot be published.
     let remote = if request.local {
         None
@@ -91,12 +106,7 @@ pub fn init(repo: &Repo, context: &Context, request: &Init) -> Result<Answer<Fou
             return Err(Error::new(Code::LedgerExists, message).next(NextStep::Join));
         }
     };
-    let membership = Membership {
-        member: &request.founder,
-        key: Some(&request.key),
-        agent: request.agent,
-    };
-    remember(repo, ledger, Some(membership))?;
+    remember(repo, ledger, membership)?;
     let pushed = remote.as_deref().map(|to| publish(repo, ledger, to));
     pushed.transpose().map_err(|mut error| {
         error.message = format!(
@@ -230,7 +240,7 @@ fn is_founded_so(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
 
 /// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.
 /// A remote that is away says nothing: then the ledger is pushed later.
-fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
+pub(super) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
     let Ok(refs) = repo.ls_remote(remote, &["refs/quorum/*"]) else {
         return Ok(());
     };

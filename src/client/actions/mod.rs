@@ -23,6 +23,7 @@ pub mod review;
 pub mod run;
 pub mod succeed;
 pub mod sync;
+pub mod team;
 pub mod upgrade;
 pub mod watch;
 mod withdrawn;

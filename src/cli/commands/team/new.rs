@@ -1,0 +1,81 @@
+//! `git quorum team new`: makes keys, a ledger, and a folder for each member.
+
+use std::path::PathBuf;
+
+use crate::cli::commands::init;
+use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, shell};
+use crate::client::actions::team::{NewTeam, Team, new_team};
+use crate::client::charter_workflow::{parse_names, parse_paths};
+use crate::quote;
+
+/// Make keys, a ledger, and a worktree for each member.
+///
+/// Run it in a clone. The keys go to the folder of the sign state, and have no passphrase. After a
+/// failure, run the same command again: it keeps what is made.
+#[derive(Debug, clap::Args)]
+pub struct NewArgs {
+    /// The members. With four, one may be faulty.
+    #[arg(value_name = "NAME", required = true)]
+    names: Vec<String>,
+    /// Make clones instead of worktrees, for containers.
+    #[arg(long)]
+    clones: bool,
+    /// Put each member into DIR/NAME [default: CLONE-NAME, beside this clone].
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// The branch to protect [default: the remote's default branch, or the current one].
+    #[arg(long, value_name = "BRANCH")]
+    protect: Option<String>,
+    /// Ask for a check `tests` with this shell command. Members run it for each other.
+    #[arg(long, value_name = "COMMAND")]
+    check: Option<String>,
+    /// Paths whose changes keep their approvals when lines are merged and the tests pass, as in
+    /// .gitignore. Repeat for each.
+    #[arg(long, value_name = "PATTERN", requires = "check")]
+    lines: Vec<String>,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum team new alice bob carol dave --check 'make test' --lines /src/",
+        "Four agents that test each other's changes.",
+    ),
+    (
+        "git quorum team new alice bob carol dave --clones --dir ../team",
+        "A clone for each container.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Team>();
+
+pub fn run(args: NewArgs) -> CommandResult {
+    let request = NewTeam {
+        names: parse_names(&args.names)?,
+        protect: args.protect,
+        check: args.check,
+        lines: parse_paths(&args.lines)?,
+        parent: args.dir.as_deref().map(shell::absolute).transpose()?,
+        clones: args.clones,
+        nonce: shell::new_nonce()?,
+    };
+    let team = new_team(&shell::open_repo()?, &shell::context(), &request)?;
+    reply(team, text, never)
+}
+
+fn text(team: &Team) -> Text {
+    let checks = if team.checks { " --checks" } else { "" };
+    let mut lines = vec![
+        init::text(&team.founded),
+        format!("keys in {}", quote::path(&team.keys)).into(),
+        "keep one command running for each member:".into(),
+    ];
+    for member in &team.members {
+        let folder = quote::shell_path(&member.folder);
+        lines.push(format!("  git -C {folder} quorum watch --land{checks}").into());
+    }
+    lines.push("then start an agent in each folder; its first command is `prime`:".into());
+    Text::lines(lines)
+}

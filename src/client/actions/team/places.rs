@@ -1,0 +1,36 @@
+//! The settings in which the founding clone records the keys and folders of its team.
+
+use std::path::{Path, PathBuf};
+
+use crate::charter::MemberName;
+use crate::client::error::{Result, path_setting};
+use crate::repo::Repo;
+
+const KEYS: &str = "quorum.team.keys";
+
+fn folder_setting(member: &MemberName) -> String {
+    format!("quorum.team.{member}.folder")
+}
+
+/// Returns the folder of the keys. Returns `None` if this clone has made no team.
+pub(super) fn keys(repo: &Repo) -> Result<Option<PathBuf>> {
+    Ok(repo.local_config(KEYS)?.map(PathBuf::from))
+}
+
+pub(super) fn record_keys(repo: &Repo, keys: &Path) -> Result<()> {
+    Ok(repo.set_config(KEYS, &path_setting(keys)?)?)
+}
+
+/// Returns the folder that was made for a member, if it still exists.
+pub(super) fn folder(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
+    let recorded = repo.local_config(&folder_setting(member))?;
+    Ok(recorded.map(PathBuf::from).filter(|path| path.exists()))
+}
+
+pub(super) fn record_folder(repo: &Repo, member: &MemberName, folder: &Path) -> Result<()> {
+    Ok(repo.set_config(&folder_setting(member), &path_setting(folder)?)?)
+}
+
+pub(super) fn forget_folder(repo: &Repo, member: &MemberName) -> Result<()> {
+    Ok(repo.unset_config(&folder_setting(member))?)
+}

@@ -1,0 +1,140 @@
+//! Adds working trees and clones beside a repository, and finds out what a removal would lose.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::process::git::{GitCommand, parse_oid};
+use super::{Repo, RepoError};
+use crate::id::Oid;
+
+/// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
+const IN_PROGRESS: [&str; 3] = ["rebase-merge", "rebase-apply", "MERGE_HEAD"];
+
+impl Repo {
+    /// Returns the short name of a remote's default branch. Returns `None` if it is not known here.
+    pub fn default_branch(&self, remote: &str) -> Result<Option<String>, RepoError> {
+        let prefix = format!("refs/remotes/{remote}/");
+        let output = self
+            .git("symbolic-ref")
+            .arg(format!("{prefix}HEAD"))
+            .output()?;
+        let target = String::from_utf8_lossy(&output.stdout);
+        Ok(target.trim_end().strip_prefix(&prefix).map(str::to_owned))
+    }
+
+    /// Opens the working tree whose top is `folder`. Returns `None` if the folder has no `.git`.
+    pub fn working_tree_at(&self, folder: &Path) -> Result<Option<Repo>, RepoError> {
+        if !folder.join(".git").exists() {
+            return Ok(None);
+        }
+        Repo::discover_with(folder, self.env.clone()).map(Some)
+    }
+
+    /// Returns whether this is a linked working tree of `other` that is not locked. Git also locks a
+    /// working tree until its first checkout is complete.
+    pub fn is_unlocked_worktree_of(&self, other: &Repo) -> bool {
+        self.is_linked_worktree()
+            && self.common_dir == other.common_dir
+            && !self.own_dir.join("locked").exists()
+    }
+
+    /// Adds a linked working tree with a detached HEAD. `folder` is absolute.
+    pub fn add_worktree(&self, folder: &Path, commit: Oid) -> Result<Repo, RepoError> {
+        self.git("worktree")
+            .args(["add", "--quiet", "--detach"])
+            .arg(folder)
+            .arg(commit.to_string())
+            .run()?;
+        Repo::discover_with(folder, self.env.clone())
+    }
+
+    /// Clones a remote of this repository, and copies the `settings` that this repository's own file
+    /// has. The clone shares no file with the remote. `folder` is absolute.
+    pub fn clone_remote(
+        &self,
+        remote: &str,
+        folder: &Path,
+        settings: &[&str],
+    ) -> Result<Repo, RepoError> {
+        let mut copied = Vec::new();
+        for key in settings {
+            if let Some(value) = self.local_config(key)? {
+                copied.push(format!("--config={key}={value}"));
+            }
+        }
+        GitCommand::new(&self.env, &self.work_dir, "clone")
+            .args(copied)
+            .args(["--quiet", "--no-local", "--origin=origin", "--"])
+            .arg(self.fetch_address(remote)?)
+            .arg(folder)
+            .run()?;
+        Repo::discover_with(folder, self.env.clone())
+    }
+
+    /// Lists the paths of this working tree whose content may be in no commit: changed, untracked and
+    /// ignored files, files that `git status` is told to skip, and the state of a rebase or merge.
+    pub fn unsaved_paths(&self) -> Result<Vec<String>, RepoError> {
+        let status = self
+            .git("status")
+            .args(["--porcelain", "-z", "--no-renames", "--ignored"])
+            .args(["--untracked-files=normal", "--ignore-submodules=none"])
+            .run()?;
+        let mut paths = BTreeSet::new();
+        for record in String::from_utf8_lossy(&status.stdout).split('\0') {
+            paths.extend(record.get("XY ".len()..).map(str::to_owned));
+        }
+        let index = self.git("ls-files").args(["-v", "-z"]).run()?;
+        for record in String::from_utf8_lossy(&index.stdout).split('\0') {
+            // H marks an ordinary file. A sparse checkout also marks files, but these are absent.
+            if let Some((tag, path)) = record.split_once(' ')
+                && tag != "H"
+                && (self.work_dir.join(path).exists() || path.contains(char::REPLACEMENT_CHARACTER))
+            {
+                paths.insert(path.to_owned());
+            }
+        }
+        for name in IN_PROGRESS {
+            let state = self.own_dir.join(name);
+            if state.exists() {
+                paths.insert(state.to_string_lossy().into_owned());
+            }
+        }
+        Ok(Vec::from_iter(paths))
+    }
+
+    /// Returns the tips of the commits that this working tree has or had checked out, and that no
+    /// branch or tag contains.
+    pub fn commits_on_no_branch(&self) -> Result<Vec<Oid>, RepoError> {
+        let visited = self
+            .git("rev-list")
+            .args(["--walk-reflogs", "HEAD", "--"])
+            .run()?;
+        let listed = self
+            .git("rev-list")
+            .args(["--parents", "HEAD", "--glob=refs/worktree/*", "--stdin"])
+            .args(["--not", "--branches", "--tags", "--remotes", "--"])
+            .input(visited.stdout)
+            .run()?;
+        let text = String::from_utf8_lossy(&listed.stdout);
+        let (mut commits, mut parents) = (BTreeSet::new(), BTreeSet::new());
+        for line in text.lines() {
+            let mut ids = line.split(' ');
+            commits.extend(ids.next());
+            parents.extend(ids);
+        }
+        commits
+            .difference(&parents)
+            .map(|id| Ok(parse_oid("rev-list", id.as_bytes())?))
+            .collect()
+    }
+
+    /// Removes a linked working tree. Git refuses one with changes or submodules, but deletes ignored
+    /// files.
+    pub fn remove_worktree(&self, tree: &Repo) -> Result<(), RepoError> {
+        self.git("worktree")
+            .arg("remove")
+            .arg(&tree.work_dir)
+            .run()?;
+        Ok(())
+    }
+}

@@ -1,0 +1,128 @@
+//! Tests `team new` and `team remove`.
+
+use std::fs;
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use crate::world::{Seat, World, id};
+
+const NEW: [&str; 4] = ["team", "new", "alice", "bob"];
+const REMOVE: [&str; 5] = ["team", "remove", "bob", "--as", "alice"];
+
+/// A clone whose remote has one commit, and no ledger.
+fn app() -> Seat {
+    let world = World::new();
+    let app = world.seat("app", world.server("server.git").to_str().unwrap());
+    app.commit(".gitignore", ".env\n");
+    app.git(&["push", "-q", "origin", "HEAD:main"]);
+    app
+}
+
+fn seats(app: &Seat, team: &Value) -> [Seat; 2] {
+    [0, 1].map(|n| app.at(team["members"][n]["folder"].as_str().unwrap().into()))
+}
+
+fn decide(alice: &Seat, bob: &Seat, proposal: &str) {
+    bob.approve(proposal);
+    alice.sync();
+    bob.sync();
+}
+
+fn removal(app: &Seat) -> String {
+    id(&app.no(6, "NOT_DECIDED", &REMOVE)["data"]["proposal"])
+}
+
+#[test]
+fn a_team_is_finished_after_each_failure_and_lands_a_tested_change() {
+    let app = app();
+    let new = [&NEW[..], &["--check", "true", "--lines", "/src/"]].concat();
+    let taken = app.world.path("app-bob");
+    app.git(&["worktree", "add", "-q", "--detach", "../app-bob"]);
+    app.no(4, "FILE_EXISTS", &new);
+    assert_eq!(app.git(&["for-each-ref", "refs/quorum"]), "");
+    app.git(&["worktree", "remove", taken.to_str().unwrap()]);
+    for hook in ["server.git/hooks/update", "app/.git/hooks/post-checkout"] {
+        app.world.script(hook, "exit 1");
+        let failed = app.run(&new);
+        assert!(failed.err.contains("same command again"), "{failed:?}");
+        fs::remove_file(app.world.path(hook)).unwrap();
+    }
+    let ledger = app.git(&["config", "quorum.ledger"]);
+    let team = app.ok(&new);
+    assert_eq!(team["founded"]["ledger"], ledger);
+    assert_eq!(app.ok(&["status"])["member"], Value::Null);
+    assert!(app.run(&["charter", "show"]).out.contains("/src/"));
+    app.no(4, "LEDGER_EXISTS", &NEW);
+
+    let [alice, bob] = seats(&app, &team);
+    assert_eq!(bob.git(&["config", "user.name"]), "bob");
+    let commit = alice.commit("a", "a");
+    assert_eq!(app.ok(&new), team);
+    let proposal = id(&alice.ok(&["propose", "-m", "a"]));
+    bob.ok(&["check", &proposal, "--name", "tests"]);
+    decide(&alice, &bob, &proposal);
+    alice.ok(&["land"]);
+    assert!(
+        app.git(&["ls-remote", "origin", "main"])
+            .starts_with(&commit)
+    );
+}
+
+#[test]
+fn a_worktree_is_deleted_only_after_the_decision_and_no_work_is_lost() {
+    let app = app();
+    let team = app.ok(&NEW);
+    let key = Path::new(team["members"][1]["key"].as_str().unwrap());
+    let [alice, bob] = seats(&app, &team);
+    let proposal = removal(&app);
+    bob.ok(&["ask", "why", "-m", "Why?"]);
+    assert_eq!(removal(&app), proposal);
+    decide(&alice, &bob, &proposal);
+
+    let left_behind = bob.commit("a", "a");
+    bob.git(&["switch", "-q", "-c", "topic", "origin/main"]);
+    let on_branch = bob.commit("hidden", "b");
+    bob.git(&["update-index", "--assume-unchanged", "hidden"]);
+    bob.git(&["config", "status.showUntrackedFiles", "no"]);
+    for file in [".env", "hidden", "new"] {
+        fs::write(bob.dir.join(file), "unsaved").unwrap();
+    }
+    let refused = app.no(6, "UNSAVED_WORK", &REMOVE);
+    assert_eq!(
+        refused["data"]["unsaved"]["shown"],
+        json!([".env", "hidden", "new"])
+    );
+    bob.git(&["update-index", "--no-assume-unchanged", "hidden"]);
+    bob.git(&["stash", "--all"]);
+    bob.no(2, "USAGE", &REMOVE);
+    assert!(key.exists());
+
+    app.ok(&REMOVE);
+    assert!(!bob.dir.exists() && !key.exists());
+    assert_eq!(
+        app.git(&["rev-parse", "--glob=refs/removed/bob"]),
+        left_behind
+    );
+    assert_eq!(app.git(&["rev-parse", "topic"]), on_branch);
+    assert_eq!(app.git(&["show", "stash:hidden"]), "unsaved");
+    assert_eq!(app.ok(&REMOVE)["deleted"], json!([]));
+}
+
+#[test]
+fn a_clone_stands_alone_and_outlasts_its_member() {
+    let app = app();
+    app.git(&["remote", "set-url", "origin", "../server.git"]);
+    app.no(2, "BAD_PATH", &["team", "new", "alice", "--dir", "../team"]);
+    app.git(&["config", "quorum.runner", "env"]);
+    let new = [&NEW[..], &["--clones", "--dir", "../team"]].concat();
+    let team = app.ok(&new);
+    assert_eq!(app.ok(&new)["members"], team["members"]);
+    app.no(4, "FILE_EXISTS", &NEW);
+    let [alice, bob] = seats(&app, &team);
+    assert_eq!(bob.git(&["config", "quorum.runner"]), "env");
+    decide(&alice, &bob, &removal(&app));
+    let removed = app.ok(&REMOVE);
+    assert_eq!(removed["deleted"][1], team["members"][1]["key"]);
+    assert!(bob.dir.join(".git").is_dir());
+}
