@@ -10,12 +10,12 @@ use super::budget::Budget;
 use super::changed_paths::{ChangedPaths, ChangedSince, folded};
 use super::file_merge::{FileMerge, FileMerger, MergedFile, Versions};
 use super::renewal::RenewalCommit;
-use crate::charter::{Charter, Workflow};
+use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::lines;
-use crate::repo::{ChangedFile, Objects, RepoError};
+use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 
 /// A file that keeps a change from being carried over.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,7 +42,7 @@ struct Plan {
 pub struct Carrier<'a> {
     pub(super) tally: &'a Tally,
     pub(super) objects: &'a Objects,
-    workflow: &'a Workflow,
+    charter: &'a Charter,
     since: ChangedSince<'a>,
     merger: FileMerger<'a>,
     /// What each carried change did, in order.
@@ -62,7 +62,7 @@ impl<'a> Carrier<'a> {
         Self {
             tally,
             objects,
-            workflow: charter.workflow(),
+            charter,
             since: ChangedSince::until(base, (tally, objects)),
             merger: FileMerger::new(objects),
             carried: Vec::new(),
@@ -114,12 +114,10 @@ impl<'a> Carrier<'a> {
         if !plan.conflicts.is_empty() || !self.has_approved_files(change)? {
             return Ok(None);
         }
-        let mut files = BTreeMap::new();
-        for (path, merged) in &plan.merged {
+        for merged in plan.merged.values() {
             self.objects.write_blob(&merged.content)?;
-            files.insert(path.as_slice(), merged.file);
         }
-        let stored = commit.store_merged(self.objects, &files)?;
+        let stored = commit.store_merged(self.objects, &plan.merged_files())?;
         if stored.is_some() {
             self.apply(plan);
         }
@@ -139,11 +137,15 @@ impl<'a> Carrier<'a> {
         if !plan.conflicts.is_empty() {
             return Ok(false);
         }
+        if self.charter.version().determines_trees
+            && !(self.has_approved_files(change)? && self.has_tree(change, &plan, before, after)?)
+        {
+            return Ok(false);
+        }
         let is_same = if plan.merged.is_empty() {
             digest == change.change
         } else {
             self.objects.changed_files(Some(before), Some(after))? == plan.files
-                && self.has_approved_files(change)?
                 && self.has_results(&plan)?
         };
         self.apply(plan);
@@ -153,6 +155,24 @@ impl<'a> Carrier<'a> {
     /// Returns whether the commits of a first version have the change that members approved.
     fn has_approved_files(&self, change: &RefProposal) -> Result<bool, RepoError> {
         Ok(self.objects.change_digest(change.from, change.to)? == change.change)
+    }
+
+    /// Returns whether `after` has the tree that [`Carrier::store`] makes on `before`. A list of
+    /// files says nothing about folders without files.
+    fn has_tree(
+        &self,
+        change: &RefProposal,
+        plan: &Plan,
+        before: Oid,
+        after: Oid,
+    ) -> Result<bool, RepoError> {
+        let (Some(from), Some(to)) = (change.from, change.to) else {
+            return Ok(false);
+        };
+        let tree = self
+            .objects
+            .carried_tree(Carried { from, to }, before, &plan.merged_files())?;
+        Ok(tree == Some(self.objects.tree_of(after)?) && !self.objects.is_ancestor(to, before)?)
     }
 
     /// Returns whether the stored files have the merged contents. An equal SHA-1 is not enough.
@@ -195,7 +215,7 @@ impl<'a> Carrier<'a> {
                 .collect();
             if meeting.is_empty() {
                 plan.files.push(file);
-            } else if self.workflow.merges_lines_of(&file.path)
+            } else if self.charter.workflow().merges_lines_of(&file.path)
                 && let Some(versions) = versions(&file, &meeting)
             {
                 match self.merger.merge(&versions, &mut plan.cost)? {
@@ -219,6 +239,13 @@ impl<'a> Carrier<'a> {
 }
 
 impl Plan {
+    fn merged_files(&self) -> BTreeMap<&[u8], TreeFile> {
+        self.merged
+            .iter()
+            .map(|(path, merged)| (path.as_slice(), merged.file))
+            .collect()
+    }
+
     fn add_conflict(&mut self, file: ChangedFile, pieces: Vec<lines::Conflict>) {
         self.conflicts.push(FileConflict {
             path: file.path,

@@ -3,6 +3,7 @@
 use git_quorum::charter::{Charter, Condition, Holders, Version, Workflow};
 use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum::lines::{FILE_BYTES, TOTAL_BYTES};
 
 use crate::forgery::{merge_like, tests_pass};
 use crate::lab::{charter, name};
@@ -38,6 +39,7 @@ fn merging(path: &str) -> Charter {
 }
 
 /// Approved edits of one file wait, and main has gone on. Each character of a text is a line.
+/// A `+` before the text makes the file executable.
 struct Shared {
     site: Site,
     /// The end of each version of the file.
@@ -74,7 +76,33 @@ impl Shared {
         shared
     }
 
+    /// Makes a commit on main with the tree of `commit`, after an edit of its listing.
+    fn relisted(&self, commit: Oid, edit: impl Fn(String) -> String) -> Oid {
+        let (site, desk) = (&self.site, self.site.desk());
+        let listing = edit(site.git(&desk, &["ls-tree", &commit.to_string()], b"") + "\n");
+        let tree = site.git(&desk, &["mktree"], listing.as_bytes());
+        site.git(
+            &desk,
+            &[
+                "commit-tree",
+                "-m",
+                "edit",
+                "-p",
+                &self.from.to_string(),
+                &tree,
+            ],
+            b"",
+        )
+        .parse()
+        .unwrap()
+    }
+
     fn commit(&self, lines: &str) -> Oid {
+        if let Some(plain) = lines.strip_prefix('+') {
+            return self.relisted(self.commit(plain), |listing| {
+                listing.replacen("100644", "100755", 1)
+            });
+        }
         let content: String = lines.chars().flat_map(|line| [line, '\n']).collect();
         self.site.commit_of(
             &[self.from],
@@ -143,6 +171,9 @@ impl Shared {
 
 const DIFFERS: &str = "PROPOSAL_DIFFERS";
 
+/// The bytes of a file before its tail.
+const FIVE_LINES: usize = 10;
+
 #[test]
 fn only_the_computed_merge_lands_whatever_a_quorum_voted_for() {
     let mut shared = Shared::new(&["abcdE"], &["Abcde"]);
@@ -153,6 +184,11 @@ fn only_the_computed_merge_lands_whatever_a_quorum_voted_for() {
         .site
         .commit_of(&[], &[("file", "A\nb\nc\nd\nE\n"), ("other", "unseen")]);
     shared.refuses(&[beside], DIFFERS);
+    let empty = shared.site.git(&shared.site.desk(), &["mktree"], b"");
+    let padded = shared.relisted(shared.commit("AbcdE"), |listing| {
+        format!("{listing}040000 tree {empty}\tempty\n")
+    });
+    shared.refuses(&[padded], DIFFERS);
     shared.accepts(&[shared.commit("AbcdE")]);
 }
 
@@ -203,7 +239,7 @@ fn reverted_lines_do_not_return_on_old_approvals() {
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn unlisted_binary_and_large_files_are_not_merged() {
-    let large = "x".repeat(git_quorum::lines::FILE_BYTES);
+    let large = "x".repeat(FILE_BYTES + 1 - FIVE_LINES);
     for (path, tail) in [("/other", ""), ("/file", "\0"), ("/file", &large)] {
         let mut shared = Shared::with(path, tail, &["abCde"], &["Abcde"]);
         shared.refuses(&[shared.commit("AbCde")], DIFFERS);
@@ -218,4 +254,50 @@ fn merged_bytes_count_towards_the_limit_of_a_push() {
     shared.refuses(&[merged], "TOO_MUCH");
     shared.site.set("quorum.maxPush", "200000");
     shared.accepts(&[merged]);
+}
+
+#[test]
+fn harmless_commits_with_the_digest_of_another_change_are_not_renewed() {
+    let mut shared = Shared::new(&[], &[]);
+    let [harmless, later, evil] = ["abcde", "Abcde", "AbXde"].map(|lines| shared.commit(lines));
+    let Statement::Propose(mut first) =
+        shared
+            .site
+            .proposal(shared.base, MAIN, Some(shared.from), Some(harmless))
+    else {
+        panic!()
+    };
+    let objects = shared.site.desk_repo().objects().unwrap();
+    first.change = objects.change_digest(Some(later), Some(evil)).unwrap();
+    shared.land("Abcde");
+    let id = shared.site.lab.say("a", vec![Statement::Propose(first)]);
+    shared.site.lab.approvals(&FOUR[..3], id);
+    shared.edits.push(id);
+    shared.refuses(&[evil], DIFFERS);
+}
+
+#[test]
+fn a_merge_has_the_mode_of_the_one_side_that_changed_it() {
+    for (edit, decided) in [("+abcdE", "Abcde"), ("abcdE", "+Abcde")] {
+        let mut shared = Shared::new(&[edit], &[decided]);
+        shared.refuses(&[shared.commit("AbcdE")], DIFFERS);
+        shared.accepts(&[shared.commit("+AbcdE")]);
+    }
+    let mut taken_back = Shared::new(&["+abcdE"], &["+abcde", "Abcde"]);
+    taken_back.refuses(&[taken_back.commit("+AbcdE")], DIFFERS);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_largest_file_merges_unless_its_versions_exceed_the_total() {
+    let tail = "x".repeat(FILE_BYTES - FIVE_LINES);
+    let mut few = Shared::with("/file", &tail, &["abCde"], &["Abcde"]);
+    few.accepts(&[few.commit("AbCde")]);
+    let mut many = Shared::with("/file", &tail, &["abCde"], &[]);
+    // With the two versions of the edit and the latest one, this is one too many.
+    for line in ('f'..).take(TOTAL_BYTES / FILE_BYTES - 2) {
+        many.land(&format!("{line}bcde"));
+    }
+    many.land("Abcde");
+    many.refuses(&[many.commit("AbCde")], DIFFERS);
 }

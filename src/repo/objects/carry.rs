@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::change::TreeFile;
-use super::database::{ObjectKind, Objects};
+use super::database::{ObjectKind, Objects, tree_id};
 use super::tree::{self, Entry};
 use crate::id::Oid;
 use crate::repo::RepoError;
@@ -48,15 +48,58 @@ impl Objects {
         onto: Oid,
         merged: &Merged<'_>,
     ) -> Result<Option<Oid>, RepoError> {
-        let trees = [change.from, change.to, onto].map(|commit| self.tree_of(self.peel(commit)?));
+        Carry {
+            objects: self,
+            merged,
+            stores: true,
+        }
+        .root(change, onto)
+    }
+
+    /// Returns the same id as [`Objects::carry_merged`], and stores nothing.
+    pub fn carried_tree(
+        &self,
+        change: Carried,
+        onto: Oid,
+        merged: &Merged<'_>,
+    ) -> Result<Option<Oid>, RepoError> {
+        Carry {
+            objects: self,
+            merged,
+            stores: false,
+        }
+        .root(change, onto)
+    }
+}
+
+/// A walk through three trees that makes a fourth one.
+struct Carry<'a> {
+    objects: &'a Objects,
+    merged: &'a Merged<'a>,
+    /// Whether new trees are stored, or only hashed.
+    stores: bool,
+}
+
+impl Carry<'_> {
+    fn make_tree(&self, raw: &[u8]) -> Result<Oid, RepoError> {
+        if self.stores {
+            self.objects.write(ObjectKind::Tree, raw)
+        } else {
+            tree_id(raw, self.objects.repo().object_format())
+        }
+    }
+
+    fn root(&self, change: Carried, onto: Oid) -> Result<Option<Oid>, RepoError> {
+        let trees = [change.from, change.to, onto]
+            .map(|commit| self.objects.tree_of(self.objects.peel(commit)?));
         let [before, after, onto] = trees;
         let (before, after, onto) = (Some(before?), Some(after?), Some(onto?));
-        let Some(tree) = self.carry_folder(b"", [before, after, onto], merged)? else {
+        let Some(tree) = self.carry_folder(b"", [before, after, onto])? else {
             return Ok(None);
         };
         match tree {
             Some(tree) => Ok(Some(tree)),
-            None => self.write(ObjectKind::Tree, b"").map(Some),
+            None => self.make_tree(b"").map(Some),
         }
     }
 
@@ -69,7 +112,6 @@ impl Objects {
         &self,
         prefix: &[u8],
         [before, after, onto]: [Option<Oid>; 3],
-        merged: &Merged<'_>,
     ) -> Result<Option<Option<Oid>>, RepoError> {
         if before == after || after == onto {
             return Ok(Some(onto));
@@ -78,8 +120,11 @@ impl Objects {
             return Ok(Some(after));
         }
         let raw = [before, after, onto].map(|tree| match tree {
-            Some(tree) => self.expect(tree, ObjectKind::Tree),
-            None => Ok(Vec::new()),
+            // Git need not store the empty tree.
+            Some(tree) if tree != tree.format().empty_tree() => {
+                self.objects.expect(tree, ObjectKind::Tree)
+            }
+            _ => Ok(Vec::new()),
         });
         let [raw_before, raw_after, raw_onto] = raw;
         let (raw_before, raw_after, raw_onto) = (raw_before?, raw_after?, raw_onto?);
@@ -95,7 +140,7 @@ impl Objects {
         }
         let mut entries = Vec::new();
         for (name, sides) in names {
-            match self.carry_item(&[prefix, name].concat(), sides, merged)? {
+            match self.carry_item(&[prefix, name].concat(), sides)? {
                 Some(Some((mode, oid))) => entries.push(Entry { name, mode, oid }),
                 Some(None) => {}
                 None => return Ok(None),
@@ -104,17 +149,12 @@ impl Objects {
         if entries.is_empty() {
             return Ok(Some(None));
         }
-        let written = self.write(ObjectKind::Tree, &tree::encode_tree(entries))?;
+        let written = self.make_tree(&tree::encode_tree(entries))?;
         Ok(Some(Some(written)))
     }
 
     /// Merges the entries of one name. Returns `None` if the changes of the two sides conflict.
-    fn carry_item(
-        &self,
-        path: &[u8],
-        sides: Sides<'_>,
-        merged: &Merged<'_>,
-    ) -> Result<Option<Item>, RepoError> {
+    fn carry_item(&self, path: &[u8], sides: Sides<'_>) -> Result<Option<Item>, RepoError> {
         let (before, after, onto) = (item(sides.before), item(sides.after), item(sides.onto));
         if before == after || after == onto {
             return Ok(Some(onto));
@@ -124,10 +164,13 @@ impl Objects {
         }
         let here = [sides.before, sides.after, sides.onto];
         if !here.iter().flatten().all(Entry::is_tree) {
-            return Ok(merged.get(path).map(|file| Some((file.mode, file.oid))));
+            return Ok(self
+                .merged
+                .get(path)
+                .map(|file| Some((file.mode, file.oid))));
         }
         let trees = here.map(|entry| entry.map(|entry| entry.oid));
-        let folder = self.carry_folder(&[path, b"/"].concat(), trees, merged)?;
+        let folder = self.carry_folder(&[path, b"/"].concat(), trees)?;
         Ok(folder.map(|tree| tree.map(|oid| (tree::TREE, oid))))
     }
 }

@@ -76,6 +76,12 @@ pub fn blob_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
     from_git2(hashed.map_err(|e| database("hash a blob", &e))?)
 }
 
+/// Returns the id of a tree with these bytes in a repository of this format. Stores nothing.
+pub(super) fn tree_id(raw: &[u8], format: ObjectFormat) -> Result<Oid, RepoError> {
+    let hashed = git2::Oid::hash_object_ext(ObjectType::Tree, raw, git2_format(format));
+    from_git2(hashed.map_err(|e| database("hash a tree", &e))?)
+}
+
 /// Makes libgit2 keep no copies of what it reads, from now on and in the whole process. Otherwise
 /// it keeps up to 256 MiB. That only helps if objects are needed again soon.
 pub fn keep_no_copies() {

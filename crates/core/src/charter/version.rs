@@ -19,6 +19,9 @@ pub struct Version {
     pub folds_paths: bool,
     /// Whether agreement statements name a value that may be a tag as one.
     pub names_tags: bool,
+    /// Whether the commits of a first version determine the whole tree of its merge. Otherwise its
+    /// `change` determines the files.
+    pub determines_trees: bool,
 }
 
 impl Version {
@@ -31,6 +34,7 @@ impl Version {
         knows_earlier_authors: false,
         folds_paths: false,
         names_tags: false,
+        determines_trees: false,
     };
 
     /// The version that merges lines.
@@ -42,6 +46,7 @@ impl Version {
         knows_earlier_authors: true,
         folds_paths: true,
         names_tags: true,
+        determines_trees: true,
     };
 
     /// The version of new ledgers.
