@@ -24,7 +24,7 @@ use crate::client::views::lost::LostProposal;
 use crate::client::views::proposal::{ProposalState, ProposalView};
 use crate::client::watch_mark::{Duty, mark_watching};
 use crate::client::{Code, Context, Identity, Retry, WriteOptions};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 
 /// The longest pause after a failure.
@@ -115,8 +115,32 @@ pub struct Watched {
     pub events: usize,
 }
 
+/// What the views of proposals depend on.
+#[derive(Clone, PartialEq)]
+struct Basis {
+    entries: usize,
+    /// The refs of the ledger, and those that proposals move.
+    refs: BTreeMap<String, Oid>,
+}
+
+impl Basis {
+    fn of(session: &Session) -> Result<Self> {
+        let tally = &session.loaded.tally;
+        let mut refs = session.repo.list(&[session.loaded.refs.prefix()])?;
+        for (name, value) in session.ref_values(tally.proposed_refs().map(|name| name.as_str()))? {
+            refs.insert(name.to_owned(), value);
+        }
+        Ok(Self {
+            entries: tally.dag().entries().len(),
+            refs,
+        })
+    }
+}
+
 /// The proposals at one moment.
+#[derive(Clone)]
 struct Seen {
+    basis: Basis,
     /// All proposals.
     known: BTreeSet<EntryId>,
     /// All questions and comments, by entry.
@@ -304,7 +328,11 @@ impl Watcher<'_> {
         finish_and_renew(&mut participant)?;
         let mut events = self.advance_checks(&mut participant)?;
         participant.fetch_landings()?;
-        let mut now = Seen::of(participant.session())?;
+        let mut now = if Basis::of(participant.session())? == self.seen.basis {
+            self.seen.clone()
+        } else {
+            Seen::of(participant.session())?
+        };
         let landing = self.land_decided(&mut participant, &mut now)?;
         let session = participant.session();
         events.extend(events_between(
@@ -340,8 +368,11 @@ fn pause_after(failures: u32) -> Duration {
 
 impl Seen {
     fn of(session: &Session) -> Result<Self> {
+        // First, so that a ref that moves meanwhile shows at the next look.
+        let basis = Basis::of(session)?;
         let open = session.open_proposals(usize::MAX)?.shown.into_iter();
         Ok(Self {
+            basis,
             remarks: remarks(session),
             known: session.loaded.tally.proposals().map(|p| p.id).collect(),
             open: open

@@ -54,15 +54,19 @@ impl Session {
 
     fn conflict(&self, one: &Proposal, other: &Proposal, paths: &mut KnownPaths) -> bool {
         let tally = &self.loaded.tally;
-        let is_same = tally.first_version(one.id) == tally.first_version(other.id);
-        if is_same
-            || tally.is_withdrawn(other.id)
-            || self.carries(one, other)
-            || self.carries(other, one)
-        {
-            return false;
-        }
-        let changes = (tally.ref_change(one.id), tally.ref_change(other.id));
+        !tally.is_withdrawn(other.id)
+            && self.overlap(one, other, paths)
+            && tally.first_version(one.id) != tally.first_version(other.id)
+            && !self.carries(one, other)
+            && !self.carries(other, one)
+    }
+
+    fn overlap(&self, one: &Proposal, other: &Proposal, paths: &mut KnownPaths) -> bool {
+        let tally = &self.loaded.tally;
+        let changes = (
+            tally.content(one).as_ref_change(),
+            tally.content(other).as_ref_change(),
+        );
         let (Some(ours), Some(theirs)) = changes else {
             // Two charters, or two answers to one question.
             return true;
