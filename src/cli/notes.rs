@@ -142,7 +142,12 @@ if words.is_empty() { words.push("PATTERN".to_owned()); }
 format!("A change loses its approvals when another one changes the same file first. To keep \
                  them where lines merge: git quorum charter set --lines {}", words.join(" "))
 }
-Note::NoRunner => { "Proposed code runs as your user, and can read your keys. To run it in a container, set \
+Note::FalseProposal(id) => format!(
+            "Proposal {} does NOT match its commits, so its files are not listed. Do not judge it by \
+             these commits: an approval would count for another change.",
+            id.short()
+        ),
+        Note::NoRunner => { "Proposed code runs as your user, and can read your keys. To run it in a container, set \
              quorum.runner: git quorum try --help".to_owned() }
 Note::OneUser => {
             "One user of the operating system is one fault domain: each of its programs can sign \

@@ -10,6 +10,7 @@
 
 pub mod actions;
 mod answer;
+mod bound;
 pub mod charter_edit;
 pub mod charter_file;
 pub mod charter_first_check;

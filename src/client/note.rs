@@ -44,6 +44,8 @@ pub enum Note {
     NoRemoteForLanes,
     /// Proposed code runs without `quorum.runner`.
     NoRunner,
+    /// A proposal or its first version does not match its objects.
+    FalseProposal(EntryId),
     /// The charter merges no lines. It could list these patterns.
     NoLines(Vec<String>),
     /// A key was given without a member, so nothing is signed.

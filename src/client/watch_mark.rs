@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use super::{Identity, WriteOptions};
 use crate::charter::MemberName;
+use crate::id::EntryId;
 use crate::repo::Repo;
 
 /// What a `watch` does for its member.
@@ -41,4 +42,33 @@ pub(super) fn mark_watching(repo: &Repo, options: &WriteOptions, duty: Duty) -> 
 pub(super) fn is_watching(repo: &Repo, member: &MemberName, duty: Duty) -> bool {
     File::open(path(repo, member, duty))
         .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+}
+
+/// A proposal, and the name of a check on it.
+pub(super) type CheckOf = (EntryId, MemberName);
+
+fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
+    repo.git_dir()
+        .join("quorum")
+        .join(format!("unchecked-{member}"))
+}
+
+/// Shows which checks the member's `watch` could not run. Ignores failures: the next look tries again.
+pub(super) fn mark_given_up<'a>(
+    repo: &Repo,
+    member: &MemberName,
+    checks: impl Iterator<Item = &'a CheckOf>,
+) {
+    let list: Vec<_> = checks.cloned().collect();
+    if list != given_up(repo, member)
+        && let (Ok(sharing), Ok(bytes)) = (repo.sharing(), serde_json::to_vec(&list))
+    {
+        let _ = sharing.write(&given_up_path(repo, member), &bytes);
+    }
+}
+
+/// Returns the checks that the member's `watch` could not run.
+pub(super) fn given_up(repo: &Repo, member: &MemberName) -> Vec<CheckOf> {
+    let bytes = std::fs::read(given_up_path(repo, member)).unwrap_or_default();
+    serde_json::from_slice(&bytes).unwrap_or_default()
 }

@@ -280,35 +280,7 @@ fn one_lying_prevote_gets_a_forged_merge_no_honest_vote() {
         let day = Day::new(&EDITS[1..2]);
         let [alice, bob, _] = day.seats();
         let (world, server) = (&day.team.world, &day.team.server);
-        let first: EntryId = day.waiting[0].parse().unwrap();
-        let tally = world.load(server).tally;
-        let change = tally.ref_change(first).unwrap().clone();
-        let base = tally.slot_for_renewal(first).unwrap().base;
-        let decided = tally.ref_change(base).unwrap();
-
-        bob.git(&["fetch", "-q", "origin"]);
-        let forged = bob.commit(FILE, &text(&[EDITS[0], EDITS[1], (9, "back door")]));
-        let objects = world.open(&bob.dir.join(".git")).objects().unwrap();
-        let to: Oid = merge_like(
-            &objects,
-            first,
-            &change,
-            decided.to.unwrap(),
-            forged.parse().unwrap(),
-        );
-        let digest = objects.change_digest(decided.to, Some(to)).unwrap();
-        let state = objects
-            .state_digest(decided.state, digest, Some(to))
-            .unwrap();
-        let renewal = RefProposal {
-            base,
-            from: decided.to,
-            to: Some(to),
-            renews: Some(first),
-            state,
-            ..change
-        };
-        let lie = say(&day, "bob", Statement::Propose(renewal));
+        let (lie, to) = forge_renewal(&day);
         if are_objects_shown {
             bob.git(&["push", "-q", "origin", &format!("{to}:refs/heads/aside")]);
             alice.git(&["fetch", "-q", "origin"]);
@@ -335,4 +307,83 @@ fn say(day: &Day, member: &str, statement: Statement) -> EntryId {
     let (id, oid) = world.forge(server, member, &parents, vec![statement]);
     day.team.place(member, oid);
     id
+}
+
+/// Bob renews his change with a line that nobody approved. Returns the renewal and its commit.
+fn forge_renewal(day: &Day) -> (EntryId, Oid) {
+    let (world, server, bob) = (&day.team.world, &day.team.server, &day.team.seats[1]);
+    let first: EntryId = day.waiting[0].parse().unwrap();
+    let tally = world.load(server).tally;
+    let change = tally.ref_change(first).unwrap().clone();
+    let base = tally.slot_for_renewal(first).unwrap().base;
+    let decided = tally.ref_change(base).unwrap();
+
+    bob.git(&["fetch", "-q", "origin"]);
+    let forged = bob.commit(FILE, &text(&[EDITS[0], EDITS[1], (9, "back door")]));
+    let objects = world.open(&bob.dir.join(".git")).objects().unwrap();
+    let to: Oid = merge_like(
+        &objects,
+        first,
+        &change,
+        decided.to.unwrap(),
+        forged.parse().unwrap(),
+    );
+    let digest = objects.change_digest(decided.to, Some(to)).unwrap();
+    let state = objects
+        .state_digest(decided.state, digest, Some(to))
+        .unwrap();
+    let renewal = RefProposal {
+        base,
+        from: decided.to,
+        to: Some(to),
+        renews: Some(first),
+        state,
+        ..change
+    };
+    let lie = say(day, "bob", Statement::Propose(renewal));
+    (lie, to)
+}
+
+#[test]
+fn a_forged_renewal_is_neither_shown_nor_run() {
+    let day = Day::new(&EDITS[1..2]);
+    let (bob, first) = (&day.team.seats[1], day.waiting[0].as_str());
+    let lie = forge_renewal(&day).0.to_string();
+    bob.run(&["sync"]);
+    let trace = day.team.world.path("ran");
+    let touch = format!("touch '{}'", trace.display());
+    for command in [
+        &["diff", first][..],
+        &["checkout", first],
+        &["show", &lie, "--since", first],
+        &["try", first, "--", "sh", "-c", &touch],
+        &["review", first, "--run", &touch],
+        &["check", first, "tests", "--", "sh", "-c", &touch],
+    ] {
+        bob.no(7, "FALSE_PROPOSAL", command);
+    }
+    assert!(!trace.exists());
+    let shown = bob.run(&["show", first]);
+    let said = shown.out + &shown.err;
+    assert!(
+        said.contains("does NOT match") && !said.contains(FILE),
+        "{said}"
+    );
+}
+
+#[test]
+fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
+    let day = Day::new(&EDITS[1..2]);
+    let [_, bob, carol] = day.seats();
+    let renewal = carry_one(&bob);
+    let refused = carol.no(
+        6,
+        "SUPERSEDED",
+        &["check", &day.waiting[0], "tests", "--pass"],
+    );
+    let hint = format!("git quorum check {}", &renewal[..12]);
+    for answer in [refused, carol.ok(&["next"])] {
+        assert!(answer.to_string().contains(&hint), "{answer}");
+    }
+    assert_eq!(carol.state(&renewal), "open");
 }

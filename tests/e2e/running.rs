@@ -47,6 +47,11 @@ fn unapproved_code_runs_only_in_a_runner() {
     alice.propose("a");
     assert!(!watch(bob).contains("checking"));
     bob.git(&["config", "quorum.runner", "env INSIDE=yes"]);
+    let with_secret = bob.run(&["watch", "--checks", "--once", "--env", "TOKEN=1"]);
+    assert!(
+        with_secret.code == 0 && !with_secret.out.contains("checking"),
+        "{with_secret:?}"
+    );
     assert!(watch(bob).contains("tests passed"));
 }
 
@@ -174,4 +179,35 @@ fn a_command_ends_when_the_tool_is_killed() {
     tool.wait().unwrap();
     reader.read_to_string(&mut text).unwrap();
     assert!(!text.contains("survived"));
+}
+
+#[test]
+fn a_stray_ignore_file_keeps_nothing_for_the_next_trial() {
+    let team = Team::with_seats(&FOUR[..2], 1);
+    let alice = &team.seats[0];
+    let proposal = alice.propose("a");
+    for script in [
+        "mkdir d; echo '*' | tee .gitignore d/.gitignore stray",
+        "test ! -e stray; test ! -e d",
+    ] {
+        alice.ok(&["try", &proposal, "--", "sh", "-ec", script]);
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_trial_ends_while_a_process_outside_its_group_prints() {
+    let team = Team::with_seats(&FOUR[..2], 1);
+    let alice = &team.seats[0];
+    let proposal = alice.propose("a");
+    let start = std::time::Instant::now();
+    alice.ok(&[
+        "try",
+        &proposal,
+        "--",
+        "sh",
+        "-c",
+        "setsid timeout 60 yes $(seq 500) &",
+    ]);
+    assert!(start.elapsed().as_secs() < 60);
 }

@@ -19,8 +19,8 @@ use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
 use crate::client::actions::ProposalAnswer;
 use crate::client::actions::check::{
-    check, check_anyway, check_may_report, check_may_report_anyway, check_whole, prepare_check,
-    run_prepared,
+    check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
+    prepare_check, run_prepared,
 };
 use crate::client::actions::review::note_on_renewal;
 use crate::client::actions::run::{charter_command, confirm_failure};
@@ -143,9 +143,14 @@ pub fn run(args: CheckArgs) -> CommandResult {
         text,
     };
     if args.pass || args.fail {
+        check_is_tested(
+            writer.session(),
+            writer.session().proposal(&args.id)?,
+            &report,
+        )?;
         report.log = args.log.as_deref().map(digest_of).transpose()?;
         let answer = add_report(&mut writer, report, args.anyway)?;
-        return reply(answer.notes(renewal), text_of, never);
+        return reply(answer, text_of, never);
     }
     if args.anyway {
         check_may_report_anyway(&writer, &report)?;

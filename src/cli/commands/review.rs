@@ -106,14 +106,15 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
     let options = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
     let mut evidence = args.evidence;
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(note_on_renewal(writer.session(), &args.id)?);
+    let mut proposal = writer.session().current_proposal(&args.id)?;
     if let Some(line) = &args.run {
+        // The evidence is about this version, even if a renewal arrives while the command runs.
+        proposal = writer.session().change(&args.id)?;
         // The writer has fetched. It holds the lock of the key, which others need meanwhile.
         drop(writer);
         let fetched = shell::open_session(&context)?;
-        let tried = args
-            .trial
-            .run(&fetched, fetched.change(&args.id)?, shell_command(line))?;
+        let tried = args.trial.run(&fetched, proposal, shell_command(line))?;
         if verdict == Verdict::Approve && !tried.view.passed {
             let mut error = Error::new(
                 Code::CommandFailed,
@@ -125,13 +126,12 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
             return Err(Failure::from(error).with_notes(tried.notes.iter().map(describe)));
         }
         evidence.extend(tried.view.evidence(line));
-        notes = tried.notes;
+        notes.extend(tried.notes);
         writer = Writer::open(fetched, &context, &options)?;
     }
-    notes.extend(note_on_renewal(writer.session(), &args.id)?);
     let request = Review {
         evidence,
-        proposal: writer.session().current_proposal(&args.id)?,
+        proposal,
         text,
         verdict,
     };

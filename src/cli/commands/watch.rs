@@ -77,9 +77,14 @@ pub fn run(args: WatchArgs) -> CommandResult {
         let _ = note(text.to_owned());
     }
     let repo = shell::open_repo()?;
-    let checker = args
-        .checks
-        .then(|| Checker::new(check_options(&args.environment, args.check_timeout)));
+    let checker = args.checks.then(|| {
+        let checker = Checker::new(check_options(&args.environment, args.check_timeout));
+        if args.environment.is_empty() {
+            checker
+        } else {
+            checker.only_approved()
+        }
+    });
     let answer = watch_and_check(
         &repo,
         &context,

@@ -31,7 +31,9 @@ pub fn shown_text(shown: &Shown, is_full: bool) -> Text {
         is_full,
         is_cut: false,
     };
-    if let Some(change) = change {
+    if let Some(change) = change
+        && !about.is_false
+    {
         page.text += &values(view, change.rewrite);
     }
     page.text += &proposal::conditions(&view.conditions);

@@ -58,6 +58,31 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
     Ok(answer.next(next))
 }
 
+/// Fails if a report is about another version than the one that was `tested`.
+///
+/// Why: a renewal or batch has other files, and the check is all that looks at them.
+pub fn check_is_tested(session: &Session, tested: EntryId, report: &CheckReport) -> Result<()> {
+    let proposal = report.proposal;
+    if tested == proposal {
+        return Ok(());
+    }
+    let message = format!(
+        "{} was carried over to {}, which has other files. A report must name the version that was \
+         tested, so nothing was signed.",
+        tested.short(),
+        proposal.short()
+    );
+    let next = if session.view(proposal)?.state.is_open() {
+        NextStep::Check {
+            proposal,
+            name: report.name.clone(),
+        }
+    } else {
+        NextStep::Status(tested)
+    };
+    Err(Error::new(Code::Superseded, message).next(next))
+}
+
 /// Fails if [`check()`] would refuse a report by the member on this check. So nobody runs a long
 /// check in vain.
 pub fn check_may_report(writer: &Writer, report: &CheckReport) -> Result<()> {
@@ -86,6 +111,7 @@ pub fn run_check(
     output: &mut dyn FnMut(&[u8]),
 ) -> Result<CheckOutcome> {
     let prepared = prepare_check(session, proposal, &request.scratch)?;
+    session.check_bound(proposal)?;
     check_whole(session, proposal, &prepared)?;
     run_prepared(&prepared, request, output)
 }

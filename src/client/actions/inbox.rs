@@ -18,7 +18,7 @@ use crate::client::participant::Participant;
 use crate::client::session::{Session, choose_remote};
 use crate::client::views::next::{Agenda, Task, TaskKind};
 use crate::client::views::proposal::ProposalView;
-use crate::client::watch_mark::{Duty, is_watching};
+use crate::client::watch_mark::{CheckOf, Duty, given_up, is_watching};
 use crate::client::{
     Bounded, Context, Identity, NextStep, Retry, SeenTasks, WriteOptions, rfc3339,
 };
@@ -141,9 +141,10 @@ struct Waiter<'a> {
     not_landed: Option<Error>,
 }
 
-/// The refs on which tasks depend.
+/// What tasks depend on.
 #[derive(PartialEq)]
 struct Listing {
+    given_up: Vec<CheckOf>,
     here: BTreeMap<String, Oid>,
     /// `None` without a remote, and beside a `watch`.
     remote: Option<BTreeMap<String, Oid>>,
@@ -186,6 +187,7 @@ impl Waiter<'_> {
             _ => None,
         };
         Ok(Listing {
+            given_up: given_up(self.repo, &self.member),
             here: self.repo.list(&[prefix])?,
             remote,
         })
@@ -261,8 +263,9 @@ impl Waiter<'_> {
         let mut tasks = Bounded::default();
         let mut still_due = 0;
         let has_checker = is_watching(self.repo, &self.member, Duty::Checks);
+        let unchecked = given_up(self.repo, &self.member);
         for task in all.tasks.shown {
-            if has_checker && runs_by_itself(session, &open, &task) {
+            if has_checker && runs_by_itself(session, &open, &unchecked, &task) {
                 continue;
             }
             match identify(session, &self.member, &task) {
@@ -293,14 +296,22 @@ impl Waiter<'_> {
 }
 
 /// Returns whether `watch --checks` will do a task. Without a runner it waits for approvals, so a
-/// check that comes before them is still the member's.
-fn runs_by_itself(session: &Session, open: &[ProposalView], task: &Task) -> bool {
+/// check that comes before them is still the member's. So is one that it has left `unchecked`.
+fn runs_by_itself(
+    session: &Session,
+    open: &[ProposalView],
+    unchecked: &[CheckOf],
+    task: &Task,
+) -> bool {
+    let NextStep::RunCheck { name, .. } = &task.step else {
+        return false;
+    };
     let Some(proposal) = open.iter().find(|proposal| proposal.id == task.proposal) else {
         return false;
     };
     let blocks_reviews =
         proposal.open_steps.reviewers.is_empty() && !session.loaded.tally.is_reviewed(proposal.id);
-    matches!(task.step, NextStep::RunCheck { .. }) && proposal.to.is_some() && !blocks_reviews
+    !unchecked.contains(&(proposal.id, name.clone())) && proposal.to.is_some() && !blocks_reviews
 }
 
 /// Returns a digest that stays the same while a task asks for the same judgement, also across

@@ -14,7 +14,6 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, State};
 use crate::id::EntryId;
 use crate::ledger::{Review, Statement, Verdict, Withdraw};
-use crate::store::{BindingError, check_binding};
 
 /// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
 /// nothing.
@@ -48,7 +47,8 @@ pub fn review_anyway(
     if !is_said(writer, &review)? {
         if review.verdict == Verdict::Approve {
             if !can_be_renewed(writer, id) {
-                check_not_superseded(writer, id)?;
+                // An approval of an earlier version counts for its renewal.
+                check_not_superseded(writer, writer.session().latest_version(id))?;
             }
             check_objects(writer, id)?;
             check_seen(writer, id, seen)?;
@@ -180,8 +180,7 @@ pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
 /// A member approves only what it has, and what is as the proposal says.
 pub(super) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
     let loaded = &writer.session().loaded;
-    check_binding(&loaded.tally, loaded.objects(), id)
-        .map_err(|error| binding_failed(id, error))?;
+    writer.session().check_bound(id)?;
     let charter_change = loaded.tally.charter_change(id);
     match charter_change.map(|change| &change.charter) {
         Some(ProposedCharter::Newer { version, .. }) => {
@@ -198,24 +197,5 @@ pub(super) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
             Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())))
         }
         Some(ProposedCharter::Known(_)) | None => Ok(()),
-    }
-}
-
-fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
-    match error {
-        BindingError::Objects(error) => {
-            let message = format!(
-                "Some of the proposed commits are not in this repository, so it cannot approve \
-                 them: {error}"
-            );
-            Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch)
-        }
-        BindingError::Differs(field) => {
-            let message = format!(
-                "The proposal's {field} is not what its commits say. Its proposer lies, or its \
-                 program has a bug."
-            );
-            Error::new(Code::FalseProposal, message).next(NextStep::RejectFalse { proposal, field })
-        }
     }
 }

@@ -55,6 +55,7 @@ pub fn diff(
     };
     if let Some(change) = tally.ref_change(id) {
         let (old, new) = (tree_of(session, change.from)?, tree_of(session, change.to)?);
+        session.check_bound(id)?;
         let patch = session.repo.diff_text(old, new, paths, limit)?;
         view = ProposalDiff {
             from: change.from,

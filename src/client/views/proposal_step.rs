@@ -56,9 +56,9 @@ fn review_or_check(proposal: &ProposalView, member: &MemberName) -> NextStep {
     }
 }
 
-/// Returns the step that runs a due check.
+/// Returns the step that runs a due check. It names the version, because checks do not carry over.
 pub(super) fn check_step(view: &ProposalView, check: &OpenCheck) -> NextStep {
-    let (proposal, name) = (view.change_id, check.name.clone());
+    let (proposal, name) = (view.id, check.name.clone());
     if check.has_command {
         NextStep::RunCheck { proposal, name }
     } else {

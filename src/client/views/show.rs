@@ -14,12 +14,14 @@ use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::list::Bounded;
+use crate::client::note::Note;
 use crate::client::session::{Session, find_id};
 use crate::client::time::rfc3339;
 use crate::client::{NextStep, SHOWN};
 use crate::consensus::{Opinion, RoundReport, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Round, Statement};
+use crate::store::BindingError;
 use crate::wording::charter_changes;
 
 /// An entry, and what became of its proposal if it holds one.
@@ -36,6 +38,9 @@ pub struct Shown {
 /// What became of a proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct AboutProposal {
+    /// Whether it or its first version is known not to match its objects. A note says so.
+    #[serde(skip)]
+    pub is_false: bool,
     /// The proposal.
     pub proposal: ProposalView,
     /// The latest rounds of votes for its slot.
@@ -102,7 +107,7 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
     let ids = tally.dag().entries().map(|(_, entry)| entry.id);
     let id = find_id(typed, "entry", ids)?;
     // The entry is the one that was asked for, and its change may have later versions.
-    let about = match tally.proposal(id) {
+    let mut about = match tally.proposal(id) {
         Some(_) => Some(about(session, session.latest_version(id))?),
         None => None,
     };
@@ -113,15 +118,27 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
         }
         None => None,
     };
-    let next = match usual_step {
+    let mut next = match usual_step {
         Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
         other => other,
     };
+    let mut notes = session.notes.clone();
+    if let Some(about) = &mut about
+        && let Err(BindingError::Differs(field)) = session.compare_versions(about.proposal.id)
+    {
+        let proposal = about.proposal.id;
+        about.is_false = true;
+        about.files = Bounded::default();
+        notes.push(Note::FalseProposal(proposal));
+        if member.is_some() && about.proposal.state.is_open() {
+            next = Some(NextStep::RejectFalse { proposal, field });
+        }
+    }
     let view = Shown {
         entry: session.entry(id)?,
         about,
     };
-    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+    Ok(Answer::yes(view).next(next).notes(notes))
 }
 
 /// What a member does next that was just shown a proposal, and whose word is missing.
@@ -204,6 +221,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
     let report = session.report(id)?;
     let decision = session.loaded.tally.decision(id);
     Ok(AboutProposal {
+        is_false: false,
         proposal: session.view(id)?,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,

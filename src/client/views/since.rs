@@ -168,6 +168,7 @@ fn change(session: &Session, id: EntryId) -> Result<&RefProposal> {
             return Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch));
         }
     }
+    session.check_bound(id)?;
     Ok(change)
 }
 

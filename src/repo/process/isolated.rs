@@ -25,6 +25,8 @@ use crate::repo::{Objects, RepoError, StartError};
 const LOOK: Duration = Duration::from_millis(100);
 /// How long processes that the command left behind may go on printing.
 const GRACE: Duration = Duration::from_secs(2);
+/// How many pieces of output wait to be taken.
+const QUEUED: usize = 16;
 
 /// A command to run on the files of a commit.
 #[derive(Debug, Clone)]
@@ -167,7 +169,7 @@ pub(super) fn run_to_end(
     let mut tether = Tether::to(&child).inspect_err(|_| drop(child.kill()))?;
     // The command holds the other end of the pipe. It must be the only one to do so.
     drop(command);
-    let (sender, pieces) = sync_channel(16);
+    let (sender, pieces) = sync_channel(QUEUED);
     std::thread::spawn(move || {
         let mut piece = vec![0; 1 << 16];
         while let Ok(count @ 1..) = reader.read(&mut piece) {
@@ -197,10 +199,14 @@ pub(super) fn run_to_end(
     while let Ok(piece) = pieces.recv_timeout(last.saturating_duration_since(Instant::now())) {
         take(&piece);
         if Instant::now() >= last {
-            tether.cut()?;
+            break;
         }
     }
     tether.cut()?;
+    // Enough for the queue and the pipe. A process that has left the group can print for ever.
+    for piece in pieces.try_iter().take(2 * QUEUED) {
+        take(&piece);
+    }
     Ok(Ran {
         ending: match status {
             Some(status) => status.code().map_or(Ending::Killed, Ending::Status),

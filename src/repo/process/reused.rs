@@ -112,6 +112,15 @@ impl ReusedFolder {
         remove(&git_dir).map_err(failed)?;
         self.make_repository(commit)?;
         strays.retain(|path| *path != git_dir);
+        // Only the rules of this commit say what stays. A stray `.gitignore` could ignore itself.
+        for path in &strays {
+            if path
+                .file_name()
+                .is_some_and(|name| name.eq_ignore_ascii_case(".gitignore"))
+            {
+                remove(path).map_err(failed)?;
+            }
+        }
         self.remove_unless_ignored(&strays)?;
         Ok(lacking)
     }

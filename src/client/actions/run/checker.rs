@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::command::{RunOptions, runner};
-use super::due::candidates;
+use super::due::{candidates, has_quorum};
 use super::job::Job;
 use super::turns::Turns;
 use crate::charter::MemberName;
@@ -14,6 +14,7 @@ use crate::client::actions::check::{CheckOutcome, check};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::timer_file::TimerFile;
+use crate::client::watch_mark::mark_given_up;
 use crate::client::writer::Writer;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
@@ -50,6 +51,8 @@ pub enum CheckStage {
 /// the pause before the next one. Dropping the checker ends its command.
 pub struct Checker {
     options: RunOptions,
+    /// Whether code that no quorum approves may run, if there is a runner.
+    runs_unapproved: bool,
     job: Option<Job>,
     /// When checks ended without a result.
     given_up: BTreeMap<(EntryId, MemberName), i64>,
@@ -62,10 +65,18 @@ impl Checker {
     pub fn new(options: RunOptions) -> Self {
         Self {
             options,
+            runs_unapproved: true,
             job: None,
             given_up: BTreeMap::new(),
             bound: BTreeSet::new(),
         }
+    }
+
+    /// Runs only approved code, even with a runner. Use it if the variables may hold secrets.
+    #[must_use]
+    pub fn only_approved(mut self) -> Self {
+        self.runs_unapproved = false;
+        self
     }
 
     /// Whether a check was started and is not reported yet.
@@ -92,11 +103,18 @@ impl Checker {
     /// If the report cannot be pushed now. The next call tries again, without another run.
     pub fn advance(&mut self, writer: &mut Writer, now: i64) -> Result<Vec<CheckNews>> {
         let mut news = Vec::from_iter(self.report(writer, now)?);
-        if self.job.is_none()
+        let session = writer.session();
+        if self
+            .job
+            .as_ref()
+            .is_none_or(|job| !is_approved(session, job.proposal))
             && let Some((proposal, name)) = self.choose(writer, now)?
+            && (self.job.is_none() || is_approved(session, proposal))
         {
+            // Any member can propose a command that never ends. It gives way, and runs again later.
+            self.job = None;
             let log = log_file(writer, &name)?;
-            match Job::start(writer.session(), proposal, &name, &self.options, &log) {
+            match Job::start(session, proposal, &name, &self.options, &log) {
                 Ok(job) => {
                     self.job = Some(job);
                     let text = format!("{name}, with its output in {}", quote::path(&log));
@@ -109,6 +127,7 @@ impl Checker {
                 Err(error) => news.push(self.give_up(proposal, &name, &error, now)),
             }
         }
+        mark_given_up(&session.repo, writer.member(), self.given_up.keys());
         Ok(news)
     }
 
@@ -170,15 +189,17 @@ impl Checker {
         let file = turns_file(writer)?;
         let mut turns = Turns::read(&file);
         turns.begin_look();
-        let mut chosen = None;
+        let mut due = Vec::new();
         // The timers of all slots run, whichever check comes first.
         for slot in tally.next_ref_slots() {
             if !writer.is_under_vote(&slot) {
-                chosen = chosen.or(self.choose_in(writer, &slot, &mut turns, now)?);
+                due.extend(self.choose_in(writer, &slot, &mut turns, now)?);
             }
         }
         turns.save(&file)?;
-        Ok(chosen)
+        Ok(due
+            .into_iter()
+            .min_by_key(|(proposal, _)| !is_approved(writer.session(), *proposal)))
     }
 
     fn choose_in(
@@ -195,7 +216,7 @@ impl Checker {
         let has_runner = runner(&session.repo)?.is_some();
         for candidate in candidates(&session.loaded.tally, charter, slot) {
             let proposal = candidate.proposal;
-            let may_run = has_runner || candidate.is_approved;
+            let may_run = (has_runner && self.runs_unapproved) || candidate.is_approved;
             if !may_run || !self.verify(session, proposal)? {
                 continue;
             }
@@ -245,6 +266,14 @@ impl Checker {
         }
         Ok(is_bound)
     }
+}
+
+fn is_approved(session: &Session, id: EntryId) -> bool {
+    session
+        .loaded
+        .tally
+        .report(id)
+        .is_some_and(|report| has_quorum(&report))
 }
 
 fn sign(writer: &mut Writer, job: &Job, outcome: &CheckOutcome) -> Result<CheckNews> {

@@ -73,7 +73,7 @@ pub fn charter_command(
         let message =
             format!("The charter names no command for {name}. Give a command, --pass or --fail.");
         return Err(Error::new(Code::Usage, message).next(NextStep::Check {
-            proposal: session.change_id(proposal),
+            proposal,
             name: name.clone(),
         }));
     };

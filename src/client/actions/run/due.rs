@@ -60,10 +60,7 @@ pub(super) fn candidates(tally: &Tally, charter: &Charter, slot: &Slot) -> Vec<C
         if checks.is_empty() {
             continue;
         }
-        let is_approved = report
-            .conditions
-            .iter()
-            .any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied);
+        let is_approved = has_quorum(&report);
         let rank = (
             !is_approved,
             !tally.is_reviewed(rival.id),
@@ -84,6 +81,14 @@ pub(super) fn candidates(tally: &Tally, charter: &Charter, slot: &Slot) -> Vec<C
     }
     ranked.sort_by_key(|(rank, _)| *rank);
     ranked.into_iter().map(|(_, candidate)| candidate).collect()
+}
+
+/// Returns whether a quorum approves a proposal.
+pub(super) fn has_quorum(report: &ProposalReport) -> bool {
+    report
+        .conditions
+        .iter()
+        .any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied)
 }
 
 /// Returns `None` unless the condition is an open check with a command that can still pass.

@@ -169,6 +169,7 @@ pub fn try_proposal(
 fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {
     let value = proposed_commit(session, id)?;
     check_fetched(session, value)?;
+    session.check_bound(id)?;
     Ok(session.loaded.objects().peel(value)?)
 }
 
