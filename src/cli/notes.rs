@@ -142,7 +142,7 @@ if words.is_empty() { words.push("PATTERN".to_owned()); }
 format!("A change loses its approvals when another one changes the same file first. To keep \
                  them where lines merge: git quorum charter set --lines {}", words.join(" "))
 }
-Note::FalseProposal(id) => format!(
+        Note::FalseProposal(id) => format!(
             "Proposal {} does NOT match its commits, so its files are not listed. Do not judge it by \
              these commits: an approval would count for another change.",
             id.short()
