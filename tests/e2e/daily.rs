@@ -91,6 +91,22 @@ fn an_author_revises_what_was_rejected_and_reviewers_see_what_is_new() {
 }
 
 #[test]
+fn a_long_revision_can_be_read_to_its_end() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    let old = alice.propose("one");
+    alice.commit("one", &format!("{}the end", "a line\n".repeat(2000)));
+    let new = id(&alice.ok(&["propose", "--replaces", &old]));
+    let cut = alice.run(&["show", &new, "--since", &old]).out;
+    assert!(
+        cut.contains("without --full") && !cut.contains("the end"),
+        "{cut}"
+    );
+    let whole = alice.run(&["show", &new, "--since", &old, "--full"]).out;
+    assert!(whole.contains("+the end") && !whole.contains("left out"));
+}
+
+#[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn ten_open_proposals_fit_into_500_characters() {
     let team = Team::with_seats(&FOUR, 2);

@@ -164,7 +164,14 @@ fn the_printed_diff_shows_the_proposal_whatever_tags_others_push() {
     let bob = &team.seats[1];
     bob.sync();
     bob.git(&["fetch", "-q", "--tags"]);
-    let shown = bob.run(&["show", &proposal]).out;
+    let brief = bob.run(&["show", &proposal]).out;
+    assert!(
+        !brief.contains(&to),
+        "one way to the patch is enough: {brief}"
+    );
+    let (_, short) = brief.split_once("next: git quorum diff ").unwrap();
+    assert!(bob.run(&["diff", short.trim()]).out.contains("+one"));
+    let shown = bob.run(&["show", &proposal, "--full"]).out;
     let (_, command) = shown.split_once("look at it: git ").unwrap();
     let args: Vec<_> = command.lines().next().unwrap().split(' ').collect();
     assert!(bob.git(&args).contains("+one"), "{command}");

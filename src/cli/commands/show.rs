@@ -5,8 +5,9 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::shown::{changed_files, shown_text};
 use crate::cli::{CommandResult, shell, texts};
+use crate::client::NextStep;
 use crate::client::views::show::{Shown, show};
-use crate::client::views::since::{Since, since};
+use crate::client::views::since::{Since, since, since_up_to};
 
 /// Show what a proposal changes and what members said about it, or show an entry.
 ///
@@ -19,8 +20,9 @@ pub struct ShowArgs {
     /// Compare the proposal with this earlier one; the first digits of its id are enough.
     #[arg(long, value_name = "ID")]
     since: Option<String>,
-    /// Also print the entry, the votes, and all texts uncut. JSON always has them.
-    #[arg(long, conflicts_with = "since")]
+    /// Also print the entry, the votes, and all texts uncut. JSON always has them. With --since,
+    /// do not cut a long difference.
+    #[arg(long)]
     full: bool,
 }
 
@@ -40,18 +42,25 @@ pub const DATA: Data = Data::either::<Shown, Since>();
 pub fn run(args: ShowArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session_to_read(&context)?;
-    match args.since {
-        Some(old) => reply(since(&session, &args.id, &old)?, since_text, never),
-        None => reply(
-            show(&session, &args.id)?,
-            |shown| shown_text(shown, args.full),
+    let Some(old) = args.since else {
+        let answer = show(&session, &args.id)?;
+        let is_diff_next = matches!(answer.next, Some(NextStep::ReadPatch(_)));
+        return reply(
+            answer,
+            |shown| shown_text(shown, args.full, is_diff_next),
             never,
-        ),
-    }
+        );
+    };
+    let answer = if args.full {
+        since_up_to(&session, &args.id, &old, usize::MAX)?
+    } else {
+        since(&session, &args.id, &old)?
+    };
+    reply(answer, |view| since_text(view, args.full), never)
 }
 
 /// The files, and then what git says about them, behind bars: its lines quote what others wrote.
-fn since_text(view: &Since) -> Text {
+fn since_text(view: &Since, is_full: bool) -> Text {
     let (id, mut old) = (view.id.short(), view.since.short());
     if let Some(value) = view.merged_with {
         old.push_str(&format!(" merged with {}", value.short()));
@@ -65,6 +74,9 @@ fn since_text(view: &Since) -> Text {
         text.push_str(&texts::entry::indented(&difference.text));
         if difference.is_cut {
             text.push_str("\n    … and more, which is left out");
+            if !is_full {
+                text.push_str(" without --full");
+            }
         }
     }
     Text::from(text)

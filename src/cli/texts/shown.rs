@@ -16,8 +16,9 @@ const TEXT: usize = 600;
 /// How many characters it has of an approval or a passed check.
 const SUPPORT: usize = 240;
 
-/// An entry, or the proposal that it makes. `is_full` leaves nothing out.
-pub fn shown_text(shown: &Shown, is_full: bool) -> Text {
+/// An entry, or the proposal that it makes. `is_full` leaves nothing out. `is_diff_next` says that
+/// the answer ends with the command that prints the patch.
+pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
     let Some(about) = &shown.about else {
         return Text::from(entry::lines(&shown.entry));
     };
@@ -31,7 +32,9 @@ pub fn shown_text(shown: &Shown, is_full: bool) -> Text {
         is_full,
         is_cut: false,
     };
+    // Two whole commit ids would be a fifth of all that a reviewer reads.
     if let Some(change) = change
+        && (is_full || change.rewrite || !is_diff_next)
         && !about.is_false
     {
         page.text += &values(view, change.rewrite);

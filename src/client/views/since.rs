@@ -15,7 +15,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::Printed;
 
-/// The longest difference that is shown, in bytes.
+/// The longest difference that is shown by default, in bytes.
 const DIFFERENCE: usize = 12_000;
 
 /// What changed between two versions of a proposal.
@@ -63,17 +63,30 @@ pub enum Comparison {
 /// # Errors
 /// If one of them changes the charter, or if commits are not in this repository.
 pub fn since(session: &Session, typed: &str, since: &str) -> Result<Answer<Since>> {
+    since_up_to(session, typed, since, DIFFERENCE)
+}
+
+/// Does what [`since`] does, and cuts the difference after `limit` bytes.
+///
+/// # Errors
+/// As for [`since`].
+pub fn since_up_to(
+    session: &Session,
+    typed: &str,
+    since: &str,
+    limit: usize,
+) -> Result<Answer<Since>> {
     let (new, old) = (session.proposal(typed)?, session.proposal(since)?);
     let (after, before) = (change(session, new)?, change(session, old)?);
     let merged_with = later_start(session, before, after)?;
     let (files, difference) = match (merged_with, before.to, after.to) {
-        (Some(onto), Some(old), Some(new)) => beyond_merge(session, onto, old, new)?,
+        (Some(onto), Some(old), Some(new)) => beyond_merge(session, onto, old, new, limit)?,
         (_, old, new) => {
             let files = changed_files(session, before, after)?;
             if files.is_empty() || old.is_none() || new.is_none() {
                 (files, None)
             } else {
-                let difference = compare(session, before, after, &files)?;
+                let difference = compare(session, before, after, &files, limit)?;
                 (files, Some(difference))
             }
         }
@@ -117,6 +130,7 @@ fn beyond_merge(
     onto: Oid,
     old: Oid,
     new: Oid,
+    limit: usize,
 ) -> Result<(Vec<String>, Option<Difference>)> {
     let merge = session.repo.try_merge(onto, old)?;
     let edited = merge
@@ -139,7 +153,7 @@ fn beyond_merge(
             .map(|path| String::from_utf8_lossy(path).into_owned())
             .collect();
         if let Some(shown) = names.chunks(SHOWN).next() {
-            let room = DIFFERENCE.saturating_sub(all.text.len());
+            let room = limit.saturating_sub(all.text.len());
             let printed = merge.repo.diff_text(start, new, shown, room)?;
             all.text.push_str(&printed.text);
             all.is_cut |= printed.is_cut || names.len() > SHOWN;
@@ -199,6 +213,7 @@ fn compare(
     before: &RefProposal,
     after: &RefProposal,
     files: &[String],
+    limit: usize,
 ) -> Result<Difference> {
     let (Some(old), Some(new)) = (before.to, after.to) else {
         return Err(Error::internal(
@@ -208,12 +223,12 @@ fn compare(
     if let (Some(old_base), Some(new_base)) = (before.from, after.from)
         && let Some(printed) = session
             .repo
-            .range_diff(old_base..old, new_base..new, DIFFERENCE)?
+            .range_diff(old_base..old, new_base..new, limit)?
     {
         return Ok(Difference::of(Comparison::RangeDiff, printed));
     }
     let shown = files.get(..files.len().min(SHOWN)).unwrap_or_default();
-    let printed = session.repo.diff_text(old, new, shown, DIFFERENCE)?;
+    let printed = session.repo.diff_text(old, new, shown, limit)?;
     Ok(Difference::of(Comparison::Diff, printed))
 }
 
