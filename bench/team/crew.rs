@@ -2,8 +2,28 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
+use std::time::{Duration, Instant};
 
-const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");
+/// The smallest team that outlasts a faulty member.
+pub const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
+/// How long a benchmark waits for something to land.
+pub const STUCK: Duration = Duration::from_secs(900);
+
+/// Returns the program that `GIT_QUORUM_BENCH_OTHER` names, or else the one of this build.
+pub fn program() -> String {
+    match std::env::var_os("GIT_QUORUM_BENCH_OTHER") {
+        Some(other) => std::path::absolute(other).unwrap().display().to_string(),
+        None => env!("CARGO_BIN_EXE_git-quorum").to_owned(),
+    }
+}
+
+pub fn wait_until(is_done: impl Fn() -> bool) {
+    let start = Instant::now();
+    while !is_done() {
+        assert!(start.elapsed() < STUCK, "nothing moves");
+        std::thread::sleep(Duration::from_millis(100));
+    }
+}
 
 /// The members work in clones of one server. `git quorum watch` may run in each clone.
 pub struct Crew {
@@ -25,12 +45,24 @@ impl Crew {
     /// Founds a ledger that protects `main`. Each member comes with what `init --member` says about
     /// it after the key. The first one is the founder.
     pub fn new(members: &[(&'static str, &str)], rules: &[&str]) -> Crew {
+        let names: Vec<_> = members.iter().map(|(name, _)| *name).collect();
+        let crew = Crew::with_clones(&names);
+        crew.git(
+            &crew.path(names[0]),
+            &["commit", "-q", "--allow-empty", "-m", "Begin"],
+        );
+        crew.found(members, rules);
+        crew
+    }
+
+    /// Makes an empty server, and a clone and a key for each member.
+    pub fn with_clones(members: &[&'static str]) -> Crew {
         let memory = Some(PathBuf::from("/dev/shm")).filter(|dir| dir.is_dir());
         let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR").map(PathBuf::from);
         let root = asked.or(memory).unwrap_or_else(std::env::temp_dir);
         let crew = Crew {
             dir: tempfile::tempdir_in(root).unwrap(),
-            members: members.iter().map(|(name, _)| *name).collect(),
+            members: members.to_vec(),
             watching: Vec::new(),
         };
         let config = "[user]\nname = B\nemail = b@example.org\n[gc]\nauto = 0\n\
@@ -42,11 +74,15 @@ impl Crew {
             let keygen = ["keygen", member, "--dir", "../keys"];
             crew.quorum(member, &keygen);
         }
-        let founder = crew.members[0];
-        let dir = crew.path(founder);
-        crew.git(&dir, &["commit", "-q", "--allow-empty", "-m", "Begin"]);
-        crew.git(&dir, &["push", "-q", "origin", "HEAD:main"]);
-        let key = |member: &str| crew.path("keys").join(member).display().to_string();
+        crew
+    }
+
+    /// Pushes the founder's commit to `main`, founds the ledger, and installs the gate.
+    pub fn found(&self, members: &[(&str, &str)], rules: &[&str]) {
+        let founder = self.members[0];
+        let dir = self.path(founder);
+        self.git(&dir, &["push", "-q", "origin", "HEAD:refs/heads/main"]);
+        let key = |member: &str| self.path("keys").join(member).display().to_string();
         let keys = members
             .iter()
             .map(|(m, rest)| format!("{m}={}.pub{rest}", key(m)));
@@ -55,20 +91,19 @@ impl Crew {
         init.extend(["--protect", "main"]);
         init.extend(keys.iter().flat_map(|key| ["--member", key.as_str()]));
         init.extend(rules);
-        crew.quorum(founder, &init);
+        self.quorum(founder, &init);
         let install = ["-C", "../server", "install", "--server", "--auto-land"];
-        crew.quorum(founder, &install);
-        for member in &crew.members[1..] {
-            crew.quorum(member, &["join", "--as", member, "--key", &key(member)]);
+        self.quorum(founder, &install);
+        for member in &self.members[1..] {
+            self.quorum(member, &["join", "--as", member, "--key", &key(member)]);
         }
-        crew
     }
 
     /// Lets all members vote from now on.
-    pub fn watch(&mut self) {
+    pub fn watch(&mut self, options: &[&str]) {
         for member in &self.members {
-            let mut watch = self.command(PROGRAM, &self.path(member), member);
-            watch.args(["watch", "--interval", "1"]);
+            let mut watch = self.command(&program(), &self.path(member), member);
+            watch.args(["watch", "--interval", "1"]).args(options);
             let child = watch.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
             self.watching.push(child.unwrap());
         }
@@ -84,22 +119,28 @@ impl Crew {
         command
             .current_dir(dir)
             .env("HOME", self.dir.path())
+            .env_remove("XDG_CACHE_HOME")
             .env("GIT_CONFIG_GLOBAL", self.path("gitconfig"))
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_QUORUM_STATE", self.path("state").join(member));
         command
     }
 
+    /// Runs git, which may fail.
+    pub fn try_git(&self, dir: &Path, args: &[&str]) -> Output {
+        self.command("git", dir, "git").args(args).output().unwrap()
+    }
+
     /// Runs git, which must succeed. Returns what it prints, without the last line end.
     pub fn git(&self, dir: &Path, args: &[&str]) -> String {
-        let output = self.command("git", dir, "git").args(args).output().unwrap();
+        let output = self.try_git(dir, args);
         assert!(output.status.success(), "{args:?}: {output:?}");
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
     /// Runs a command of a member in its clone, which may fail.
     pub fn try_quorum(&self, member: &str, args: &[&str]) -> Output {
-        let command = &mut self.command(PROGRAM, &self.path(member), member);
+        let command = &mut self.command(&program(), &self.path(member), member);
         command.args(args).output().unwrap()
     }
 
@@ -122,6 +163,12 @@ impl Crew {
         let dir = self.path(member);
         self.git(&dir, &["fetch", "-q", "origin", "main"]);
         self.git(&dir, &["checkout", "-q", "--detach", "FETCH_HEAD"]);
+        self.commit_on_head(member, files);
+    }
+
+    /// Writes files, by their names, and commits them.
+    pub fn commit_on_head(&self, member: &str, files: &[(&str, &str)]) {
+        let dir = self.path(member);
         for (name, text) in files {
             let path = dir.join(name);
             std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -129,6 +176,14 @@ impl Crew {
         }
         self.git(&dir, &["add", "."]);
         self.git(&dir, &["commit", "-q", "-m", files[0].0]);
+    }
+
+    /// Fetches the ledger, and counts the decisions for `main`. A batch is one decision.
+    pub fn decisions(&self) -> usize {
+        self.quorum(self.members[0], &["sync"]);
+        let status = self.quorum(self.members[0], &["status"]);
+        let (before, _) = status.split_once(" decisions landed").unwrap();
+        before.rsplit(' ').next().unwrap().parse().unwrap()
     }
 
     /// Returns the files that `main` has on the server.

@@ -1,7 +1,7 @@
 //! Measures how much work a team has with six changes that are proposed at the same time: what the
 //! members must type, read and review until all are in main. Compares a charter that carries
 //! approvals over with one that does not. Then counts the decisions that bring in many changes which
-//! are approved at the same time. See README.md.
+//! are approved at the same time. The other parts have files of their own. See README.md.
 #![allow(
     clippy::unwrap_used,
     clippy::indexing_slicing,
@@ -11,17 +11,31 @@
 
 mod crew;
 mod month;
+mod one_file;
+mod reading;
+mod record;
 #[path = "../timing.rs"]
 mod timing;
+mod trial;
 
 use std::time::{Duration, Instant};
 
-use crew::{Crew, proposal_in};
+use crew::{Crew, proposal_in, wait_until};
 use timing::{Form, describe_machine};
 
 const MEMBERS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 /// How many others must approve: a quorum is four of six, and the author approves too.
 const REVIEWERS: usize = 3;
+
+type Part = (&'static str, fn(Form));
+const PARTS: [Part; 6] = [
+    ("team", compare_charters),
+    ("queue", count_decisions),
+    ("trial", trial::measure),
+    ("one-file", one_file::measure),
+    ("reading", reading::measure),
+    ("month", month::measure),
+];
 
 fn main() {
     // `cargo bench -- NAME` asks all benchmarks for one part.
@@ -29,20 +43,14 @@ fn main() {
         .skip(1)
         .filter(|arg| arg != "--bench")
         .collect();
-    let is_asked = |part: &str| asked.is_empty() || asked.iter().any(|arg| arg == part);
     let form = Form::of_process();
-    if is_asked("team") {
-        describe_machine(form);
-        compare_charters(form);
-    }
-    if is_asked("queue") {
-        describe_machine(form);
-        count_decisions(form);
-    }
-    // It takes half an hour, so it runs only if it is named.
-    if asked.iter().any(|arg| arg == "month") {
-        describe_machine(form);
-        month::measure(form);
+    for (name, measure) in PARTS {
+        // A month takes half an hour, so it runs only if it is named.
+        if asked.iter().any(|arg| arg == name) || (asked.is_empty() && name != "month") {
+            describe_machine(form);
+            println!("program: {}", crew::program());
+            measure(form);
+        }
     }
 }
 
@@ -115,7 +123,7 @@ struct Team(Crew);
 impl Team {
     fn watching(rules: &[&str]) -> Team {
         let mut team = Team::new(rules);
-        team.0.watch();
+        team.0.watch(&[]);
         team
     }
 
@@ -197,17 +205,10 @@ impl Team {
             }
         }
         let start = Instant::now();
-        self.0.watch();
-        while self.0.files().len() < changes {
-            assert!(start.elapsed() < Duration::from_secs(1800), "nothing moves");
-            std::thread::sleep(Duration::from_millis(100));
-        }
+        self.0.watch(&[]);
+        wait_until(|| self.0.files().len() >= changes);
         let took = start.elapsed();
-        self.0.quorum(MEMBERS[0], &["sync"]);
-        let log = ["log", "--decisions", "-n", "100000"];
-        let log = self.0.quorum(MEMBERS[0], &log);
-        let decisions = log.lines().filter(|line| !line.starts_with(' ')).count();
-        (decisions, took)
+        (self.0.decisions(), took)
     }
 
     /// A member proposes a new file of this name. Returns the proposal.
