@@ -74,7 +74,7 @@ pub enum ProofError {
 pub struct Proof {
     /// The entries of the proof and their verdicts.
     pub tally: Tally,
-    /// The faults of which the votes convict their author. Holds at least one.
+    /// The faults that the votes in the proof establish. Holds at least one.
     pub faults: Vec<Fault>,
 }
 
@@ -87,13 +87,13 @@ pub fn prove(tally: &Tally, objects: &Objects, fault: &Fault) -> Result<Vec<u8>,
         None => return Err(ProofError::Missing("the genesis".to_owned())),
     };
     let mut refs = Vec::new();
-    for said in &fault.votes {
-        if refs.iter().all(|(_, commit)| *commit != said.commit) {
-            refs.push((format!("{PREFIX}{}", refs.len() + 1), said.commit));
+    for vote in &fault.votes {
+        if refs.iter().all(|(_, commit)| *commit != vote.commit) {
+            refs.push((format!("{PREFIX}{}", refs.len() + 1), vote.commit));
         }
     }
     refs.push((GENESIS.to_owned(), genesis));
-    let commits = closure(refs.iter().map(|(_, commit)| *commit).collect(), |oid| {
+    let commits = with_ancestors(refs.iter().map(|(_, commit)| *commit).collect(), |oid| {
         Ok(objects.parents(oid)?)
     })?;
     let bytes = objects.repo().bundle(
@@ -112,7 +112,7 @@ pub fn prove(tally: &Tally, objects: &Objects, fault: &Fault) -> Result<Vec<u8>,
 }
 
 /// Returns these commits and all their ancestors.
-fn closure(
+fn with_ancestors(
     mut pending: Vec<Oid>,
     parents: impl Fn(Oid) -> Result<Vec<Oid>, ProofError>,
 ) -> Result<BTreeSet<Oid>, ProofError> {
@@ -150,7 +150,7 @@ pub fn check_within(bytes: &[u8], memory: usize) -> Result<Proof, ProofError> {
     }
     let entries = parse_all(commits, format)?;
     let tips = refs.values().copied().chain([genesis]).collect();
-    let needed = closure(tips, |oid| match entries.get(&oid) {
+    let needed = with_ancestors(tips, |oid| match entries.get(&oid) {
         Some(entry) => Ok(entry.parents.clone()),
         None => Err(ProofError::Missing(format!("commit {oid}"))),
     })?;
@@ -203,19 +203,20 @@ fn judge(
         reject,
     })?;
     let mut children: BTreeMap<Oid, Vec<Oid>> = BTreeMap::new();
-    let mut missing: BTreeMap<Oid, usize> = BTreeMap::new();
+    // For each entry, the number of its parents that are not in the tally yet.
+    let mut pending_parents: BTreeMap<Oid, usize> = BTreeMap::new();
     for (oid, entry) in &entries {
         let parents: BTreeSet<_> = entry
             .parents
             .iter()
             .filter(|parent| **parent != genesis)
             .collect();
-        missing.insert(*oid, parents.len());
+        pending_parents.insert(*oid, parents.len());
         for parent in parents {
             children.entry(*parent).or_default().push(*oid);
         }
     }
-    let mut ready: Vec<_> = missing
+    let mut ready: Vec<_> = pending_parents
         .iter()
         .filter(|(_, count)| **count == 0)
         .map(|(oid, _)| *oid)
@@ -231,7 +232,7 @@ fn judge(
             return Err(ProofError::TooMuchMemory(memory));
         }
         for child in children.remove(&oid).into_iter().flatten() {
-            let Some(count) = missing.get_mut(&child) else {
+            let Some(count) = pending_parents.get_mut(&child) else {
                 continue;
             };
             *count = count.saturating_sub(1);

@@ -47,7 +47,7 @@ impl Participant {
         Ok(Participant::Observer(Box::new(observer)))
     }
 
-    /// The ledger, read.
+    /// Returns the session, which holds the loaded ledger.
     pub fn session(&self) -> &Session {
         match self {
             Participant::Member(writer) => writer.session(),
@@ -95,7 +95,7 @@ impl Participant {
         }
     }
 
-    /// What votes wait for.
+    /// Returns why the member's pending votes are not cast yet. Empty for an observer.
     pub fn waiting(&self) -> &[Waiting] {
         match self {
             Participant::Member(writer) => writer.waiting(),
@@ -181,28 +181,23 @@ impl Observer {
         if updates.is_empty() {
             return Ok(());
         }
+        let Some(remote) = &mut self.remote else {
+            return Ok(());
+        };
+        let name = remote.name().to_owned();
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
-            let Some(remote) = &mut self.remote else {
-                return Ok(());
-            };
-            let name = remote_name(remote);
             match remote.push_from(&mut self.session, None, updates)? {
                 PushOutcome::Done => return Ok(()),
                 PushOutcome::Behind { reasons, lines } => {
                     last = PushReply::new(reasons, lines);
-                    self.refresh()?;
+                    remote.fetch_into(&mut self.session)?;
                 }
                 outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
                     return PushReply::require_done(outcome, &name);
                 }
             }
         }
-        let name = self.remote.as_ref().map(remote_name).unwrap_or_default();
         Err(last.busy(&name))
     }
-}
-
-fn remote_name(remote: &GitRemote) -> String {
-    remote.name().to_owned()
 }

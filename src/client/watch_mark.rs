@@ -1,5 +1,5 @@
 //! Shows other processes of a clone that a member's `watch` runs. The mark is a lock on a file, so
-//! it ends with its process. A missing mark only costs a second exchange.
+//! it ends with its process. Without the mark, `inbox` only repeats the exchange that `watch` does.
 
 use std::fs::{File, TryLockError};
 use std::path::PathBuf;
@@ -26,8 +26,9 @@ fn path(repo: &Repo, member: &MemberName, duty: Duty) -> PathBuf {
         .join(format!("{doing}-{member}"))
 }
 
-/// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch that may
-/// not reach the home remote, and where files cannot be locked.
+/// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch with
+/// `--local` or `--remote`, and where files cannot be locked. With these options, the watch might
+/// not exchange entries with the default remote.
 pub(super) fn mark_watching(repo: &Repo, options: &WriteOptions, duty: Duty) -> Option<File> {
     if options.local || options.remote.is_some() {
         return None;

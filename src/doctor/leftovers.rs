@@ -12,9 +12,9 @@ use crate::repo::Repo;
 /// The most files that a finding names. The next examination names the rest.
 const NAMED: usize = 5;
 
-/// The age at which a file is old, even while somebody works in the repository: longer than the
-/// longest usual push.
-const OLD: Duration = Duration::from_secs(3600);
+/// The age at which a file is reported even if a git process may be running. A usual push takes
+/// less time.
+const LONGER_THAN_A_PUSH: Duration = Duration::from_secs(3600);
 
 /// The age at which no push uses our own files any more.
 const ABANDONED: Duration = Duration::from_secs(60);
@@ -61,7 +61,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     ours.retain(|it| it.age >= ABANDONED);
     others.append(&mut ours);
 
-    let at_work = git_processes_in(git_dir);
+    let git_processes = git_processes_in(git_dir);
     let wording = Wording {
         holds: "no lock file is left, so none holds up pushes",
         missing: "lock files hold up pushes",
@@ -70,7 +70,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
         "left-locks",
         Weight::Needed,
         locks,
-        &at_work,
+        git_processes.as_deref(),
         wording,
         findings,
     );
@@ -82,12 +82,13 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
         "left-files",
         Weight::Advised,
         others,
-        &at_work,
+        git_processes.as_deref(),
         wording,
         findings,
     );
 }
 
+/// Whether this folder is where Git keeps the objects of a push until it accepts the push.
 fn is_quarantine(name: &str) -> bool {
     name.starts_with("tmp_objdir-")
 }
@@ -97,20 +98,19 @@ fn is_our_temporary_file(name: &str) -> bool {
 }
 
 /// Adds a finding about files that were left, and whether somebody can still need them.
+/// `git_processes` is `None` if the system does not list processes.
 fn report(
     check: &'static str,
     weight: Weight,
     mut left: Vec<Leftover>,
-    at_work: &Option<Vec<u32>>,
+    git_processes: Option<&[u32]>,
     wording: Wording<'_>,
     findings: &mut Findings,
 ) {
-    let is_busy = at_work
-        .as_ref()
-        .is_some_and(|processes| !processes.is_empty());
-    if is_busy || at_work.is_none() {
+    let is_known_idle = matches!(git_processes, Some([]));
+    if !is_known_idle {
         // They can belong to a push that is not over.
-        left.retain(|it| it.age >= OLD);
+        left.retain(|it| it.age >= LONGER_THAN_A_PUSH);
     }
     left.sort_by(|a, b| a.path.cmp(&b.path));
     let more = left.len().saturating_sub(NAMED);
@@ -124,7 +124,7 @@ fn report(
     }
     let paths: Vec<_> = left.into_iter().map(|it| it.path).collect();
     let remove = removal(&paths);
-    let (state, mend) = match at_work.as_deref() {
+    let (state, mend) = match git_processes {
         Some([]) => ("no git process works here, so nobody holds them", remove),
         Some(processes) => {
             let numbers: Vec<_> = processes.iter().map(u32::to_string).collect();
@@ -212,13 +212,13 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
             found.push(process);
         }
     }
-    let starters = starters_of(own);
-    found.retain(|process| *process != own && !starters.contains(process));
+    let ancestors = ancestors_of(own);
+    found.retain(|process| *process != own && !ancestors.contains(process));
     Some(found)
 }
 
-/// Returns the process that started this one, the one that started that, and so on.
-fn starters_of(process: u32) -> Vec<u32> {
+/// Returns the parent of a process, the parent's parent, and so on.
+fn ancestors_of(process: u32) -> Vec<u32> {
     let mut found = Vec::new();
     let mut current = process;
     loop {

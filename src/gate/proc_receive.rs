@@ -33,7 +33,8 @@ pub struct ReceiveReport {
     pub landed: Vec<RefEdit>,
 }
 
-/// Holds the conversation. `receive` judges the push and moves refs. Returns its messages.
+/// Reads a push from Git, and writes a report on each ref. `receive` judges the push and moves
+/// refs. Returns the messages for the pusher.
 ///
 /// After an error Git takes the whole push as refused.
 pub fn converse(
@@ -102,7 +103,7 @@ fn write_report(
                 pkt_line::write(output, b"option fall-through")?;
             }
             Some(RefReport::Refused(reason)) => {
-                write_line(output, b"ng ", name, &one_line(reason))?;
+                write_line(output, b"ng ", name, &reason_suffix(reason))?;
             }
             // A ref without a report must not count as moved.
             None => write_line(output, b"ng ", name, " nothing was decided about it")?,
@@ -115,14 +116,14 @@ fn write_line(
     output: &mut impl Write,
     status: &[u8],
     name: &[u8],
-    reason: &str,
+    suffix: &str,
 ) -> Result<(), PacketError> {
-    let line = [status, name, reason.as_bytes()].concat();
+    let line = [status, name, suffix.as_bytes()].concat();
     pkt_line::write(output, &line)
 }
 
-/// Formats a reason as the end of a report line, without control characters.
-fn one_line(reason: &str) -> String {
+/// Formats a reason as the end of a report line: a space, then text without control characters.
+fn reason_suffix(reason: &str) -> String {
     let cleaned = clean_text(reason).replace(['\n', '\t'], " ");
     let shortened: String = cleaned.chars().take(MAX_REASON).collect();
     match shortened.trim() {

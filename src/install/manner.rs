@@ -1,4 +1,4 @@
-//! The three manners of leading Git to our hooks. Knows no repository.
+//! The three ways in which Git can find our hooks. Knows no repository.
 
 use std::path::Path;
 
@@ -48,9 +48,10 @@ pub(super) fn hook_name(event: &str) -> String {
 
 /// Returns the command of a hook that the settings name.
 ///
-/// Git starts a shell for a command in which a shell would have something to do. That costs time,
-/// so a plain path stays unquoted.
+/// Git starts a shell if the command contains special characters, such as quotation marks. That
+/// costs time, so a plain path stays unquoted.
 pub(super) fn command(script: &Path) -> Result<String, InstallError> {
+    // Quoting also refuses invalid paths, so it comes first even for a plain path.
     let quoted = script::quoted(script)?;
     match script.to_str() {
         Some(text) if text.chars().all(needs_no_quotes) => Ok(text.to_owned()),

@@ -31,6 +31,7 @@ pub(super) fn track(
     remote: &str,
     shown: &ShownRefs,
 ) -> Result<Vec<Untracked>, RepoError> {
+    // The new value of each remote-tracking ref. `None` deletes the ref.
     let mut wanted = BTreeMap::new();
     for (name, value) in &shown.values {
         for tracking in repo.tracking_refs(remote, name)? {
@@ -55,7 +56,7 @@ pub(super) fn track(
     let (mut edits, mut untracked) = (Vec::new(), Vec::new());
     for (tracking, new) in &wanted {
         let old = match here.get(&tracking.name) {
-            // Somebody made the ref stand for another one. A fetch would move that one.
+            // Updating a symbolic ref would move its target, which must stay untouched.
             Some(RefValue {
                 symbolic: Some(_), ..
             }) => continue,
@@ -64,7 +65,8 @@ pub(super) fn track(
         if old == *new {
             continue;
         }
-        if let (Some(old), Some(new), false) = (old, *new, tracking.forced)
+        if !tracking.forced
+            && let (Some(old), Some(new)) = (old, *new)
             && !objects.is_ancestor(old, new)?
         {
             untracked.push(Untracked {

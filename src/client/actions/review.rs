@@ -44,8 +44,9 @@ pub fn review_anyway(
     if review.verdict == Verdict::Approve {
         check_may_still_count(writer, id, None)?;
     }
-    if !is_said(writer, &review)? {
+    if !repeats_latest_review(writer, &review)? {
         if review.verdict == Verdict::Approve {
+            // An approval of a proposal that lost its slot still counts for its renewal.
             if !can_be_renewed(writer, id) {
                 // An approval of an earlier version counts for its renewal.
                 check_not_superseded(writer, writer.session().latest_version(id))?;
@@ -66,10 +67,13 @@ pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
     let asked = session.proposal(typed)?;
     let latest = tally.current_version(asked);
     let is_renewed = latest != asked && tally.first_version(latest) == tally.first_version(asked);
+    if !is_renewed {
+        return Ok(None);
+    }
     let Some(renewal) = tally.proposal(latest) else {
         return Ok(None);
     };
-    Ok(is_renewed.then_some(Note::Renewed {
+    Ok(Some(Note::Renewed {
         asked: session.change_id(asked),
         renewal: latest,
         onto: session.change_id(renewal.slot.base),
@@ -124,7 +128,7 @@ pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswe
 }
 
 /// Whether the member's latest review, under the charter in force, is this one.
-fn is_said(writer: &Writer, review: &Review) -> Result<bool> {
+fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     let (charter, _) = session.charter()?;
@@ -136,10 +140,10 @@ fn is_said(writer: &Writer, review: &Review) -> Result<bool> {
     let entry = tally.dag().entry(index);
     let said = Statement::from(review.clone());
     // A withdrawal takes approvals back, so the member has to approve again.
-    let stands = review.verdict != Verdict::Approve
-        || !tally.is_withdrawn(review.proposal)
-        || approval_stands(writer, review.proposal);
-    Ok(stands && entry.charter == charter && entry.statements.contains(&said))
+    let is_taken_back = review.verdict == Verdict::Approve
+        && tally.is_withdrawn(review.proposal)
+        && !approval_stands(writer, review.proposal);
+    Ok(!is_taken_back && entry.charter == charter && entry.statements.contains(&said))
 }
 
 /// Whether the member's approval counts for the quorum or for a requirement.
@@ -150,13 +154,14 @@ fn approval_stands(writer: &Writer, proposal: EntryId) -> bool {
     approvals.any(|condition| condition.by.contains(writer.member()))
 }
 
-/// Whether its author can renew a proposal that lost its slot. Its approvals count then.
+/// Whether its author can renew a proposal that lost its slot.
 fn can_be_renewed(writer: &Writer, id: EntryId) -> bool {
     let tally = &writer.session().loaded.tally;
     tally.slot_for_renewal(id).is_some()
 }
 
-/// An approval of a proposal that lost is of no use, and so is a check: its files are out of date.
+/// Refuses a proposal that lost its slot. Its files are out of date, so approving or checking it
+/// has no effect.
 pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
     let tally = &writer.session().loaded.tally;
     let Some(proposal) = tally.proposal(id) else {
@@ -177,7 +182,8 @@ pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
     Err(Error::new(Code::Superseded, message).next(NextStep::Status(winner.unwrap_or(id))))
 }
 
-/// A member approves only what it has, and what is as the proposal says.
+/// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed
+/// charter that this program cannot use.
 pub(super) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
     let loaded = &writer.session().loaded;
     writer.session().check_bound(id)?;

@@ -139,9 +139,8 @@ pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<
         observed.retain(|seen| seen.member.as_ref() == Some(&member));
         forks.retain(|fork| fork.member == member);
     }
-    let mut seen = observed.iter();
-    let is_clean =
-        broken.is_empty() && faults.is_empty() && !seen.any(|seen| seen.what.needs_explanation());
+    let needs_explanation = observed.iter().any(|seen| seen.what.needs_explanation());
+    let is_clean = broken.is_empty() && faults.is_empty() && !needs_explanation;
     let next = match faults.first() {
         Some(fault) => NextStep::Prove(fault.id),
         None => NextStep::AskOperator,
@@ -169,7 +168,7 @@ pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<
     Ok(answer.notes(session.notes).notes(former))
 }
 
-/// Exchanges entries with a remote, and returns what it showed otherwise than before.
+/// Exchanges entries with a remote, and returns the irregularities that the exchange found.
 fn ask(session: &mut Session, remote: &str) -> Result<Vec<Observation>> {
     let exchanged = session.exchange_with(remote)?;
     let refs = &session.loaded.refs;
@@ -194,46 +193,38 @@ fn observe(refs: &LedgerRefs, remote: Option<&str>, event: LaneEvent) -> Observa
         (LaneEvent::Bad(problem), None) => format!("{}: {}", problem.name, problem.reject),
         (event, remote) => describe_lane_event(event, remote.unwrap_or("this clone")),
     };
-    let seen = |what, member, seen, now| Observation {
+    let (what, member, seen, now) = match event {
+        LaneEvent::Bad(problem) => {
+            let owner = refs.owner(&problem.name);
+            (ObservationKind::BadLane, owner, problem.last_good, None)
+        }
+        LaneEvent::WentBack { member, seen, now } => {
+            let kind = match now {
+                None => ObservationKind::LaneVanished,
+                Some(_) => ObservationKind::LaneWentBack,
+            };
+            (kind, Some(member), Some(seen), now)
+        }
+        LaneEvent::WentSideways { member, seen, now } => {
+            let kind = ObservationKind::LaneWentSideways;
+            (kind, Some(member), Some(seen), Some(now))
+        }
+        LaneEvent::NotFetched { .. } => (ObservationKind::NotFetched, None, None, None),
+        LaneEvent::RefWentBack { seen, now, .. } => {
+            (ObservationKind::RefWentBack, None, Some(seen), now)
+        }
+        LaneEvent::Misleading { .. } => (ObservationKind::MisleadingRef, None, None, None),
+        LaneEvent::AfterRemoval { member } => {
+            (ObservationKind::AfterRemoval, Some(member), None, None)
+        }
+    };
+    Observation {
         remote: remote.map(str::to_owned),
         what,
         member,
         seen,
         now,
         text,
-    };
-    match event {
-        LaneEvent::Bad(problem) => {
-            let owner = refs.owner(&problem.name);
-            seen(ObservationKind::BadLane, owner, problem.last_good, None)
-        }
-        LaneEvent::WentBack {
-            member,
-            seen: kept,
-            now,
-        } => {
-            let kind = match now {
-                None => ObservationKind::LaneVanished,
-                Some(_) => ObservationKind::LaneWentBack,
-            };
-            seen(kind, Some(member), Some(kept), now)
-        }
-        LaneEvent::WentSideways {
-            member,
-            seen: kept,
-            now,
-        } => {
-            let kind = ObservationKind::LaneWentSideways;
-            seen(kind, Some(member), Some(kept), Some(now))
-        }
-        LaneEvent::NotFetched { .. } => seen(ObservationKind::NotFetched, None, None, None),
-        LaneEvent::RefWentBack {
-            seen: kept, now, ..
-        } => seen(ObservationKind::RefWentBack, None, Some(kept), now),
-        LaneEvent::Misleading { .. } => seen(ObservationKind::MisleadingRef, None, None, None),
-        LaneEvent::AfterRemoval { member } => {
-            seen(ObservationKind::AfterRemoval, Some(member), None, None)
-        }
     }
 }
 

@@ -39,8 +39,8 @@ pub struct RefProgress {
 impl RefProgress {
     /// Returns whether the ref is at the decision `proposal` or at a later one.
     pub fn has_landed(&self, proposal: &Proposal) -> bool {
-        // Two decisions of one root and height part at a slot with two decisions, and the chain
-        // ends before it. So no other decision has this root and height.
+        // Root and height identify a landed decision. Two decisions can only share both if the
+        // chain forks at a slot with two decisions, and the chain ends before such a slot.
         proposal.root == self.root && proposal.height < self.landed
     }
 }
@@ -97,8 +97,7 @@ pub fn landed_count(chain: &[RefMove], current: Option<Oid>) -> usize {
 /// The run starts after the decisions that have landed. Of several runs, the one that ends latest
 /// is taken, and of those the shortest.
 pub fn path(chain: &[RefMove], current: Option<Oid>, new: Option<Oid>) -> Option<Range<usize>> {
-    let first = landed_count(chain, current);
-    runs(chain, current, first).find(|run| {
+    runs(chain, current).find(|run| {
         chain
             .get(run.end.saturating_sub(1))
             .is_some_and(|decision| decision.to == new)
@@ -108,28 +107,26 @@ pub fn path(chain: &[RefMove], current: Option<Oid>, new: Option<Oid>) -> Option
 /// Returns the run of decisions that moves a ref with this value as far as possible. Returns `None`
 /// if no decision moves the ref.
 pub fn furthest(chain: &[RefMove], current: Option<Oid>) -> Option<Range<usize>> {
-    runs(chain, current, landed_count(chain, current)).next()
+    runs(chain, current).next()
 }
 
-/// Returns the gapless runs that start at `current`, after the first `first` decisions of the
-/// chain. The run with the latest end comes first. Of several runs with one end, only the shortest
-/// is returned.
-fn runs(
-    chain: &[RefMove],
-    current: Option<Oid>,
-    first: usize,
-) -> impl Iterator<Item = Range<usize>> {
+/// Returns the gapless runs that start at `current`, after the decisions that have landed. The run
+/// with the latest end comes first. Of several runs with one end, only the shortest is returned.
+fn runs(chain: &[RefMove], current: Option<Oid>) -> impl Iterator<Item = Range<usize>> {
+    let landed = landed_count(chain, current);
     let mut runs = Vec::new();
     // The start of the shortest run that ends with the decision before.
     let mut start = None;
     let mut before: Option<&RefMove> = None;
-    for (place, decision) in chain.iter().enumerate().skip(first) {
+    for (place, decision) in chain.iter().enumerate().skip(landed) {
         if decision.from == current {
             start = Some(place);
         } else if before.is_some_and(|before| before.to != decision.from) {
             start = None;
         }
-        runs.extend(start.map(|start| start..place + 1));
+        if let Some(start) = start {
+            runs.push(start..place + 1);
+        }
         before = Some(decision);
     }
     runs.into_iter().rev()

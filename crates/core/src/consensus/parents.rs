@@ -32,13 +32,14 @@ pub fn parents_for(tally: &Tally, member: &MemberName) -> Vec<EntryIndex> {
     for tips in others.values_mut() {
         tips.sort_by_key(|tip| std::cmp::Reverse((dag.entry(*tip).seq, dag.entry(*tip).id)));
     }
-    let most = others.values().map(Vec::len).max().unwrap_or(0);
-    let in_turn = (0..most).flat_map(|turn| {
-        others
-            .values()
-            .filter_map(move |tips| tips.get(turn).copied())
-    });
-    parents.extend(in_turn);
+    let turns = others.values().map(Vec::len).max().unwrap_or(0);
+    for turn in 0..turns {
+        for tips in others.values() {
+            if let Some(tip) = tips.get(turn) {
+                parents.push(*tip);
+            }
+        }
+    }
     parents.truncate(limits::PARENTS);
     parents
 }
@@ -54,30 +55,33 @@ pub fn own_tips(tally: &Tally, member: &MemberName) -> Vec<EntryIndex> {
 /// admitted entry builds on. So these entries count as ends too.
 fn ends(tally: &Tally) -> Vec<EntryIndex> {
     let (dag, admission) = (tally.dag(), Admission::of(tally));
-    let (ends, mut refused): (Vec<_>, Vec<_>) =
+    let (childless, mut refused): (Vec<_>, Vec<_>) =
         dag.childless().partition(|tip| admission.admits(*tip));
     let mut visited: BTreeSet<EntryIndex> = refused.iter().copied().collect();
-    let mut below = BTreeSet::new();
+    let mut parents_of_refused = BTreeSet::new();
     while let Some(index) = refused.pop() {
         for parent in &dag.entry(index).parents {
             if !visited.insert(*parent) {
                 continue;
             }
             if admission.admits(*parent) {
-                below.insert(*parent);
+                parents_of_refused.insert(*parent);
             } else {
                 refused.push(*parent);
             }
         }
     }
-    let mut uncovered = Vec::new();
-    for index in &below {
-        let mut others = ends.iter().chain(&below).filter(|other| *other != index);
+    let mut ends_before_refused = Vec::new();
+    for index in &parents_of_refused {
+        let mut others = childless
+            .iter()
+            .chain(&parents_of_refused)
+            .filter(|other| *other != index);
         if !others.any(|other| dag.reaches(*index, *other)) {
-            uncovered.push(*index);
+            ends_before_refused.push(*index);
         }
     }
-    [ends, uncovered].concat()
+    [childless, ends_before_refused].concat()
 }
 
 impl Tally {

@@ -29,7 +29,7 @@ impl KeyHash {
         Self(xxh3_64(key))
     }
 
-    /// Returns which of so many parts has the bits of the key.
+    /// Returns the index of the part that holds the key's bits, in a filter of `parts` parts.
     pub(super) fn part(self, parts: u32) -> u32 {
         // The upper half of the hash, as a share of all parts.
         (((self.0 >> 32) * u64::from(parts)) >> 32) as u32
@@ -37,7 +37,10 @@ impl KeyHash {
 
     /// Returns the bits of the key in its part, each as a byte and a mask.
     fn bits(self) -> impl Iterator<Item = (usize, u8)> {
-        let (first, step) = (self.0 as usize, self.0 as usize >> 9 | 1);
+        // A part has 2^9 bits, so the lowest 9 bits of the hash choose the first bit. The next 9
+        // choose the step. An odd step never reaches the same bit twice.
+        let first = self.0 as usize;
+        let step = (first >> 9) | 1;
         (0..BITS).map(move |n| {
             let bit = first.wrapping_add(n.wrapping_mul(step)) % (PART * 8);
             (bit / 8, 1 << (bit % 8))

@@ -5,7 +5,7 @@
 //!
 //! Each lane is cut into *segments*. In a segment, each entry is the first parent of the next one.
 //! A lane without forks is a single segment. Each entry stores how many entries of every other
-//! segment it knows (`ancestry/`).
+//! segment it *knows*, that is, has as ancestors (`ancestry/`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -192,7 +192,7 @@ impl Dag {
         }
     }
 
-    /// Replaces the parents of a new entry by the entry, where the parents were the last ones.
+    /// Records a new entry as childless and as a tip of its member's lane, in place of its parents.
     fn replace_tips(&mut self, member: &MemberName, parents: &[EntryIndex], new: EntryIndex) {
         let tips = self.tips.entry(member.clone()).or_default();
         for parent in parents {
@@ -329,8 +329,8 @@ impl Dag {
     }
 
     /// Returns what the tables of ancestors have cost since the ledger was founded or read from
-    /// bytes. The unit is bytes of memory, to which the time is converted. For most entries the
-    /// cost is less than the size of the entry.
+    /// bytes. The cost is their memory in bytes, plus a charge in bytes for computing time. For
+    /// most entries the cost is less than the size of the entry.
     pub fn ancestry_cost(&self) -> usize {
         self.ancestries.cost()
     }

@@ -65,15 +65,16 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
     let session = shell::open_session(&context)?;
     let (base, charter) = session.charter()?;
     let file = EditedFile::create(to_toml(base, charter))?;
-    let opened = open_editor(&session.repo, &file.path);
+    // An editor can fail after it has saved changes. Its error waits, so that the file is kept.
+    let editor_result = open_editor(&session.repo, &file.path);
     if file.is_unchanged() {
-        opened?;
+        editor_result?;
         let message = "The file is unchanged, so there is nothing to propose.";
         let failure = Failure::of_code(Code::NothingToPropose, message);
         return Err(failure.hint("change something in the editor, and save the file"));
     }
     let is_dry_run = args.draft.dry_run;
-    let answer = opened
+    let answer = editor_result
         .and_then(|()| file.next_charter())
         .and_then(|next| propose_next(next, args.title, args.draft));
     if answer.is_ok() && !is_dry_run {
@@ -106,7 +107,7 @@ impl EditedFile {
     }
 
     fn is_unchanged(&self) -> bool {
-        // An editor can save the same text with other line ends.
+        // An editor can save the same text with other line ends. `read_text` normalizes them.
         read_text(&self.path, FILE_BYTES).is_ok_and(|text| text == self.before)
     }
 

@@ -40,13 +40,13 @@ pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
     }
 }
 
-/// The field for words, which only the script shows. It proposes exceptions, refs and authors.
+/// The search field, hidden until the page's script runs. It suggests exceptions, refs and authors.
 fn filter(report: &Report) -> Markup {
     let rows = &report.decisions;
-    let questions: BTreeSet<_> = rows
+    let exception_codes: BTreeSet<_> = rows
         .iter()
         .flat_map(|row| &row.exceptions)
-        .map(|question| question.code())
+        .map(|exception| exception.code())
         .collect();
     let members: BTreeSet<_> = rows.iter().map(|row| &row.dossier.proposer.name).collect();
     html! {
@@ -54,7 +54,7 @@ fn filter(report: &Report) -> Markup {
             label for="q" { "Filter" }
             input id="q" type="search" list="words" autocomplete="off" spellcheck="false";
             datalist id="words" {
-                @for question in questions { option value=(question) {} }
+                @for exception in exception_codes { option value=(exception) {} }
                 @for count in &report.population.subjects {
                     @if !matches!(count.subject, Subject::Question(_)) {
                         option value=(quote::line(&count.subject.to_string())) {}
@@ -79,9 +79,9 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                 b { (row.number) }
                 span {
                     (said(&dossier.title))
-                    @for question in &row.exceptions {
+                    @for exception in &row.exceptions {
                         " "
-                        i class=[index.is_rare(*question).then_some("look")] { (question.code()) }
+                        i class=[index.is_rare(*exception).then_some("look")] { (exception.code()) }
                     }
                 }
                 (said(&format!("{:#}", dossier.subject)))
@@ -112,7 +112,8 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                     @if with_certificate && let Some(text) = &row.certificate {
                         dt class="file" { "Certificate" }
                         dd class="file" {
-                            a download={ (dossier.proposal.short()) ".cert" } href=(as_link(text)) {
+                            a download={ (dossier.proposal.short()) ".cert" }
+                                href=(data_url(text)) {
                                 "Save as a file"
                             }
                         }
@@ -133,7 +134,8 @@ struct Event<'a> {
 fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
     let dossier = &row.dossier;
     let reviews = dossier.reviews.iter();
-    let (own, reviews): (Vec<_>, Vec<_>) = reviews.partition(|fact| comes_along(dossier, fact));
+    let (own, reviews): (Vec<_>, Vec<_>) =
+        reviews.partition(|fact| is_initial_self_approval(dossier, fact));
     let proposal = html! {
         b { (dossier.proposer.name) }
         @if own.is_empty() { " proposed this" } @else { " proposed and approved this" }
@@ -145,8 +147,9 @@ fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
     }];
     events.extend(reviews.into_iter().map(|fact| review(dossier, fact)));
     events.extend(dossier.checks.iter().map(check_event));
-    let decision = dossier.decision.iter();
-    events.extend(decision.map(|decision| agreement(decision, index)));
+    if let Some(decision) = &dossier.decision {
+        events.push(agreement(decision, index));
+    }
     events.sort_by_key(|event| event.time);
     html! {
         ol {
@@ -156,7 +159,7 @@ fn events(row: &DecisionRow, index: &Index<'_>) -> Markup {
 }
 
 /// Whether a review is the approval that an author gives together with the proposal.
-fn comes_along(dossier: &Dossier, fact: &ReviewFact) -> bool {
+fn is_initial_self_approval(dossier: &Dossier, fact: &ReviewFact) -> bool {
     fact.verdict == Verdict::Approve
         && fact.member.name == dossier.proposer.name
         && fact.time == dossier.proposed
@@ -212,7 +215,6 @@ fn words(text: &str, evidence: &[String]) -> Markup {
         @if !text.trim().is_empty() {
             blockquote dir="auto" {
                 @for (number, line) in text.lines().enumerate() {
-                    // Whoever reads the source sees that the lines belong together.
                     @if number > 0 { br; }
                     (quote::line(line))
                 }
@@ -240,8 +242,8 @@ fn condition(report: &ConditionReport) -> Markup {
     }
 }
 
-/// A text as an address that holds the text itself. No request follows from it.
-fn as_link(text: &str) -> String {
+/// Encodes JSON as a `data:` URL, so that saving it needs no network request.
+fn data_url(text: &str) -> String {
     let mut link = "data:application/json,".to_owned();
     for byte in text.bytes() {
         if byte.is_ascii_alphanumeric() || b"{}[]:,+/=._-".contains(&byte) {
