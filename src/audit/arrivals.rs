@@ -10,7 +10,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::{Ancestry, Objects, RepoError};
 
-/// How many decisions are read before a search has come to them.
+/// How many decisions the reading thread may be ahead of the search.
 const STEPS_AHEAD: usize = 1024;
 
 /// How a commit came into a protected ref.
@@ -50,7 +50,7 @@ pub struct History<'a> {
 }
 
 impl<'a> History<'a> {
-    /// Begins with nothing read.
+    /// Creates the history of a ref. Decisions and commits are read on demand.
     pub fn new(tally: &'a Tally, objects: &'a Objects, name: &RefName) -> Self {
         Self {
             tally,
@@ -72,7 +72,7 @@ impl<'a> History<'a> {
                 ..
             } = step.change
             {
-                // What cannot be read is reported when somebody asks for it.
+                // This only reads ahead. The search reports an unreadable commit if it needs it.
                 let _ = self.ancestry.contains(*to, *from);
             }
             self.latest.push(step);
@@ -164,7 +164,7 @@ impl Search<'_> {
                 && let Some(change) = tally.ref_change(id)
             {
                 self.arrivals.has_decisions = true;
-                self.look(change.to, change.from, Arrival::Decided(id));
+                self.note_arrivals(change.to, change.from, Arrival::Decided(id));
             }
         }
     }
@@ -178,7 +178,7 @@ impl Search<'_> {
                 break;
             }
             let id = step.proposal.id;
-            self.look(step.change.to, step.change.from, Arrival::Decided(id));
+            self.note_arrivals(step.change.to, step.change.from, Arrival::Decided(id));
             let (arrival, value) = match steps.peek() {
                 Some(before) if before.proposal.root == step.proposal.root => {
                     (Arrival::Unexplained(id), before.change.to)
@@ -186,14 +186,14 @@ impl Search<'_> {
                 _ => (Arrival::OlderThan(id), None),
             };
             if step.change.from != value {
-                self.look(step.change.from, value, arrival);
+                self.note_arrivals(step.change.from, value, arrival);
             }
         }
         self.arrivals
     }
 
     /// Notes the arrival of all wanted commits that `value` contains and `before` does not.
-    fn look(&mut self, value: Option<Oid>, before: Option<Oid>, arrival: Arrival) {
+    fn note_arrivals(&mut self, value: Option<Oid>, before: Option<Oid>, arrival: Arrival) {
         if self.wanted.is_empty() {
             return;
         }

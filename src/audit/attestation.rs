@@ -27,7 +27,7 @@ pub struct SourceSummary {
     pub commit: Oid,
     /// The decision that led to the value.
     pub decision: EntryId,
-    /// The charter under which that was decided.
+    /// The charter under which the decision was made.
     pub charter: EntryId,
     /// The digest of the charter.
     pub charter_digest: Digest,
@@ -35,7 +35,7 @@ pub struct SourceSummary {
     pub threshold: Threshold,
     /// The SLSA source level that the auditor claims.
     pub level: u8,
-    /// The first decision from which on the level holds without a lapse.
+    /// The decision since which the level has held without a lapse.
     pub since: Option<EntryId>,
     /// The URI of the repository.
     pub resource: String,

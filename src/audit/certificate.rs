@@ -20,7 +20,7 @@ use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Round, Statement, to_canonical};
 
 /// How many signatures a certificate can have. Each one may have to be tried with every key.
-const SIGNATURES: usize = 1024;
+const MAX_SIGNATURES: usize = 1024;
 
 /// The type of the agreement statement.
 const PREDICATE_TYPE: &str = "urn:git-quorum:agreement:v1";
@@ -115,7 +115,7 @@ pub fn check(certificate: &Certificate) -> Result<Agreed, CertificateError> {
     if certificate.payload_type != PAYLOAD_TYPE {
         return Err(malformed("its payload has another type"));
     }
-    if certificate.signatures.len() > SIGNATURES {
+    if certificate.signatures.len() > MAX_SIGNATURES {
         return Err(malformed("it has too many signatures"));
     }
     let body = payload_text(&certificate.payload)
@@ -182,8 +182,9 @@ fn signers(certificate: &Certificate, message: &[u8]) -> Vec<MemberName> {
         let Some(key) = signature.signer(keys.clone(), message) else {
             continue;
         };
-        let signer = voters.iter().find(|member| member.key == *key);
-        names.extend(signer.map(|member| member.name.clone()));
+        if let Some(member) = voters.iter().find(|member| member.key == *key) {
+            names.insert(member.name.clone());
+        }
     }
     names.into_iter().collect()
 }

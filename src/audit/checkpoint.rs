@@ -66,7 +66,7 @@ pub struct RefSetBack {
     pub now: Option<EntryId>,
 }
 
-/// Why a file is no checkpoint, or none that counts here.
+/// Why a file is not a valid checkpoint of this ledger.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
     /// The file does not have the form of a checkpoint.
@@ -259,12 +259,12 @@ fn compare_lane(
         (None, [_, ..], []) => Relation::Ahead,
         (None, [], []) => Relation::Same,
     };
-    // What is missing can build on the entries here, if it does not contradict them.
-    let is_below = relation == Relation::Behind;
+    // Without a fork, the missing entries may build on `only_here`. So `only_here` is not counted.
+    let is_behind = relation == Relation::Behind;
     LaneComparison {
         member: member.clone(),
         relation,
-        only_here: if is_below { 0 } else { only_here.len() },
+        only_here: if is_behind { 0 } else { only_here.len() },
         only_there: missing.len(),
         fork,
     }

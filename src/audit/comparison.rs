@@ -135,7 +135,7 @@ pub(super) fn entries_below(dag: &Dag, ends: &[EntryIndex]) -> BTreeSet<EntryInd
     found
 }
 
-/// Sorts entries by their authors. Leaves out the genesis, which belongs to no lane.
+/// Groups entries by their authors. Leaves out the genesis, which belongs to no lane.
 pub(super) fn by_member<'a, 'b>(
     dag: &'a Dag,
     entries: impl Iterator<Item = &'b EntryIndex>,

@@ -37,7 +37,7 @@ const DECISIONS_AT_ONCE: usize = 4096;
 ///
 /// The decisions of the chains of `subjects` come first, in order. All others follow: those of
 /// chains that have ended, and those of slots with several decisions. Works on all processors.
-/// Before each decision, `progress` gets the number of decisions that were begun, and of all.
+/// Before each decision, `progress` gets the number of decisions begun so far, and the total.
 pub fn audit_decisions(
     tally: &Tally,
     objects: &Objects,

@@ -47,7 +47,7 @@ impl Envelope {
 }
 
 impl EnvelopeSignature {
-    /// Writes a signature of this key.
+    /// Encodes a signature, with its public key as the `keyid`.
     pub fn new(key: &[u8; 32], signature: &[u8; 64]) -> Self {
         Self {
             keyid: hex::encode(key),
@@ -95,7 +95,7 @@ fn decoded(text: &str) -> Option<Vec<u8>> {
     STANDARD_NO_PAD.decode(standard.trim_end_matches('=')).ok()
 }
 
-/// Reads a member that may be missing or `null`. DSSE treats both like an empty text.
+/// Reads a JSON field that may be missing or `null`. DSSE treats both like an empty text.
 fn or_empty<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     let found = Option::<String>::deserialize(deserializer)?;
     Ok(found.unwrap_or_default())

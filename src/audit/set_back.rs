@@ -9,7 +9,7 @@ use crate::store::Loaded;
 /// Whose refs are audited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Holder {
-    /// A clone. It knows what its remotes showed before. Its own refs are its own business.
+    /// A clone. It knows what its remotes showed before. Its own refs may move back.
     Clone,
     /// A server whose gate moves the refs.
     Server,

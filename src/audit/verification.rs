@@ -81,7 +81,7 @@ pub struct Verification {
 
 /// Checks these values, every decision, and the votes of all members.
 ///
-/// `progress` gets the number of decisions that are done, and of all.
+/// `progress` gets the number of decisions begun so far, and the total.
 pub fn verify(
     tally: &Tally,
     objects: &Objects,
@@ -138,7 +138,7 @@ fn violations(
             }),
             ObjectCheck::Same | ObjectCheck::Unreadable(_) => None,
         });
-    // Nearly all can be read, so few are looked up in the ledger again.
+    // Few decisions are unreadable. Selecting them first saves lookups in the ledger.
     let unreadable = decisions
         .iter()
         .filter_map(|decision| match &decision.objects {

@@ -75,7 +75,7 @@ impl TestPush<'_> {
         };
         let _held = match self.repo.hold(&[edit]) {
             Ok(held) => held,
-            Err(error) => return AttemptOutcome::Unclear(said(&error)),
+            Err(error) => return AttemptOutcome::Unclear(lock_failure(&error)),
         };
         // With its old value named, Git never moves another ref in its place.
         let old = match self.repo.read(name) {
@@ -102,7 +102,7 @@ impl TestPush<'_> {
     }
 }
 
-fn said(error: &RefError) -> String {
+fn lock_failure(error: &RefError) -> String {
     format!(
         "the ref could not be locked for the attempt: {}",
         summary(&error.to_string())
@@ -124,7 +124,7 @@ fn outcome(report: &PushReport, name: &str) -> AttemptOutcome {
     match report.refs.get(name) {
         Some(PushStatus::RemoteRejected(reason)) => {
             let said = format!("{reason}\n{}", report.remote_lines.join("\n"));
-            if is_lock(&said) && code_in(&said).is_none() {
+            if reports_locked_ref(&said) && code_in(&said).is_none() {
                 AttemptOutcome::LetThrough
             } else {
                 AttemptOutcome::of_refusal(&said)
@@ -136,7 +136,7 @@ fn outcome(report: &PushReport, name: &str) -> AttemptOutcome {
 }
 
 /// Whether Git says that a ref is locked. A ref that nobody here can write is something else.
-fn is_lock(said: &str) -> bool {
+fn reports_locked_ref(said: &str) -> bool {
     let phrases = [
         "failed to update ref",
         "failed to lock",
@@ -216,8 +216,8 @@ impl Findings {
     }
 }
 
-/// What to do where the message of an attempt names what is in the way.
-const AGAIN: &str = "do what the message says, then run again: git quorum doctor";
+/// The advice for an attempt whose message already names the obstacle.
+const FOLLOW_MESSAGE: &str = "do what the message says, then run again: git quorum doctor";
 
 /// Returns what helps against an obstacle that has nothing to do with our hooks. `None` if the
 /// message names no such obstacle.
@@ -235,11 +235,12 @@ fn mend_of(why: &str) -> Option<&'static str> {
             "bad object refs/",
             "do what stray-files says, then run again: git quorum doctor",
         ),
-        ("could not be locked", AGAIN),
-        ("GATE_BUSY", AGAIN),
-        ("GATE_UNAVAILABLE", AGAIN),
+        ("could not be locked", FOLLOW_MESSAGE),
+        ("GATE_BUSY", FOLLOW_MESSAGE),
+        ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
         ("No space left on device", "make room on the disk"),
         (
+            // Matches both "Permission" and "permission".
             "ermission denied",
             "run this as the user that receives pushes: git quorum doctor",
         ),

@@ -52,8 +52,8 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
     })
 }
 
-/// Examines what can be read without an attempt. The attempts prove more, and this says why they
-/// fail.
+/// Examines the hooks' settings and files. The attempts prove more, but these findings explain why
+/// an attempt fails.
 fn examine_installation(repo: &Repo, findings: &mut Findings) {
     let check = "installed";
     let set_aside = repo.environment().settings_set_aside();
@@ -143,7 +143,7 @@ fn examine_ledger(
             tests.try_push(remote, findings)?;
             examine_refspec(repo, &loaded, remote, findings)
         }
-        // The hooks take this name for the ledger's remote until there is one.
+        // In a clone without remotes, the hooks assume that `origin` holds the ledger.
         None if repo.remotes()?.is_empty() => tests.try_push("origin", findings),
         None => {
             findings.not_tested(

@@ -132,8 +132,8 @@ impl Findings {
         self.add(check, weight, status, found.to_owned(), mend);
     }
 
-    /// Adds a protection that holds if nothing was found. Otherwise what was found follows the
-    /// words for the missing protection.
+    /// Adds a protection that holds if `found` is empty. Otherwise the finding lists `found` after
+    /// `wording.missing`.
     pub(super) fn expect_none(
         &mut self,
         check: &'static str,

@@ -10,7 +10,7 @@ use crate::quote::shell_path;
 use crate::repo::Repo;
 
 /// The most files that a finding names. The next examination names the rest.
-const NAMED: usize = 5;
+const MAX_NAMED: usize = 5;
 
 /// The age at which a file is reported even if a git process may be running. A usual push takes
 /// less time.
@@ -113,8 +113,8 @@ fn report(
         left.retain(|it| it.age >= LONGER_THAN_A_PUSH);
     }
     left.sort_by(|a, b| a.path.cmp(&b.path));
-    let more = left.len().saturating_sub(NAMED);
-    left.truncate(NAMED);
+    let more = left.len().saturating_sub(MAX_NAMED);
+    left.truncate(MAX_NAMED);
     let mut named: Vec<_> = left
         .iter()
         .map(|it| format!("{} ({} old)", it.path.display(), in_words(it.age)))

@@ -47,7 +47,7 @@ pub(super) fn examine_names<'a>(
         .iter()
         .map(|(name, meant)| format!("{name} for {meant}"))
         .collect();
-    let (where_, holds) = match place {
+    let (on_remote, holds) = match place {
         RefsOf::ThisRepository => (
             String::new(),
             "Git can take no other ref here for a guarded one".to_owned(),
@@ -57,7 +57,7 @@ pub(super) fn examine_names<'a>(
             format!("Git can take no other ref on {remote} for a guarded one"),
         ),
     };
-    let missing = format!("Git can take refs{where_} for others");
+    let missing = format!("Git can take refs{on_remote} for others");
     let removals: Vec<_> = misleading
         .iter()
         .map(|(name, _)| place.removal(name))
@@ -86,7 +86,7 @@ pub(super) fn examine_clone_names(
         Weight::Advised,
         findings,
     );
-    // Whether the remote can be reached is another question.
+    // This check does not report an unreachable remote.
     if let Some(remote) = remote
         && let Ok(there) = repo.ls_remote(remote, &[])
     {

@@ -69,8 +69,8 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
     })
 }
 
-/// Examines what Git looks at before it runs the hook. The attempts prove more, and this says why
-/// they fail.
+/// Examines the files and settings that Git needs to run the hook. The attempts prove more, but
+/// these findings explain why an attempt fails.
 fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
     let hook = repo.git_dir().join("hooks").join("proc-receive");
     let wording = Wording {
@@ -240,7 +240,7 @@ impl ServerTests<'_> {
     ) -> Result<(), RepoError> {
         self.try_protected(findings);
         self.try_lanes(findings);
-        self.try_ways_round(findings)?;
+        self.try_bypasses(findings)?;
         self.try_ordinary(findings);
         let Some(target) = targets(self.charter, &self.refs).into_iter().next() else {
             return Ok(());
@@ -320,7 +320,7 @@ impl ServerTests<'_> {
         findings.should_be_refused(&attempt, &self.try_push(&stray, Some(self.stray)));
     }
 
-    fn try_ways_round(&self, findings: &mut Findings) -> Result<(), RepoError> {
+    fn try_bypasses(&self, findings: &mut Findings) -> Result<(), RepoError> {
         let replace = format!("refs/replace/{}", self.stray);
         let attempt = Attempt {
             check: "replace-ref",
@@ -510,8 +510,8 @@ impl ServerTests<'_> {
         findings.should_be_refused(&attempt, &trial.send(target, Some(self.stray)));
     }
 
-    /// Examines whether somebody moved a protected ref back to an older decision. Such a value is a
-    /// decided one.
+    /// Examines whether somebody moved a protected ref back to an older decision. `examine_values`
+    /// misses this, because the older value was decided too.
     fn examine_set_back(&self, findings: &mut Findings) -> Result<(), RepoError> {
         let tally = &self.loaded.tally;
         let mut moved = Vec::new();

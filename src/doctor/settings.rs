@@ -1,4 +1,4 @@
-//! Examines what is read and not attempted: settings, and the state of the repository.
+//! Examines settings and the state of the repository. Only reads, and makes no attempts.
 
 use std::path::Path;
 
@@ -44,7 +44,7 @@ pub(super) fn examine_repository(
         Weight::Advised,
         replaced.is_empty(),
         wording,
-        &remove_all(&replaced),
+        &removal_command(&replaced),
     );
 
     let grafts = repo.git_dir().join("info").join("grafts");
@@ -80,7 +80,8 @@ pub(super) fn examine_repository(
     Ok(())
 }
 
-fn remove_all<V>(replaced: &std::collections::BTreeMap<String, V>) -> String {
+/// Returns the command that removes replace refs. It names the first three.
+fn removal_command<V>(replaced: &std::collections::BTreeMap<String, V>) -> String {
     let names: Vec<_> = replaced
         .keys()
         .take(3)
@@ -207,10 +208,10 @@ pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
             found.push(path.display().to_string());
         }
     }
-    let no = format!("everybody on this machine can write {}", found.join(", "));
+    let missing = format!("everybody on this machine can write {}", found.join(", "));
     let wording = Wording {
         holds: "only the owner and the group can write the gate's files",
-        missing: no.as_str(),
+        missing: &missing,
     };
     findings.judge(
         "file-permissions",

@@ -8,7 +8,7 @@ use super::findings::{Findings, Weight, Wording};
 use crate::repo::{Repo, RepoError, Sharing};
 
 /// How many paths a finding names.
-const NAMED: usize = 3;
+const MAX_NAMED: usize = 3;
 
 /// A file or folder that every user of a shared repository needs.
 struct NeededPath {
@@ -32,10 +32,10 @@ pub(super) fn examine_sharing(repo: &Repo, findings: &mut Findings) -> Result<()
         .collect();
     let names: Vec<_> = closed
         .iter()
-        .take(NAMED)
+        .take(MAX_NAMED)
         .map(|needed| needed.path.display().to_string())
         .collect();
-    let more = match closed.len().saturating_sub(NAMED) {
+    let more = match closed.len().saturating_sub(MAX_NAMED) {
         0 => String::new(),
         more => format!(" and {more} more"),
     };
@@ -139,14 +139,16 @@ impl NeededPath {
         };
         let mode = metadata.permissions().mode() & 0o7777;
         let wanted = sharing.wanted(mode, metadata.is_dir());
-        let needed = if self.read_only { 5 } else { 7 };
+        // The permissions that matter: `r-x` or `rwx`.
+        let needed = if self.read_only { 0o5 } else { 0o7 };
         let lacks = |wanted: u32, given: u32| wanted & needed & !given != 0;
-        // Members of the repository's group are strangers to a file of another group.
+        // If the file has another group, the repository's group gets the permissions of "others".
         let given_to_group = if Some(metadata.gid()) == group {
             mode >> 3
         } else {
             mode
         };
+        // 0o2000 is the setgid bit: new files in a folder inherit the folder's group.
         let files_get_another_group = !self.read_only && wanted & 0o2000 & !mode != 0;
         lacks(wanted >> 3, given_to_group) || lacks(wanted, mode) || files_get_another_group
     }

@@ -1,4 +1,4 @@
-//! Which proposals match their objects, as far as somebody has looked. Looks at no object itself.
+//! Records which proposals match their objects. Reads no object itself.
 //!
 //! Comparing a proposal with its objects takes as long as its author wants it to. So the objects
 //! are looked at before the gate's lock is taken, and under the lock only these findings are used.
@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::id::EntryId;
 
-/// What was found of each proposal whose objects were looked at.
+/// The finding for each proposal that was compared with its objects.
 ///
 /// A finding stays true: it depends on the objects and on what the proposal builds on, and neither
 /// changes.
@@ -28,7 +28,7 @@ pub(super) struct Mismatch<'a> {
 }
 
 impl CheckedProposals {
-    /// Records what was found of a proposal: that it matches its objects, or what differs.
+    /// Records the finding for a proposal: that it matches its objects, or what differs.
     pub fn record(&mut self, id: EntryId, finding: Result<(), String>) {
         self.findings.insert(id, finding);
     }
@@ -50,7 +50,7 @@ impl CheckedProposals {
         })
     }
 
-    /// Returns those of these proposals that nobody has looked at.
+    /// Returns the proposals among `ids` that have no finding yet.
     ///
     /// Proposals after a known mismatch are left out, because the mismatch already refuses the ref.
     pub(super) fn unchecked(&self, ids: &[EntryId]) -> Vec<EntryId> {

@@ -36,7 +36,7 @@ pub struct Push {
     names: Vec<Vec<u8>>,
 }
 
-/// One command, parsed.
+/// One ref update of a push, with the ref's name as the bytes that Git sent.
 struct Command {
     pushed: PushedRef,
     name: Vec<u8>,
@@ -138,7 +138,10 @@ fn parse_command(line: &[u8]) -> Option<Command> {
 /// Parses an object id. The outer `None` means malformed, the inner `None` means all zeros.
 fn parse_value(text: &[u8]) -> Option<Option<Oid>> {
     let oid: Oid = std::str::from_utf8(text).ok()?.parse().ok()?;
-    Some((!oid.is_zero()).then_some(oid))
+    if oid.is_zero() {
+        return Some(None);
+    }
+    Some(Some(oid))
 }
 
 #[cfg(test)]

@@ -21,7 +21,7 @@ use crate::repo::{OpenedRepo, RefEdit, Repo};
 /// The start of each file. A program of another version ignores the file.
 const HEADER: &str = concat!("git-quorum push ", env!("CARGO_PKG_VERSION"), " form 2\n");
 /// The start of each file's name.
-const NAME: &str = "push-";
+const FILE_PREFIX: &str = "push-";
 /// The age at which a file is abandoned. Between the two hooks Git only moves the pushed objects.
 const ABANDONED: Duration = Duration::from_secs(60);
 
@@ -54,7 +54,7 @@ pub(super) struct Moves {
     pub edits: Vec<RefEdit>,
     /// Messages for the pusher.
     pub messages: Vec<String>,
-    /// Those of the moves that the push does not name, and that are no refs of the ledger.
+    /// The moves of protected refs that land although the push does not name them.
     pub landed: Vec<RefEdit>,
 }
 
@@ -64,14 +64,18 @@ impl HandOver {
         let folder = folder(repo.git_dir());
         remove_abandoned(&folder);
         if let Some(bytes) = self.to_bytes(push) {
-            let _ = write(repo, &folder.join(format!("{NAME}{receiver}")), &bytes);
+            let _ = write(
+                repo,
+                &folder.join(format!("{FILE_PREFIX}{receiver}")),
+                &bytes,
+            );
         }
     }
 
     /// Reads and deletes the file about this push. Returns `None` if there is no such file, or if
     /// it is about another push.
     pub fn take(git_dir: &Path, receiver: u32, push: &Push) -> Option<Self> {
-        let path = folder(git_dir).join(format!("{NAME}{receiver}"));
+        let path = folder(git_dir).join(format!("{FILE_PREFIX}{receiver}"));
         let is_young = age(&path).is_some_and(|age| age < ABANDONED);
         let bytes = fs::read(&path).ok()?;
         // If the file stayed, a later push could take it for its own.
@@ -92,8 +96,10 @@ impl HandOver {
     fn parse(bytes: &[u8], push: &Push) -> Option<Self> {
         let rest = bytes.strip_prefix(HEADER.as_bytes())?;
         let (sealed, body) = rest.split_at_checked(32)?;
-        let is_intact = seal(push, body).bytes() == sealed;
-        is_intact.then(|| postcard::from_bytes(body).ok())?
+        if seal(push, body).bytes() != sealed {
+            return None;
+        }
+        postcard::from_bytes(body).ok()
     }
 }
 
@@ -127,7 +133,7 @@ fn write(repo: &Repo, path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 /// Removes files of pushes that ended between the two hooks. Ignores errors.
 fn remove_abandoned(folder: &Path) {
     for file in fs::read_dir(folder).into_iter().flatten().flatten() {
-        let is_ours = file.file_name().to_string_lossy().starts_with(NAME);
+        let is_ours = file.file_name().to_string_lossy().starts_with(FILE_PREFIX);
         if is_ours && age(&file.path()).is_some_and(|age| age >= ABANDONED) {
             let _ = fs::remove_file(file.path());
         }

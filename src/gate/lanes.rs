@@ -82,11 +82,13 @@ fn check_forward(
     tip: EntryIndex,
 ) -> Result<(), Refusal> {
     let dag = scene.tally.dag();
-    let left_behind = held.filter(|held| *held == tip || !dag.reaches(*held, tip));
-    let Some(left_behind) = left_behind else {
+    let Some(old_tip) = held else {
         return Ok(());
     };
-    let (held, offered) = (dag.entry(left_behind), dag.entry(tip));
+    if old_tip != tip && dag.reaches(old_tip, tip) {
+        return Ok(());
+    }
+    let (held, offered) = (dag.entry(old_tip), dag.entry(tip));
     let reason = format!(
         "the lane of {owner} holds entry {} (number {}), and the pushed entry {} (number {}) does not build on it",
         held.id.short(),
@@ -111,7 +113,7 @@ fn check_version(scene: &Scene<'_>, name: &str, tip: EntryIndex) -> Result<(), R
     Err(Refusal::new(RefusalCode::BadEntry, reason, help).then("git quorum sync"))
 }
 
-/// Refuses a tip that the charter in force does not let the owner have.
+/// Refuses a tip unless the charter in force admits it as an entry of the owner.
 fn check_owner(scene: &Scene<'_>, owner: &MemberName, tip: EntryIndex) -> Result<(), Refusal> {
     let dag = scene.tally.dag();
     let entry = dag.entry(tip);

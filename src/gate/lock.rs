@@ -13,7 +13,7 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// How long a push waits between two attempts to take the lock.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// The lock, held. Dropping it, or the end of the process, releases it.
+/// Holds the lock until this value is dropped or the process ends.
 pub(super) struct GateLock {
     _file: File,
 }

@@ -8,7 +8,7 @@ use super::ruling::Ruling;
 
 /// The most characters of a line: 80 columns without Git's `remote: `.
 const WIDTH: usize = 72;
-/// What stands before the lines below the first one.
+/// The indentation of each line after the first.
 const INDENT: &str = "  ";
 /// The most refusals that are explained.
 const MAX_EXPLAINED: usize = 5;
@@ -71,7 +71,9 @@ fn explain(subject: &str, refusal: &Refusal) -> String {
     let texts = std::iter::once(refusal.reason.as_str()).chain(refusal.help.lines());
     lines.extend(texts.flat_map(|text| wrapped(text, INDENT)));
     // A command stays on one line, so that it can be copied.
-    lines.extend(refusal.next.iter().map(|next| format!("  {next}")));
+    if let Some(next) = &refusal.next {
+        lines.push(format!("  {next}"));
+    }
     lines.join("\n")
 }
 
@@ -100,7 +102,7 @@ pub(super) fn fitted(text: &str) -> String {
 /// Breaks a text between words. A single word that is too long stays whole. Lines after the first
 /// one are indented more, so that a reader sees which lines belong together.
 ///
-/// Rare kinds of spaces separate no words, because names of refs can have them.
+/// Splits at ASCII white space only, because ref names can contain other kinds of spaces.
 fn wrapped(text: &str, indent: &str) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_ascii_whitespace() {

@@ -20,12 +20,12 @@ const NAMESPACES: &str = "refs/namespaces/";
 /// Refs below this prefix hold what a repository has seen on its remotes. On a server, they are read
 /// by copies with all refs (`git clone --mirror`) and by web pages that list branches.
 const REMOTES: &str = "refs/remotes/";
-/// What the gate guards whatever a charter protects.
+/// The prefixes that the gate guards under every charter.
 const RESERVED: [&str; 3] = ["refs/quorum/", REPLACE, NAMESPACES];
 
-/// The ref that leads to the branch that a repository shows first.
+/// The ref that leads to a repository's default branch.
 const HEAD: &str = "HEAD";
-/// Tags that take the place of what clones call `origin`: the branch that the server shows first.
+/// Tags that take the place of what clones call `origin`: the server's default branch.
 const HEADS_OF_CLONES: [&str; 2] = ["refs/tags/origin", "refs/tags/origin/HEAD"];
 
 /// Returns the guarded name for which Git could take a ref of this name. `None` for other names,
@@ -52,7 +52,7 @@ pub fn is_protected(charter: &Charter, name: &str) -> bool {
         .any(|pattern| pattern.matches(name))
 }
 
-/// A protected pattern in its folded form.
+/// A protected pattern in its folded form, which ignores differences of case and Unicode form.
 struct FoldedPattern<'a> {
     folded: String,
     text: &'a str,
@@ -63,7 +63,7 @@ pub(super) struct GuardedNames<'a> {
     charters: Vec<&'a Charter>,
     links: &'a Links,
     /// The targets of guarded symbolic refs, each with the name of the symbolic ref.
-    shown: BTreeMap<&'a str, &'a str>,
+    alias_of: BTreeMap<&'a str, &'a str>,
     folded: Vec<FoldedPattern<'a>>,
 }
 
@@ -82,7 +82,7 @@ impl<'a> GuardedNames<'a> {
         let mut names = Self {
             charters,
             links,
-            shown: BTreeMap::new(),
+            alias_of: BTreeMap::new(),
             folded,
         };
         for alias in links.names() {
@@ -90,7 +90,7 @@ impl<'a> GuardedNames<'a> {
                 && let Some(trail) = links.trail(alias)
             {
                 for target in trail.names {
-                    names.shown.insert(target, alias);
+                    names.alias_of.insert(target, alias);
                 }
             }
         }
@@ -112,7 +112,7 @@ impl<'a> GuardedNames<'a> {
     /// Refuses a name through which another ref would move, or that shows through another ref.
     pub fn judge_link(&self, name: &str) -> Result<(), Refusal> {
         let code = RefusalCode::SymbolicRef;
-        if let Some(alias) = self.shown.get(name) {
+        if let Some(alias) = self.alias_of.get(name) {
             let reason = format!(
                 "the push would also move {alias}, which is a symbolic ref to this ref on the server"
             );

@@ -23,8 +23,7 @@ pub(crate) fn held_branches(repo: &Repo) -> Result<CheckedOut, RepoError> {
     repo.checked_out()
 }
 
-/// Whether a setting of the form `receive.deny...Current` allows what it is about. Without a value
-/// it does not.
+/// Whether a setting such as `receive.denyCurrentBranch` allows the update. An unset one denies it.
 fn allows(repo: &Repo, key: &str) -> Result<bool, RepoError> {
     let value = repo.config(key)?.unwrap_or_default().to_ascii_lowercase();
     let allowing = ["ignore", "warn", "false", "no", "off", "0"];

@@ -10,7 +10,7 @@ pub const MAX_LINE: usize = 65_516;
 /// The most bytes that one part holds in all its lines.
 const MAX_PART: usize = 1 << 27;
 
-/// A line, or the end of a part.
+/// A line, or the end of a part. A part is a sequence of lines that a flush packet ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Packet {
     /// The bytes of a line, without a line feed at the end. Git sends an empty push option as an

@@ -92,7 +92,10 @@ fn rank(scene: &Scene<'_>, name: &str) -> u8 {
 
 /// Returns the edit that gives a ref its new value. `None` if the ref has that value already.
 fn edit(current: Option<Oid>, name: &str, new: Option<Oid>) -> Option<RefEdit> {
-    (current != new).then(|| RefEdit {
+    if current == new {
+        return None;
+    }
+    Some(RefEdit {
         name: name.to_owned(),
         old: current.map_or(Expect::Absent, Expect::Is),
         new,

@@ -28,8 +28,8 @@ pub fn judge_early(server: &ServerRepository, push: &Push) -> Result<(), Vec<Str
         return Ok(());
     }
     let rulings = foresee(server, push).map_err(|refusal| vec![messages::whole_push(&refusal)])?;
-    // Git does not say here whether the push is atomic. So one ref that could move lets all
-    // others come along.
+    // Git does not tell this hook whether the push is atomic. So the whole push goes on to
+    // `proc-receive` if any ref could move.
     if rulings.iter().all(Ruling::is_refusal) {
         return Err(messages::refusals(push, &rulings));
     }

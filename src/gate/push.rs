@@ -135,7 +135,7 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
     }
     let mut checked = CheckedProposals::default();
     for attempt in 0..ATTEMPTS {
-        // What takes long happens before the lock: signatures are verified, and proposals are
+        // The slow work happens before the lock: signatures are verified, and proposals are
         // compared with their objects. Otherwise one member could make all others wait, with a
         // long lane, or with trees that take long to walk.
         let before_lock = ServerState::read(repo, ledger, push, &links, Trust::Cache)?;
@@ -230,7 +230,7 @@ fn check_objects(
 
 /// Whether the gate might move a ref, so that the push must be judged under the lock.
 fn needs_lock(state: &ServerState<'_>, judgement: &Judgement) -> bool {
-    // A malformed entry stays malformed whatever others push, and lanes stand or fall together.
+    // A malformed entry stays malformed whatever others push, and the gate then refuses all lanes.
     if state.has_bad_entries() {
         return judgement.rulings.contains(&Ruling::Allow);
     }

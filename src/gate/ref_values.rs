@@ -18,12 +18,10 @@ pub(super) struct RefValues {
 impl RefValues {
     /// Reads the refs with these names, and those below them. Starts one git process.
     pub fn read(repo: &Repo, asked: BTreeSet<String>) -> Result<Self, RepoError> {
-        let values = repo.list_at_least(asked.iter().map(String::as_str))?;
-        let mut read = Self { asked, values };
+        let mut values = repo.list_at_least(asked.iter().map(String::as_str))?;
         // Git may have listed more, which would go out of date unnoticed.
-        let Self { asked, values } = &mut read;
-        values.retain(|name, _| covers(asked, name));
-        Ok(read)
+        values.retain(|name, _| covers(&asked, name));
+        Ok(Self { asked, values })
     }
 
     /// Reads the same refs again.

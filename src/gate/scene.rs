@@ -43,7 +43,7 @@ pub struct Scene<'a> {
     pub named_twice: &'a BTreeSet<usize>,
     /// For each pushed lane the entry at its tip, or what is wrong with the lane.
     pub lane_tips: &'a BTreeMap<String, Result<EntryIndex, LaneProblem>>,
-    /// What was found of the objects of proposals.
+    /// Which proposals are known to match their objects, or to differ from them.
     pub checked: &'a CheckedProposals,
 }
 
@@ -261,12 +261,12 @@ fn list(members: &BTreeSet<MemberName>) -> String {
     }
 }
 
-/// A value of a ref as `git quorum propose` gets it.
+/// Returns the argument of `git quorum propose` that moves a ref to this value.
 pub(super) fn proposed(value: Option<Oid>) -> String {
     value.map_or_else(|| "--delete".to_owned(), |oid| oid.short())
 }
 
-/// A value that a ref has left, as `git quorum propose` gets it.
+/// Returns the arguments of `git quorum propose` that move a ref back to an earlier value.
 pub(super) fn proposed_again(value: Option<Oid>) -> String {
     value.map_or_else(
         || "--delete".to_owned(),

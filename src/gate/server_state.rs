@@ -59,7 +59,7 @@ struct Entries {
     lane_tips: LaneTips,
 }
 
-/// What held before the push.
+/// The state of the ledger before the push.
 struct BeforePush {
     /// The charter in force. `None` before the genesis.
     charter: Option<Charter>,
@@ -249,8 +249,8 @@ impl<'a> ServerState<'a> {
         let mut moved = Vec::new();
         for pushed in &self.push.refs {
             let lane_ref = loaded.refs.read(&pushed.name);
-            let is_read = matches!(lane_ref, Some(LaneRef::Genesis | LaneRef::Lane(_)));
-            if is_read && let Some(new) = pushed.new {
+            let holds_entries = matches!(lane_ref, Some(LaneRef::Genesis | LaneRef::Lane(_)));
+            if holds_entries && let Some(new) = pushed.new {
                 moved.push((pushed.name.clone(), new));
             }
         }
@@ -513,7 +513,7 @@ fn links_at(repo: &Repo, pattern: &RefPattern) -> Result<BTreeMap<String, Target
     let folder = prefix.rsplit_once('/').map_or(prefix, |(folder, _)| folder);
     let mut found = repo.symbolic_below(folder)?;
     found.retain(|name, _| pattern.matches(name));
-    // The folder itself may lie behind a link.
+    // The folder itself may lie behind a link. Any name in it, such as `x`, reveals that.
     found.extend(repo.symbolic_among([format!("{prefix}x").as_bytes()])?);
     Ok(found)
 }

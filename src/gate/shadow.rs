@@ -14,7 +14,7 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::repo::Repo;
 
-/// The size in bytes at which the log replaces the log before it, and a new one begins.
+/// The size in bytes at which the log is renamed to `shadow.log.old`, and a new log begins.
 const MAX_LOG: u64 = 1 << 20;
 /// The most refs of one push that are recorded.
 const MAX_REFS: usize = 20;

@@ -135,7 +135,7 @@ fn separate_rulings(scene: &Scene<'_>) -> Vec<Ruling> {
 /// Refuses unless Git will compare the ref with the value that was judged. That comparison takes
 /// the place of the lock: a command that changes nothing now could otherwise undo another push.
 fn check_compared(scene: &Scene<'_>, pushed: &PushedRef) -> Result<(), Refusal> {
-    // `charter upgrade` deletes a lane of nobody, to find out whether the gate knows `lane2/`.
+    // `charter upgrade` deletes a nonexistent lane, to find out whether the gate knows `lane2/`.
     let is_probe = is_ledger_name(&pushed.name) && pushed.name.ends_with("/lane2/upgrade-probe");
     if pushed.old.is_none() && pushed.new.is_none() && !is_probe {
         let reason = "the push deletes a ref without naming its value";

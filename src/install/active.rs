@@ -41,7 +41,7 @@ pub fn why_not_run(repo: &Repo) -> Result<Option<String>, InstallError> {
     Ok(fault.or_else(|| program_fault(manner, &layout)))
 }
 
-/// Without the program, the hooks refuse to move protected refs at all.
+/// Reports a missing program. Without it, the hooks refuse to move protected refs at all.
 fn program_fault(manner: Manner, layout: &InstallLayout) -> Option<String> {
     let scripts = CLONE_HOOKS.iter().filter_map(|(event, _)| match manner {
         Manner::Files => HookFile::new(layout, event).active_script(),
@@ -65,7 +65,7 @@ fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, I
             )));
         }
         if !script::is_ours(&script) || !is_executable(&script) {
-            return Ok(Some(another(&script)));
+            return Ok(Some(replaced_or_removed(&script)));
         }
     }
     Ok(None)
@@ -77,33 +77,32 @@ fn is_disabled(repo: &Repo, name: &str) -> Result<bool, InstallError> {
 }
 
 fn files_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
-    if let Some(path) = repo
-        .config(HOOKS_PATH)?
-        .filter(|path| !layout.is_own_hooks(Path::new(path)))
+    if let Some(path) = repo.config(HOOKS_PATH)?
+        && !layout.is_own_hooks(Path::new(&path))
     {
         return Ok(Some(format!("core.hooksPath leads to {path}")));
     }
-    Ok(lost(
+    Ok(first_inactive(
         CLONE_HOOKS
             .iter()
             .map(|(event, _)| HookFile::new(layout, event)),
     ))
 }
 
-fn lost(mut slots: impl Iterator<Item = HookFile>) -> Option<String> {
-    slots
-        .find(|slot| slot.active_script().is_none())
-        .map(|slot| another(&slot.hook()))
+fn first_inactive(mut files: impl Iterator<Item = HookFile>) -> Option<String> {
+    files
+        .find(|file| file.active_script().is_none())
+        .map(|file| replaced_or_removed(&file.hook()))
 }
 
-fn another(path: &Path) -> String {
+fn replaced_or_removed(path: &Path) -> String {
     format!("{} was replaced or removed", path.display())
 }
 
 fn folder_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
     let hooks = layout.hooks();
     match repo.config(HOOKS_PATH)? {
-        Some(path) if Path::new(&path) == hooks => Ok(lost(
+        Some(path) if Path::new(&path) == hooks => Ok(first_inactive(
             CLONE_HOOKS
                 .iter()
                 .map(|(event, _)| HookFile::in_ours(layout, event)),

@@ -21,16 +21,19 @@ pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
         header: "[include]".to_owned(),
         lines: vec![format!("path = {INCLUDED}")],
     };
-    let fetch = fetch
-        .filter(|(_, refspecs)| !refspecs.is_empty())
-        .map(|(remote, refspecs)| Section {
+    let mut sections = vec![include];
+    if let Some((remote, refspecs)) = fetch
+        && !refspecs.is_empty()
+    {
+        sections.push(Section {
             header: format!("[remote {}]", quoted(remote)),
             lines: refspecs
                 .iter()
                 .map(|refspec| format!("fetch = {refspec}"))
                 .collect(),
         });
-    std::iter::once(include).chain(fetch).collect()
+    }
+    sections
 }
 
 /// Returns the refspecs with which `git fetch` brings lanes and proposals, to where an exchange

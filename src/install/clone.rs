@@ -83,15 +83,15 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
     let (ledger, patterns) = protected(repo)?;
     let mut notes = Vec::new();
     let plan = plan(repo, options, ledger, &mut notes)?;
-    // This only helps to work faster, so an installation does not fail because of it.
+    // The note is only a tip about speed, so an error here does not fail the installation.
     if repo.fetch_runs_hook_for_each_ref().unwrap_or(false) {
         notes.push(MANY_REFS.to_owned());
     }
-    let new = !active::is_installed(repo)?;
+    let is_first_install = !active::is_installed(repo)?;
     let mut changes = Vec::new();
-    let made = make(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
+    let made = apply_plan(&plan, &patterns, &mut changes).and_then(|()| check_hooks_run(&plan));
     if let Err(error) = made {
-        if new {
+        if is_first_install {
             uninstall::uninstall_clone(repo)?;
         }
         return Err(error);
@@ -283,7 +283,7 @@ impl ClonePlan<'_> {
     }
 }
 
-fn make(
+fn apply_plan(
     plan: &ClonePlan<'_>,
     patterns: &[RefPattern],
     changes: &mut Vec<String>,
@@ -331,7 +331,11 @@ fn put_scripts(
         let (chained, earlier) = (chained(event)?, plan.earlier.join(event));
         let filling = Filling {
             chained: chained.as_deref(),
-            earlier: chained.is_some().then_some(&*earlier),
+            earlier: if chained.is_some() {
+                Some(earlier.as_path())
+            } else {
+                None
+            },
             ..plan.filling()
         };
         let text = script::filled(text, filling)?;
@@ -385,7 +389,7 @@ fn put_files(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
     Ok(())
 }
 
-/// Writes a hooks folder that passes every hook on to the folder before. Our own hooks run first.
+/// Writes a hooks folder that passes every hook on to `plan.earlier`. Our own hooks run first.
 fn put_folder(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let layout = &plan.layout;
     // Git looks for the hooks of a push from the git directory.

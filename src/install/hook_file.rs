@@ -69,7 +69,7 @@ impl HookFile {
         [self.legacy(), self.beside("old")]
     }
 
-    /// Whether somebody else's hook is in the place.
+    /// Whether somebody else's hook is in the place where Git looks.
     pub fn is_foreign(&self) -> bool {
         !matches!(look(&self.hook()), HookKind::Nothing | HookKind::Ours)
     }
@@ -124,7 +124,7 @@ impl HookFile {
         script::remove(&self.chained).map(drop)
     }
 
-    /// Keeps somebody else's hook beside the place, if there is one.
+    /// Keeps somebody else's hook as the original, and removes displaced copies of our script.
     fn make_room(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
         let (hook, original) = (self.hook(), self.original());
         let foreign = self.is_foreign();
@@ -186,25 +186,22 @@ impl HookFile {
         self.drop_copy_of_original()?;
         let places = std::iter::once(self.hook()).chain(self.displaced());
         for place in places.filter(|path| script::is_ours(path)) {
-            match script::exists(&original) {
-                true => {
-                    script::rename(&original, &place)?;
-                    changes.push(format!(
-                        "moved {} back to {}",
-                        original.display(),
-                        place.display()
-                    ));
-                }
-                false => {
-                    script::remove(&place)?;
-                    changes.push(format!("removed {}", place.display()));
-                }
+            if script::exists(&original) {
+                script::rename(&original, &place)?;
+                changes.push(format!(
+                    "moved {} back to {}",
+                    original.display(),
+                    place.display()
+                ));
+            } else {
+                script::remove(&place)?;
+                changes.push(format!("removed {}", place.display()));
             }
         }
         self.restore_lost_original(changes)
     }
 
-    /// Restores an original whose script of ours is gone: somebody removed the script, or an
+    /// Restores the original if our script is already gone: somebody removed the script, or an
     /// installation stopped in the middle.
     fn restore_lost_original(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
         let (hook, original) = (self.hook(), self.original());

@@ -54,9 +54,13 @@ fn shell(start: &[u8]) -> Option<Vec<String>> {
         _ => return None,
     };
     let name = named.rsplit('/').next()?;
-    let known = ["sh", "bash", "dash", "ash", "ksh"].contains(&name)
+    // With the option `-s`, a shell reads its commands from standard input.
+    let can_be_sourced = ["sh", "bash", "dash", "ash", "ksh"].contains(&name)
         && options.iter().all(|o| !o.contains('s'));
-    known.then(|| words.iter().map(|word| (*word).to_owned()).collect())
+    if !can_be_sourced {
+        return None;
+    }
+    Some(words.iter().map(|word| (*word).to_owned()).collect())
 }
 
 #[cfg(test)]

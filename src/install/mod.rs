@@ -1,7 +1,7 @@
 //! Installs the hooks in a repository, beside the hooks that are there, and removes them again.
 //!
 //! Knows what Git needs to run a hook, and nothing of what the hooks decide. Everything comes in as
-//! values and goes out as plain data: this room prints nothing and reads no environment variable.
+//! values and goes out as plain data: this module prints nothing and reads no environment variable.
 //! `docs/hooks.md` says what goes where, and why.
 
 mod active;

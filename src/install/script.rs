@@ -12,7 +12,7 @@ use crate::repo::{FileKind, Sharing, is_executable};
 const PROGRAM: &str = "@GIT_QUORUM@";
 /// Stands for the path of the hook that runs after ours.
 const CHAINED: &str = "@CHAINED@";
-/// Stands for the place where that hook looks for the hook of the folder before.
+/// Stands for the hook's path in the folder that Git would use without git-quorum.
 const EARLIER: &str = "@EARLIER@";
 /// Stands for a change of the umask.
 const UMASK: &str = "@UMASK@";
@@ -47,7 +47,10 @@ pub fn lost_program(path: &Path) -> Option<PathBuf> {
         quoted.strip_suffix('\'')
     });
     let program = PathBuf::from(values.next()?.replace(r"'\''", "'"));
-    (ours && !is_executable(&program)).then_some(program)
+    if !ours || is_executable(&program) {
+        return None;
+    }
+    Some(program)
 }
 
 /// Whether something exists at this path, even a link that leads nowhere.

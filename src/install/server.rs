@@ -194,15 +194,15 @@ pub fn install_server(
     }
     let override_path = check_hooks_path(repo, &layout)?;
     for hook in HOOKS.iter().filter(|hook| !hook.shared) {
-        let slot = HookFile::new(&layout, hook.event);
-        if slot.is_foreign() {
-            return Err(InstallError::ForeignHook(slot.hook()));
+        let file = HookFile::new(&layout, hook.event);
+        if file.is_foreign() {
+            return Err(InstallError::ForeignHook(file.hook()));
         }
     }
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
 
-    let new = HookFile::new(&layout, "proc-receive")
+    let is_first_install = HookFile::new(&layout, "proc-receive")
         .active_script()
         .is_none();
     let mut changes = Vec::new();
@@ -212,8 +212,8 @@ pub fn install_server(
         founded,
         override_path,
     };
-    if let Err(error) = make(repo, &layout, &plan, &mut changes) {
-        if new {
+    if let Err(error) = apply_plan(repo, &layout, &plan, &mut changes) {
+        if is_first_install {
             uninstall_server(repo)?;
         }
         return Err(error);
@@ -236,7 +236,7 @@ pub fn install_server(
 
 /// Writes the hooks, then the settings: with the setting and without the hook Git refuses every
 /// push.
-fn make(
+fn apply_plan(
     repo: &Repo,
     layout: &InstallLayout,
     plan: &ServerPlan<'_>,
@@ -310,7 +310,8 @@ struct ServerSettings<'a> {
 
 impl ServerSettings<'_> {
     fn set(&mut self, key: &str, value: &str) -> Result<(), InstallError> {
-        // Other files may belong to the operator, and the user that receives pushes reads its own.
+        // Only the repository's settings count. A global setting may be the operator's, and the
+        // user that receives pushes has other global settings.
         if self.repo.local_config(key)?.as_deref() != Some(value) {
             self.remember(key, value)?;
             self.repo.set_config(key, value)?;
@@ -329,7 +330,7 @@ impl ServerSettings<'_> {
     /// Records a setting before it is made. A recorded setting that does not exist does no harm.
     fn remember(&self, key: &str, value: &str) -> Result<(), InstallError> {
         let path = self.layout.made_settings();
-        let mut made = made(self.layout)?;
+        let mut made = recorded_settings(self.layout)?;
         made.push((key.to_owned(), value.to_owned()));
         let text: String = made
             .iter()
@@ -340,7 +341,7 @@ impl ServerSettings<'_> {
 }
 
 /// Returns the settings that an installation recorded. There may be no record.
-fn made(layout: &InstallLayout) -> Result<Vec<(String, String)>, InstallError> {
+fn recorded_settings(layout: &InstallLayout) -> Result<Vec<(String, String)>, InstallError> {
     let path = layout.made_settings();
     let text = match fs::read_to_string(&path) {
         Ok(text) => text,
@@ -361,7 +362,7 @@ fn take_settings_away(
     layout: &InstallLayout,
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
-    let mut made = made(layout)?;
+    let mut made = recorded_settings(layout)?;
     if made.is_empty()
         && HookFile::new(layout, "proc-receive")
             .active_script()

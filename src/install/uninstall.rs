@@ -38,7 +38,7 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
     for (event, _) in CLONE_HOOKS {
         HookFile::new(&layout, event).restore(&mut changes)?;
     }
-    give_back(repo, &layout, &mut changes)?;
+    move_foreign_hooks_out(repo, &layout, &mut changes)?;
     remove_folder(&layout.hooks(), |_| true, &mut changes)?;
     remove_folder(&layout.chained(), |_| true, &mut changes)?;
     for path in [
@@ -60,7 +60,7 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
 
 /// Moves hooks that others put into our folder to where they would have gone without us, if that is
 /// the repository's own hooks folder.
-fn give_back(
+fn move_foreign_hooks_out(
     repo: &Repo,
     layout: &InstallLayout,
     changes: &mut Vec<String>,
@@ -72,9 +72,10 @@ fn give_back(
     let foreign = files(&layout.hooks())?
         .into_iter()
         .filter(|path| !script::is_ours(path));
-    for (from, name) in
-        foreign.filter_map(|path| Some((path.clone(), path.file_name()?.to_owned())))
-    {
+    for from in foreign {
+        let Some(name) = from.file_name() else {
+            continue;
+        };
         let to = layout.own_hooks().join(name);
         if !led_elsewhere && !script::exists(&to) {
             script::rename(&from, &to)?;
@@ -100,12 +101,13 @@ pub(super) fn remove_folder(
         if !wanted(&name) {
             continue;
         }
-        match script::is_ours(&path) {
-            true => removed += usize::from(script::remove(&path)?),
-            false => changes.push(format!(
+        if script::is_ours(&path) {
+            removed += usize::from(script::remove(&path)?);
+        } else {
+            changes.push(format!(
                 "left {}, which is not ours and which Git no longer runs",
                 path.display()
-            )),
+            ));
         }
     }
     remove_empty(folder);

@@ -30,7 +30,7 @@ pub struct Author {
     pub state: SignState,
 }
 
-/// The home of a member's lane, which gets every vote first, as this run can reach it.
+/// How this run reaches the member's home lane, which gets every vote first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Home {
     /// This repository has no remote, so the lane ref here is the home lane.
@@ -42,7 +42,7 @@ pub enum Home {
     OutOfReach,
 }
 
-/// What the ledger here lacked of the entries in the sign state.
+/// Which entries of the sign state the ledger here lacked, and what happened to them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Lacking {
     /// The ledger has all of them.
@@ -286,11 +286,13 @@ impl Author {
             let has_lost = !is_open && !tally.is_decided(proposal.id);
             let is_given_up = tally.is_withdrawn(proposal.id);
             if has_lost && is_given_up {
-                edits.extend(here.map(|oid| RefEdit {
-                    name,
-                    old: Expect::Is(*oid),
-                    new: None,
-                }));
+                if let Some(oid) = here {
+                    edits.push(RefEdit {
+                        name,
+                        old: Expect::Is(*oid),
+                        new: None,
+                    });
+                }
                 continue;
             }
             let is_needed = has_lost || (is_open && !is_shown(&name));
@@ -325,12 +327,14 @@ impl Author {
         fault::point("append.remembered");
         loaded.objects().write_commit(&record.raw)?;
         fault::point("append.written");
-        let kept = keep.map(|commit| RefEdit {
-            name: loaded.refs.proposal(record.id),
-            old: Expect::Absent,
-            new: Some(commit),
-        });
-        let mut edits: Vec<_> = kept.into_iter().collect();
+        let mut edits = Vec::new();
+        if let Some(commit) = keep {
+            edits.push(RefEdit {
+                name: loaded.refs.proposal(record.id),
+                old: Expect::Absent,
+                new: Some(commit),
+            });
+        }
         if is_shown {
             let lane = lane_of(loaded.tally.dag(), index);
             edits.push(move_lane(loaded, lane, record.oid));

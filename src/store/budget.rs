@@ -10,7 +10,7 @@ pub struct Budget {
     measure: Measure,
 }
 
-/// What an entry costs if that is more than its bytes.
+/// How to measure the cost of an entry. An entry always costs at least its size in bytes.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) enum Measure {
     /// The memory for the set of entries that it builds on.

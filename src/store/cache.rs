@@ -99,6 +99,7 @@ impl VerifiedCache {
     }
 
     pub(super) fn add(&mut self, raw: Digest) {
+        // Reads the file on first use, so that `get_mut` finds a value.
         self.cached();
         let cached = self.cached.get_mut();
         if cached.is_some_and(|cached| cached.known.insert(raw)) {

@@ -212,7 +212,9 @@ fn drop_gone(
             old: Expect::Is(*oid),
             new: None,
         });
-        gone.extend(refs.read_incoming(name).map(|fetched| fetched.name));
+        if let Some(fetched) = refs.read_incoming(name) {
+            gone.push(fetched.name);
+        }
     }
     repo.transaction(&edits)?;
     Ok(gone)

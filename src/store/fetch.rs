@@ -1,4 +1,4 @@
-//! Fetches refs from a remote of which some can be broken. A ref that cannot be fetched does not
+//! Fetches refs from a remote, even if some refs are broken. A ref that cannot be fetched does not
 //! block the others.
 
 use super::lane_events::LaneEvent;
@@ -19,7 +19,7 @@ const NO_REF: &str = "refs/quorum/none";
 
 /// How many attempts may fail because nothing can be written here. A smaller ref can still fit on a
 /// full disk, but a thousand refs must not be tried one by one.
-const FAILED_WRITES: usize = 12;
+const MAX_FAILED_WRITES: usize = 12;
 
 impl<'a> PatientFetch<'a> {
     pub(super) fn new(repo: &'a Repo, remote: &'a str, events: &'a mut Vec<LaneEvent>) -> Self {
@@ -48,7 +48,7 @@ impl<'a> PatientFetch<'a> {
         let is_full = error.cannot_write();
         self.failed_writes += usize::from(is_full);
         match refspecs {
-            [_, _, ..] if self.failed_writes < FAILED_WRITES => {
+            [_, _, ..] if self.failed_writes < MAX_FAILED_WRITES => {
                 // A remote with a broken object also hangs up. Then it still lists its refs.
                 if matches!(error, TransportError::Unreachable { .. }) && !is_full {
                     self.repo.ls_remote(self.remote, &[NO_REF])?;

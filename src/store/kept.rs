@@ -67,7 +67,7 @@ impl KeptRemote {
     }
 
     /// Returns whether both remotes have the same address. An unrecorded address matches any other.
-    fn is_at(&self, other: &KeptRemote) -> bool {
+    fn has_address_of(&self, other: &KeptRemote) -> bool {
         self.address.is_none() || self.address == other.address
     }
 }
@@ -92,7 +92,9 @@ impl KeptRemotes {
     ) -> Result<Self, RepoError> {
         let repo = objects.repo();
         let mut remotes = repo.remotes()?;
-        remotes.extend(usual.map(str::to_owned));
+        if let Some(usual) = usual {
+            remotes.insert(usual.to_owned());
+        }
         let configured: BTreeMap<_, _> = remotes
             .into_iter()
             .map(|remote| (remote_part(&remote), remote))
@@ -114,7 +116,7 @@ impl KeptRemotes {
             let blob = tips.get(&refs.address(folder));
             let was = KeptRemote::read(objects, blob, folder)?;
             if let Some(remote) = configured.get(folder)
-                && was.is_at(&KeptRemote::now(repo, remote)?)
+                && was.has_address_of(&KeptRemote::now(repo, remote)?)
             {
                 kept.present.insert(folder.to_owned(), remote.clone());
             } else {
@@ -275,8 +277,11 @@ impl<'a> Moves<'a> {
         let (refs, dag) = (&self.loaded.refs, self.loaded.tally.dag());
         let mut kept_ends = Vec::new();
         for (name, oid) in self.tips {
-            if refs.owner(name).is_some() && !self.is_forgotten(name) {
-                kept_ends.extend(dag.find_oid(*oid));
+            if refs.owner(name).is_some()
+                && !self.is_forgotten(name)
+                && let Some(end) = dag.find_oid(*oid)
+            {
+                kept_ends.push(end);
             }
         }
         let mut forks = BTreeMap::new();

@@ -66,7 +66,7 @@ pub(super) fn others_refs_to_push(
 ) -> Result<BTreeMap<String, Oid>, RepoError> {
     let (tally, dag) = (&loaded.tally, loaded.tally.dag());
     let mut shown = ShownLanes::new();
-    // `lane2/` sorts after `lane/`, so it has the last word about a member.
+    // `lane2/` sorts after `lane/`, so its value replaces that of the member's `lane/`.
     for (name, oid) in remote_refs {
         if let Some(LaneRef::Lane(owner)) = loaded.refs.read(name) {
             shown.insert(owner, dag.find_oid(*oid));
@@ -134,8 +134,10 @@ pub(super) fn fit_to_upgrade(
         {
             wanted.remove(&lane);
         }
-        if let Some(end) = wanted.get(&lane).or(remote_refs.get(&lane)) {
-            old_ends.extend(dag.find_oid(*end));
+        if let Some(end) = wanted.get(&lane).or(remote_refs.get(&lane))
+            && let Some(index) = dag.find_oid(*end)
+        {
+            old_ends.push(index);
         }
     }
     if upgrade.is_shown_by(&old_ends) || !wanted.keys().any(|name| refs.is_after_upgrade(name)) {

@@ -107,12 +107,13 @@ pub(super) fn adopt_lane(
                 new: Some(dag.entry(now).oid),
             }]);
         }
-        (None, seen) => {
-            events.extend(seen.map(|seen| LaneEvent::WentBack {
+        (None, None) => return Ok(Vec::new()),
+        (None, Some(seen)) => {
+            events.push(LaneEvent::WentBack {
                 member: member.clone(),
                 seen: dag.entry(seen).id,
                 now: None,
-            }));
+            });
             return Ok(Vec::new());
         }
     };

@@ -20,8 +20,7 @@ const BLOCK: usize = 4096;
 const CHECKSUM: usize = size_of::<u64>();
 /// How many bytes of the layer are in a block.
 const CONTENT: usize = BLOCK - CHECKSUM;
-/// How many blocks a reader keeps in memory at least, if it has read so many: 4 MiB. It keeps at
-/// most twice as many.
+/// The most blocks in each of the two maps of `KeptBlocks`: 4 MiB for each map.
 const KEPT_BLOCKS: usize = 1024;
 
 /// Returns the checksum of a block. It differs for each place in each file, so a block in the wrong
@@ -75,7 +74,7 @@ pub(super) struct LayerFile {
 #[derive(Debug, Default)]
 struct KeptBlocks {
     new: HashMap<u64, Bytes>,
-    /// Blocks that were not used since `new` was empty. They make room if `new` is full.
+    /// Blocks that were not used since `new` was empty. They are dropped when `new` is full.
     old: HashMap<u64, Bytes>,
 }
 
@@ -103,9 +102,11 @@ impl LayerFile {
         let file = File::open(path).ok()?;
         let blocks = length.div_ceil(CONTENT as u64);
         let expected = length.checked_add(blocks.checked_mul(CHECKSUM as u64)?)?;
-        let head = Some(head);
-        (file.metadata().ok()?.len() == expected).then(|| Self {
-            head,
+        if file.metadata().ok()?.len() != expected {
+            return None;
+        }
+        Some(Self {
+            head: Some(head),
             ..Self::without_name(file, length, seed)
         })
     }
@@ -141,7 +142,10 @@ impl LayerFile {
         let mut block = vec![0; content + CHECKSUM];
         read_at(&self.file, &mut block, number.checked_mul(BLOCK as u64)?).ok()?;
         let found = block.split_off(content);
-        (found == checksum(&block, self.seed, number)).then(|| block.into())
+        if found != checksum(&block, self.seed, number) {
+            return None;
+        }
+        Some(block.into())
     }
 
     /// Deletes the snapshot, and unwinds the stack.

@@ -45,8 +45,11 @@ pub fn read_other_copy(
         match loaded.load_lane(&name, tip, &owner)? {
             Ok(end) => copy.ends.push(end),
             Err(problem) => {
-                let last_good = problem.last_good.and_then(|id| loaded.tally.dag().find(id));
-                copy.ends.extend(last_good);
+                if let Some(id) = problem.last_good
+                    && let Some(last_good) = loaded.tally.dag().find(id)
+                {
+                    copy.ends.push(last_good);
+                }
                 copy.problems.push(problem);
             }
         }

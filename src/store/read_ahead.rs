@@ -16,7 +16,7 @@ use crate::repo::Objects;
 /// How many entries a thread reads at a time.
 const BLOCK: usize = if cfg!(test) { 2 } else { 16 };
 
-/// How many blocks are ahead for each processor. The largest entries need 32 MiB for so many.
+/// How many blocks are read ahead for each processor. With the largest entries, they take 32 MiB.
 const BLOCKS_AHEAD: usize = 8;
 
 /// Returns the number of threads that can run at once.

@@ -57,9 +57,13 @@ pub(super) fn read_and_parse(
     verified: Option<&HashSet<Digest>>,
 ) -> Result<Result<ReadEntry, Reject>, RepoError> {
     Ok(read_entry(objects, oid)?.and_then(|raw| {
-        let digest = verified.map(|_| Digest::of(&raw));
-        let known = verified.zip(digest.as_ref());
-        let is_verified = known.is_some_and(|(verified, digest)| verified.contains(digest));
+        let (is_verified, digest) = match verified {
+            Some(known) => {
+                let digest = Digest::of(&raw);
+                (known.contains(&digest), Some(digest))
+            }
+            None => (false, None),
+        };
         let entry = if is_verified {
             parse_again(&raw)?
         } else {

@@ -57,19 +57,20 @@ pub(super) fn keep_set_back(
         let Some(progress) = loaded.tally.ref_progress(name, now) else {
             continue;
         };
+        // Count the landed decisions: now, at the value shown before, and at the kept value.
         let landed = progress.landed;
-        let was_shown = if let Some(oid) = before
+        let landed_as_shown = if let Some(oid) = before
             && let Some(earlier) = loaded.tally.ref_progress(name, Some(*oid))
         {
             earlier.landed
         } else {
             0
         };
-        let was_kept = match progress.ahead.iter().rposition(|id| kept.contains_key(id)) {
+        let landed_as_kept = match progress.ahead.iter().rposition(|id| kept.contains_key(id)) {
             Some(place) => landed + place + 1,
             None => 0,
         };
-        let furthest = was_shown.max(was_kept);
+        let furthest = landed_as_shown.max(landed_as_kept);
         // The last decision that had landed, among those that have not landed now.
         let Some(place) = furthest.checked_sub(landed + 1) else {
             continue;

@@ -36,7 +36,7 @@ const HEADER: &str = concat!(
     " form 14\n"
 );
 
-/// A new layer takes in the layer below it if that layer has at most this many times its entries.
+/// A new layer absorbs the layer below it if that layer has at most this many times its entries.
 ///
 /// So each layer is much larger than the next one. A reader finds few layers, and an entry is
 /// written again only a few times.
@@ -112,14 +112,16 @@ impl Snapshot {
         if is_known_as_damaged(&path) {
             return None;
         }
-        let mut before = None;
+        let mut previous_sum = None;
         for _ in 0..ATTEMPTS {
             let file = fs::read(&path).ok()?;
             let (body, sum) = parse_head(&file)?;
-            if before.replace(sum) == Some(sum) {
-                // No other process replaced a layer, so the layer is gone.
+            if previous_sum == Some(sum) {
+                // The last attempt could not open a layer, and the head is still the same. So no
+                // other process replaced the layer: it is gone.
                 return None;
             }
+            previous_sum = Some(sum);
             let head: Head = postcard::from_bytes(body).ok()?;
             if let Some(layers) = open_layers(git_dir, &head.layers) {
                 let snapshot = Self::open(head, layers, sum)?;
@@ -132,7 +134,10 @@ impl Snapshot {
     fn open(head: Head, layers: Vec<Layer>, sum: u128) -> Option<Self> {
         let mut reader = TableReader::new(layers, head.tables);
         let tally = Tally::read_from(&mut reader)?;
-        reader.is_at_end().then_some(Self {
+        if !reader.is_at_end() {
+            return None;
+        }
+        Some(Self {
             tips: head.tips,
             tally,
             stored: Stored {
@@ -229,17 +234,20 @@ const LOCK: &str = "lock";
 /// The prefix of unfinished files.
 const UNFINISHED: &str = "new-";
 
-/// Returns how many layers stay as they are. The new layer takes in the others. `layers` says how
+/// Returns how many layers stay as they are. The new layer absorbs the others. `layers` says how
 /// many entries each one holds, and `entries` how many the ledger has.
 pub(super) fn layers_to_keep(layers: &[usize], entries: usize) -> usize {
     let below: usize = layers.iter().sum();
     let mut size = entries.saturating_sub(below);
-    let taken = layers.iter().rev().take_while(|layer| {
-        let is_taken = **layer <= size.saturating_mul(GROWTH);
-        size += **layer;
-        is_taken
-    });
-    layers.len() - taken.count()
+    let mut kept = layers.len();
+    for layer in layers.iter().rev() {
+        if *layer > size.saturating_mul(GROWTH) {
+            break;
+        }
+        size += *layer;
+        kept -= 1;
+    }
+    kept
 }
 
 /// Writes a layer with everything that is not in the first `kept` layers. Returns its size in bytes,

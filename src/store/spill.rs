@@ -48,13 +48,13 @@ impl Spilled {
     /// Writes what is in no file yet into a new file. Then the ledger reads everything from files, and
     /// frees its memory. If that is not possible, the ledger stays as it is.
     pub(super) fn move_out(&mut self, tally: &mut Tally, file: io::Result<File>) {
-        match file.and_then(|file| self.written(tally, file)) {
+        match file.and_then(|file| self.write_layer(tally, file)) {
             Ok(moved) => *tally = moved,
             Err(_) => self.has_failed = true,
         }
     }
 
-    fn written(&mut self, tally: &Tally, file: File) -> io::Result<Tally> {
+    fn write_layer(&mut self, tally: &Tally, file: File) -> io::Result<Tally> {
         let entries = tally.dag().entries().len();
         let kept = layers_to_keep(&self.entries, entries);
         let seed = RandomState::new().hash_one(entries);

@@ -55,8 +55,10 @@ impl<'a> Upgrade<'a> {
     /// Returns the parents of the entry that closes a lane with these tips.
     pub fn closing_parents(&self, tips: &[EntryIndex]) -> Vec<EntryIndex> {
         let mut parents = tips.to_vec();
-        if parents.is_empty() {
-            parents.extend(self.dag.find(self.dag.ledger()));
+        if parents.is_empty()
+            && let Some(genesis) = self.dag.find(self.dag.ledger())
+        {
+            parents.push(genesis);
         }
         parents.extend(
             self.precommits
@@ -132,8 +134,9 @@ pub(super) fn lane_refs(loaded: &Loaded, tip: EntryIndex) -> BTreeMap<String, Oi
     let mut ends = vec![tip];
     if is_upgraded(dag, dag.entry(tip).charter)
         && let Some(upgrade) = Upgrade::of(&loaded.tally)
+        && let Some(old_end) = upgrade.old_end(loaded, tip)
     {
-        ends.extend(upgrade.old_end(loaded, tip));
+        ends.push(old_end);
     }
     ends.into_iter()
         .map(|end| (lane_of(dag, end), dag.entry(end).oid))

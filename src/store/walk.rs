@@ -25,8 +25,8 @@ const QUEUED_BYTES: usize = if cfg!(test) { 1 << 11 } else { 1 << 23 };
 /// mapped until then.
 const STRETCH: usize = if cfg!(test) { 7 } else { 1 << 15 };
 
-/// The most entries of a ledger that is read without asking git for their order. Starting git takes as
-/// long as reading so many commits.
+/// A ledger with at most this many entries is read without asking git for their order. Starting git
+/// takes as long as reading that many commits.
 const FEW: usize = if cfg!(test) { 4 } else { 64 };
 
 /// Reading in order stops after this many commits that are not entries of the ledger. A lane ref
@@ -238,7 +238,7 @@ impl Loaded {
     fn move_out_if_due(&mut self) {
         let due = self.spilled.take_if(|spilled| spilled.is_due(&self.tally));
         if let Some(mut spilled) = due {
-            // The entries are still in memory now.
+            // Check the deferred signatures first, while their entries are still in memory.
             self.check_deferred();
             spilled.move_out(&mut self.tally, self.objects.repo().file_without_name());
             self.spilled = Some(spilled);

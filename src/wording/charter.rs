@@ -5,8 +5,8 @@ use std::cmp::Ordering;
 
 use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
 
-/// Returns what differs between two charters, one sentence part for each difference. What decides
-/// comes first: thresholds, members, protected refs, then rules.
+/// Returns what differs between two charters, one sentence part for each difference. The most
+/// important come first: format version, thresholds, members, protected refs, rules, workflow.
 pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let mut changes = Vec::from_iter(version_change(before, after));
     changes.extend(threshold_changes(before, after));
@@ -154,7 +154,7 @@ pub fn kind_name(kind: MemberKind) -> &'static str {
     }
 }
 
-/// Returns a requirement or check in one line: its name, whose word counts, and for which changes.
+/// Returns a requirement or check in one line: its name, its holders, and the changes it covers.
 pub fn describe_condition(condition: &Condition) -> String {
     let by = match &condition.by {
         Holders::Kind(kind) => format!("kind {}", kind_name(*kind)),

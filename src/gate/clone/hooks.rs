@@ -46,7 +46,9 @@ pub fn judge_transaction(
     let mut names = BTreeSet::new();
     for update in &candidates {
         names.insert(update.name.clone());
-        names.extend(tracking(&remote, &update.name));
+        if let Some(tracking_ref) = tracking(&remote, &update.name) {
+            names.insert(tracking_ref);
+        }
     }
     let values = read_values(repo, &names)?;
     let mut moves = Vec::new();
@@ -244,12 +246,14 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
     let state = state?;
     let mut values = BTreeMap::new();
     for moved in &moves {
-        values.extend(moved.old.map(|old| (moved.name.clone(), old)));
+        if let Some(old) = moved.old {
+            values.insert(moved.name.clone(), old);
+        }
     }
     state.with_scene(&moves, &values, |scene| {
         for moved in &moves {
             let backed = backing_decisions(scene, moved);
-            backed.map_err(|refusal| sync_first(scene, refusal, moved))?;
+            backed.map_err(|refusal| with_sync_hint(scene, refusal, moved))?;
         }
         Ok(())
     })
@@ -275,7 +279,7 @@ fn refuse_misleading(
 }
 
 /// Adds that other members may know more than this clone does.
-fn sync_first(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Refusal {
+fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Refusal {
     let name = &moved.name;
     let refusal = Refusal {
         reason: format!("{name}: {}", refusal.reason),

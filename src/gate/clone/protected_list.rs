@@ -69,7 +69,10 @@ pub(super) fn read(repo: &Repo) -> Option<Vec<RefPattern>> {
         .lines()
         .map(|line| line.parse().ok())
         .collect::<Option<_>>()?;
-    (!patterns.is_empty()).then_some(patterns)
+    if patterns.is_empty() {
+        return None;
+    }
+    Some(patterns)
 }
 
 /// Whether the list can be read, and no entries came after it was written.

@@ -15,9 +15,9 @@ pub fn allows(chain: &[RefMove], seen: &[Oid], current: Option<Oid>, new: Option
     let Some(first) = chain.first() else {
         return new.is_some_and(|new| seen.contains(&new));
     };
-    let behind = landed_count(chain, current);
-    let goes_forward = chain.iter().skip(behind).any(|step| step.to == new);
-    let goes_to_start = behind == 0 && new == first.from;
+    let landed = landed_count(chain, current);
+    let goes_forward = chain.iter().skip(landed).any(|step| step.to == new);
+    let goes_to_start = landed == 0 && new == first.from;
     goes_forward || goes_to_start
 }
 
