@@ -20,7 +20,7 @@ pub struct Answer<V> {
 /// Whether an action did what was asked, or answers no.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
-    /// It did.
+    /// The action did what was asked.
     Yes,
     /// The answer is no, for this reason. The view says what was found.
     No(Code),

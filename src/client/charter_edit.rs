@@ -16,7 +16,7 @@ use crate::charter::{
 pub enum CharterEdit {
     /// Adds a member.
     AddMember(Member),
-    /// Removes a member. Neither its name nor its key comes back.
+    /// Removes a member. Its name and its key can never be used again.
     RemoveMember(MemberName),
     /// Gives a member another key. Because a name belongs to one key for ever, the member also gets
     /// another name.

@@ -398,7 +398,7 @@ impl CharterFile {
         Ok(Self { source, ..file })
     }
 
-    /// Refuses lists that no charter has room for, before each item takes work.
+    /// Refuses lists that exceed the limits of a charter, before any work is spent on their items.
     fn check_sizes(&self) -> Result<()> {
         let conditions = self.requirements.len() + self.checks.len();
         for (what, count, limit) in [
@@ -657,8 +657,8 @@ fn quorum_lines(charter: &Charter) -> String {
         "# The smallest quorum is {} voting members. It is the default.\n",
         others.join(", ")
     );
-    let sign = if q == Threshold::of(n).q { "# " } else { "" };
-    format!("{comment}{sign}quorum = {q}\n")
+    let comment_mark = if q == Threshold::of(n).q { "# " } else { "" };
+    format!("{comment}{comment_mark}quorum = {q}\n")
 }
 
 /// Texts as the inside of a TOML list.

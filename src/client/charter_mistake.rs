@@ -84,7 +84,7 @@ pub enum List {
     Checks,
 }
 
-/// A value that does not have its form.
+/// A malformed value.
 #[derive(Debug)]
 pub struct Mistake {
     /// The key of the value.
@@ -94,7 +94,7 @@ pub struct Mistake {
 }
 
 impl Mistake {
-    /// Returns a function that says which key an error is about.
+    /// Returns a function that attributes an error to `key`.
     pub fn at(key: &'static str) -> impl Fn(Error) -> Self {
         move |error| Self { key, error }
     }
@@ -110,7 +110,7 @@ impl Source {
         }
     }
 
-    /// Says where a mistake in a table is. Tables are counted from 0.
+    /// Adds the position to a mistake in a table. Tables are counted from 0.
     pub fn in_table(&self, list: List, index: usize, mistake: Mistake) -> Error {
         let tables = match list {
             List::Members => &self.values.members,
@@ -122,12 +122,12 @@ impl Source {
         self.at(named.map(Spanned::span), mistake.error)
     }
 
-    /// Says where a mistake in the list of protected refs is.
+    /// Adds the position to an error in the list of protected refs.
     pub fn in_protect(&self, index: usize, error: Error) -> Error {
         self.at(self.values.protect.get(index).map(Spanned::span), error)
     }
 
-    /// Says where a mistake under `[rules]` is.
+    /// Adds the position to an error under `[rules]`.
     pub fn in_rules(&self, key: &str, error: Error) -> Error {
         self.at(self.values.rules.get(key).map(Spanned::span), error)
     }
@@ -138,7 +138,7 @@ impl Source {
     }
 }
 
-/// Says what keeps a text from being a charter file, where, and what to write instead.
+/// Converts a TOML error. Adds its position, and a correction if one is known.
 pub fn parse_error(name: &str, text: &str, error: &toml::de::Error) -> Error {
     let what = error
         .message()
@@ -148,12 +148,14 @@ pub fn parse_error(name: &str, text: &str, error: &toml::de::Error) -> Error {
         .replace('\n', ", ");
     let message = located(name, text, error.span(), &format!("{what}."));
     let rest = error.span().and_then(|span| text.get(span.start..));
-    let typeset = rest.and_then(|rest| rest.chars().next()).and_then(typeset);
-    Error::new(Code::BadCharter, message).remedied(typeset.or_else(|| remedy(&what)))
+    let typography_remedy = rest
+        .and_then(|rest| rest.chars().next())
+        .and_then(typography_remedy);
+    Error::new(Code::BadCharter, message).remedied(typography_remedy.or_else(|| remedy(&what)))
 }
 
 /// What to write instead of a character that word processors put in place of a plain one.
-fn typeset(c: char) -> Option<String> {
+fn typography_remedy(c: char) -> Option<String> {
     let plain = match c {
         '“' | '”' | '„' | '‘' | '’' => "a straight quotation mark",
         c if c.is_whitespace() && !c.is_ascii() => "a plain blank",
@@ -202,6 +204,7 @@ fn remedy(what: &str) -> Option<String> {
     let plain = wrong.to_lowercase().replace('-', "_");
     let close = known.map(|key| (strsim::osa_distance(&plain, key), key));
     let (distance, key) = close.min()?;
+    // Allow one typing error, and one more for every four characters.
     if distance <= 1 + key.len() / 4 {
         Some(format!("write `{key}` instead of `{wrong}`"))
     } else {

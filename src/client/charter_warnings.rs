@@ -39,15 +39,15 @@ pub fn spelling_warning<'a>(
     patterns: impl IntoIterator<Item = &'a PathPattern>,
 ) -> Option<CharterWarning> {
     let texts = patterns.into_iter().map(PathPattern::as_str);
-    let mut open: Vec<_> = texts.filter(|text| !text.is_ascii()).collect();
-    open.sort_unstable();
-    open.dedup();
-    let listed = open.iter().take(LISTED).map(|text| (*text).to_owned());
+    let mut non_ascii: Vec<_> = texts.filter(|text| !text.is_ascii()).collect();
+    non_ascii.sort_unstable();
+    non_ascii.dedup();
+    let listed = non_ascii.iter().take(LISTED).map(|text| (*text).to_owned());
     let patterns: Vec<_> = listed.collect();
     if patterns.is_empty() {
         return None;
     }
-    let more = open.len() - patterns.len();
+    let more = non_ascii.len() - patterns.len();
     Some(CharterWarning::Spellings { patterns, more })
 }
 

@@ -28,14 +28,14 @@ pub(super) fn closing(tally: &Tally, member: &MemberName, home: Home) -> Closing
         return Closing::Done;
     };
     let tips = own_tips(tally, member);
-    let has_gone_on = tips
+    let has_upgraded_entry = tips
         .iter()
         .any(|tip| is_upgraded(dag, dag.entry(*tip).charter));
     let was_member = upgrade.old_charter.member(member).is_some();
     let is_member = dag
         .charter(tally.charter_in_force())
         .is_some_and(|node| node.charter.member(member).is_some());
-    if has_gone_on || !was_member || !is_member {
+    if has_upgraded_entry || !was_member || !is_member {
         return Closing::Done;
     }
     match tips[..] {

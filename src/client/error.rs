@@ -122,7 +122,7 @@ impl std::error::Error for Error {
 impl From<RepoError> for Error {
     fn from(error: RepoError) -> Self {
         let code = code_of(&error);
-        // What the error itself advises fits its cause best. Only two codes have better advice.
+        // Prefer the error's own remedy, except where the usual advice for the code is better.
         let remedy = match &error {
             RepoError::NotARepository { .. } | RepoError::ObjectFormat { .. } => None,
             _ if code == Code::CannotWrite => None,

@@ -54,7 +54,7 @@ impl Session {
     }
 
     /// Returns whether the next command of its author carries a proposal to the latest decision.
-    /// `value` is the value of its ref. Commits that are not here count as changes of other files.
+    /// `value` is the value of its ref. Missing commits count as free of conflicts.
     ///
     /// The author's tool renews a proposal under the same conditions.
     pub(super) fn will_be_renewed(&self, id: EntryId, value: Option<Oid>) -> bool {
@@ -74,12 +74,13 @@ impl Session {
             && next_move(tally, &base.name, value) == Some(as_decided)
             && !self.meets_a_decision(id)
             && self.lacks_answer_for(id).is_none()
-            && !matches!(self.fits_on(id, base), Ok(false))
+            && !matches!(self.history_permits_renewal(id, base), Ok(false))
     }
 
     /// Returns whether the history of a decided value permits a renewal on it: it contains the start
-    /// of the change, and not the change itself. Whoever took the change back would not be asked.
-    fn fits_on(&self, id: EntryId, base: &RefProposal) -> Result<bool, RepoError> {
+    /// of the change, and not the change itself. Otherwise a renewal could restore a reverted
+    /// change without a review.
+    fn history_permits_renewal(&self, id: EntryId, base: &RefProposal) -> Result<bool, RepoError> {
         let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
         let first = tally.ref_change(tally.first_version(id));
         let (Some(decided), Some(first)) = (base.to, first) else {
@@ -140,7 +141,8 @@ impl Session {
     }
 
     /// Returns whether a ref has what an undecided proposal would bring. `value` is the value of the
-    /// ref. What is decided and will land counts instead. Commits that are not here bring nothing.
+    /// ref. If decisions will still land, the value after them counts instead. Returns `false` if
+    /// commits are missing.
     pub(super) fn is_contained(&self, id: EntryId, value: Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
         let Some(change) = tally.ref_change(tally.first_version(id)) else {
@@ -160,7 +162,7 @@ impl Session {
     /// not as it was before the change: that would mean that somebody took the change back.
     fn brings_nothing(&self, change: &RefProposal, value: Oid) -> Result<bool, RepoError> {
         let objects = self.loaded.objects();
-        // A rewrite takes something away.
+        // A rewrite removes history, so it never counts as contained.
         let (Some(from), Some(to), false) = (change.from, change.to, change.rewrite) else {
             return Ok(false);
         };

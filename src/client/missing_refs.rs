@@ -6,7 +6,7 @@ use crate::charter::RefPattern;
 use crate::repo::Repo;
 
 /// Returns a note for each of these refs that this clone knows neither as its own nor as a remote's.
-/// Says nothing about a prefix, because it may be there for later refs.
+/// Skips prefix patterns, because they may be meant for future refs.
 pub fn missing_refs(repo: &Repo, protected: &[RefPattern]) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     for pattern in protected {

@@ -63,7 +63,7 @@ pub enum NextStep {
         /// The name of the check.
         name: MemberName,
     },
-    /// The same with the command that the charter names.
+    /// Like [`NextStep::Check`], but with the command that the charter names.
     RunCheck {
         /// The proposal.
         proposal: EntryId,
@@ -85,7 +85,7 @@ pub enum NextStep {
         /// The proposal that the member has reviewed.
         since: EntryId,
     },
-    /// Wait for tasks, other than those that this word of an earlier answer stands for.
+    /// Wait for new tasks. The token from an earlier answer identifies the tasks already shown.
     AwaitTasks(Option<String>),
     /// List questions and their answers.
     ListQuestions,
@@ -170,7 +170,7 @@ pub enum NextStep {
     VerifyGenesis(EntryId),
     /// Find out who moved the ref past the gate.
     FindWhoMovedIt,
-    /// The same, and propose the value that was decided last, so that the ref gets it back.
+    /// Find out who moved the ref past the gate, and propose to restore the last decided value.
     ProposeDecidedValue {
         /// The ref.
         name: RefName,

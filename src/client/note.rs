@@ -95,8 +95,8 @@ pub enum Note {
     Restored,
     /// Votes are due, but this run does not reach the home remote, which gets every vote first.
     VotesWait,
-    /// Another machine of the member voted first. The votes of this machine were dropped, and so
-    /// many judgements were made again.
+    /// Another machine of the member voted first. The votes of this machine were dropped, and its
+    /// judgements were made again if they still count.
     Buried {
         /// How many judgements were made again.
         repeated: usize,
@@ -141,7 +141,7 @@ pub enum Note {
     ToDo(String),
     /// A place where the draft of a charter does not say the same as its source.
     Import(Remark),
-    /// So many more notes are in the draft of a charter.
+    /// The number of further notes, which only the draft of the charter lists.
     MoreInDraft(usize),
 }
 

@@ -1,4 +1,4 @@
-//! Who owes what, and for how long this clone has seen that. The times lie in a cache of this clone
+//! Which members each change waits for, and since when. The times are kept in a cache of this clone
 //! and come from its own clock, because an entry can claim any time.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -40,7 +40,7 @@ pub struct GitRemote {
     /// Its refs, as it showed them last.
     refs: BTreeMap<String, Oid>,
     /// Whether something was pushed since the last fetch.
-    has_news: bool,
+    has_pushed: bool,
 }
 
 impl GitRemote {
@@ -49,7 +49,7 @@ impl GitRemote {
         Self {
             name,
             refs: BTreeMap::new(),
-            has_news: false,
+            has_pushed: false,
         }
     }
 
@@ -61,18 +61,17 @@ impl GitRemote {
     /// Whether the last push may have landed a decision. A gate can move protected refs in the
     /// push that decides about them, and does not report that.
     pub(super) fn may_have_landed(&self, session: &Session) -> bool {
-        self.has_news && session.can_land(|name| self.refs.get(name).copied())
+        self.has_pushed && session.can_land(|name| self.refs.get(name).copied())
     }
 
     /// Fetches into a session that has no member.
     pub(super) fn fetch_into(&mut self, session: &mut Session) -> Result<()> {
         self.refs = session.fetch(&self.name)?;
-        self.has_news = false;
+        self.has_pushed = false;
         Ok(())
     }
 
-    /// Pushes what a session without a member may push: updates of protected refs, and the
-    /// genesis.
+    /// Pushes updates of refs and the genesis. With a `member`, also pushes its lane and proposals.
     pub(super) fn push_from(
         &mut self,
         session: &mut Session,
@@ -82,7 +81,7 @@ impl GitRemote {
         let Session { repo, loaded, .. } = session;
         let before = self.refs.clone();
         let outcome = push_own(repo, loaded, &self.name, &mut self.refs, member, updates)?;
-        self.has_news |= self.refs != before;
+        self.has_pushed |= self.refs != before;
         Ok(outcome)
     }
 }
@@ -187,7 +186,7 @@ impl PushReply {
         self.error(Code::Refused, &format!("{remote} refused the push"))
     }
 
-    /// The remote refuses a decided move. A gate says what helps, and a host's own rule does not.
+    /// The remote refuses a decided move. Adds advice unless a gate refused, which gives its own.
     pub fn landing_refused(self, remote: &str) -> Error {
         if self.lines.iter().any(|line| line.contains(": refused [")) {
             return self.refused(remote);

@@ -1,4 +1,4 @@
-//! The tasks that a member was shown, as one word that the caller keeps.
+//! The tasks that a member was shown, encoded as one token that the caller keeps.
 
 use std::collections::BTreeSet;
 use std::fmt;

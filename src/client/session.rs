@@ -1,4 +1,4 @@
-//! A ledger in a repository, read. Reading does no network and needs no key.
+//! A repository with its loaded ledger. Loading needs neither a network nor a key.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -23,7 +23,7 @@ use crate::store::{
 /// The setting that names the remote to exchange entries with.
 pub(super) const REMOTE_KEY: &str = "quorum.remote";
 
-/// Pauses between the attempts of an exchange beside other processes.
+/// Pauses before each retry of an exchange that raced with another process.
 const PAUSES: [Duration; 4] = [
     Duration::from_millis(50),
     Duration::from_millis(150),
@@ -109,10 +109,10 @@ pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
 
 /// Whether a text can only be the address of a remote, not its name.
 pub(super) fn is_address(text: &str) -> bool {
-    let begins = ["/", "./", "../"]
+    let is_path = ["/", "./", "../"]
         .iter()
         .any(|start| text.starts_with(start));
-    begins || text.contains(':')
+    is_path || text.contains(':')
 }
 
 /// Refuses a clone whose history is cut off or has holes.
@@ -168,8 +168,8 @@ impl Session {
     /// when none is pinned.
     pub fn open_afresh(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Session> {
         let mut session = Session::open_with(repo, context, asked, Trust::Nothing)?;
-        let disguises = disguises(&session.repo)?;
-        session.notes.extend(disguises);
+        let replacement_notes = replacement_notes(&session.repo)?;
+        session.notes.extend(replacement_notes);
         Ok(session)
     }
 
@@ -197,8 +197,12 @@ impl Session {
                 reject: problem.reject.clone(),
             })
             .collect();
-        notes.extend(hooks_note(&repo));
-        notes.extend(settings_note(&repo));
+        if let Some(note) = hooks_note(&repo) {
+            notes.push(note);
+        }
+        if let Some(note) = settings_note(&repo) {
+            notes.push(note);
+        }
         Ok(Session {
             repo,
             loaded,
@@ -288,8 +292,9 @@ impl Session {
             }
             // A clone that has not exchanged with the remote yet knows what git fetched.
             for name in &names {
-                let first = self.repo.tracking_refs(&remote, name)?.into_iter().next();
-                tracking.extend(first.map(|found| (*name, found.name)));
+                if let Some(first) = self.repo.tracking_refs(&remote, name)?.into_iter().next() {
+                    tracking.insert(*name, first.name);
+                }
             }
         }
         let tracking_names = tracking.values().map(String::as_str);
@@ -356,8 +361,8 @@ impl Session {
         find_id(typed, "proposal", ids).map_err(|error| self.or_not_fetched(error))
     }
 
-    /// The same error. If a proposal was not found and the last fetch left something out, the error
-    /// says that instead: the proposal can exist.
+    /// Turns "not found" into "incomplete" if the last fetch left something out, because the
+    /// proposal may exist on the remote. Returns other errors unchanged.
     fn or_not_fetched(&self, error: Error) -> Error {
         let why = self.notes.iter().find_map(Note::why_not_fetched);
         match why {
@@ -372,7 +377,7 @@ impl Session {
         }
     }
 
-    /// The same in its latest version, if it was renewed. Judgements are about that one.
+    /// Like [`Session::proposal`], but returns the current version, which judgements refer to.
     pub fn current_proposal(&self, typed: &str) -> Result<EntryId> {
         let tally = &self.loaded.tally;
         Ok(tally.current_version(self.proposal(typed)?))
@@ -403,7 +408,7 @@ impl Session {
         ids.iter().map(|id| self.change_id(*id)).collect()
     }
 
-    /// The remotes that `tips` hold something of. `tips` are refs of the ledger in this clone.
+    /// Returns the remotes with copies among `tips`, which are refs of the ledger in this clone.
     pub(super) fn kept_remotes(&self, tips: &BTreeMap<String, Oid>) -> Result<KeptRemotes> {
         let loaded = &self.loaded;
         let usual = usual_remote(&self.repo)?;
@@ -527,7 +532,7 @@ impl Session {
         let broken_slot = self.loaded.tally.broken_slots().next();
         let broken = broken_slot.map(|slot| Note::AgreementBroken(slot.subject.clone()));
         // A command can fetch several times. Each fetch notes things in the same order, so one walk
-        // finds what is noted already, however much a remote gives cause for.
+        // finds the duplicates. This stays linear even if a remote causes very many notes.
         let mut noted = self.notes.iter();
         let new: Vec<_> = events
             .chain(broken)
@@ -539,7 +544,7 @@ impl Session {
 
     /// Exchanges entries with a remote. Notes changes in how this clone sees its remotes.
     pub(super) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
-        let mut found = self.exchange_beside_others(remote)?;
+        let mut found = self.exchange_with_retries(remote)?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();
@@ -558,13 +563,13 @@ impl Session {
 
     /// Exchanges entries with a remote. Tries again if another process moves the same refs of this
     /// repository, such as a `watch` of another member in a linked worktree.
-    fn exchange_beside_others(&mut self, remote: &str) -> Result<Exchange> {
+    fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
         for pause in PAUSES {
             let error = match exchange(&self.repo, &mut self.loaded, remote) {
                 Ok(found) => return Ok(found),
                 Err(error) => Error::from(error),
             };
-            // Git's fetch has only words for a ref that moved.
+            // `git fetch` reports a ref that moved only in its message.
             let is_race = matches!(error.code, Code::RefMoved | Code::Locked)
                 || error.message.contains("cannot lock ref");
             if !is_race {
@@ -640,9 +645,9 @@ fn settings_note(repo: &Repo) -> Option<Note> {
     }
 }
 
-/// Notes why other git commands show something else than what is checked here. An auditor reads the
-/// code with them.
-fn disguises(repo: &Repo) -> Result<Vec<Note>> {
+/// Returns notes on replace refs and grafts. An auditor reads the code with other git commands,
+/// which then show something other than what is checked here.
+fn replacement_notes(repo: &Repo) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     if !repo.list(&["refs/replace/"])?.is_empty() {
         notes.push(Note::ReplaceRefs);

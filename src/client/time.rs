@@ -5,6 +5,7 @@
 /// The date follows Hinnant's algorithm for days of the civil calendar.
 pub fn rfc3339(seconds: u64) -> String {
     let (days, rest) = (seconds / 86_400, seconds % 86_400);
+    // Count from 1 March of the year 0, so that a leap day ends its year. An era has 400 years.
     let shifted = days + 719_468;
     let era = shifted / 146_097;
     let day_of_era = shifted % 146_097;
@@ -57,13 +58,13 @@ pub fn parse_date(text: &str) -> Option<(u64, u64)> {
             (time, time)
         }
     };
-    // A day or an hour that does not exist would be written otherwise.
+    // A day or an hour that does not exist, such as 30 February, fails this round trip.
     let written = rfc3339(first);
     let is_exact = match clock {
         None => written.starts_with(date),
         Some(_) => written == text,
     };
-    is_exact.then_some((first, last))
+    if is_exact { Some((first, last)) } else { None }
 }
 
 /// Reads three numbers of at most four digits.

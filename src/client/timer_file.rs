@@ -32,7 +32,7 @@ struct Stored {
     started: i64,
 }
 
-/// The file, and whose timers in it are read and written.
+/// Reads and writes the timers of one member of one ledger.
 pub(super) struct TimerFile {
     path: PathBuf,
     sharing: Sharing,
@@ -50,7 +50,7 @@ impl TimerFile {
             ledger,
             member: member.clone(),
         };
-        // The charter gives one unit for all. A setting replaces it in this clone, for trials.
+        // The charter sets the unit of patience. A setting overrides it in this clone, for trials.
         let setting = repo.config("quorum.patience")?;
         let unit = setting.as_deref().map(parse_unit).transpose()?;
         let mut started = BTreeMap::new();

@@ -1,5 +1,5 @@
 //! The timers of rule 5: when each was started, and how long it has run. Pure; a
-//! [`Workspace`](super::Workspace) stores them. Losing them costs patience, never safety.
+//! [`Workspace`](super::Workspace) stores them. Losing them causes delays, but is safe.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,7 +16,7 @@ pub struct Timers {
 }
 
 impl Timers {
-    /// Timers that were started before, by the clock's milliseconds. `unit` is the unit of
+    /// Restores timers from their start times, in milliseconds since 1970. `unit` is the unit of
     /// patience, in milliseconds. `None` means the unit of the charter in force.
     pub fn new(unit: Option<u64>, started: BTreeMap<Timer, i64>) -> Self {
         Self { unit, started }

@@ -28,8 +28,8 @@ use crate::ledger::{Prevote, Round, Statement, limits};
 use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
-/// For how many patiences a renewal or batch that waits for checks holds its slot.
-const HOLD: usize = 10;
+/// For how many units of patience a renewal or batch that waits for checks holds its slot.
+const HOLD_PATIENCES: usize = 10;
 
 /// A member that signs: a workspace, a remote to exchange entries with, and timers.
 pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
@@ -63,7 +63,7 @@ impl Writer {
         Ok(writer)
     }
 
-    /// The ledger, read.
+    /// Returns the session, which holds the loaded ledger.
     pub fn session(&self) -> &Session {
         &self.workspace.session
     }
@@ -119,12 +119,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         }
     }
 
-    /// What the writer writes to.
+    /// Returns the workspace.
     pub fn workspace(&self) -> &W {
         &self.workspace
     }
 
-    /// What the writer writes to, to change it between two steps.
+    /// Returns the workspace, so that the caller can change it between two steps.
     pub fn workspace_mut(&mut self) -> &mut W {
         &mut self.workspace
     }
@@ -161,7 +161,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Fetches, and brings the member's lane up to everything that its key has signed.
     ///
     /// Votes that the home remote lacks are pushed at once. So nothing new is built on an entry
-    /// that may have to be buried.
+    /// that may have to be buried: dropped, because another machine of the member voted first.
     pub fn refresh(&mut self) -> Result<()> {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
@@ -199,8 +199,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         }
     }
 
-    /// Fails if the charter in force does not list the member. Before that, pushes what others
-    /// still accept of it.
+    /// Fails if the charter in force does not list the member. Before that, pushes its lane if
+    /// others still accept the lane.
     fn stop_if_removed(&mut self) -> Result<()> {
         let (_, charter) = self.charter_in_force()?;
         let member = self.workspace.member();
@@ -208,13 +208,13 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             return Ok(());
         }
         let error = not_a_member(charter, member, self.workspace.member_file());
-        self.hand_over()?;
+        self.push_last_entries()?;
         Err(error)
     }
 
     /// Pushes what the member signed while it was a member, as far as others still accept it. The
     /// charter that removes it may rest on a vote of its own that nobody else has yet.
-    fn hand_over(&mut self) -> Result<()> {
+    fn push_last_entries(&mut self) -> Result<()> {
         self.workspace.catch_up(self.home())?;
         if !self.is_admitted() {
             return Ok(());
@@ -388,7 +388,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             return Ok(None);
         }
         let statements = draft.statements().to_vec();
-        let votes = statements
+        let has_votes = statements
             .iter()
             .any(|statement| statement.vote().is_some());
         let judgements: Vec<_> = statements
@@ -400,7 +400,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let id = self.workspace.append(NewEntry {
             charter,
             parents: &parents,
-            is_shown: is_own_home || !(votes || self.workspace.has_unshown()),
+            is_shown: is_own_home || !(has_votes || self.workspace.has_unshown()),
             statements,
             time: self.clock.entry_time(),
             keep,
@@ -497,11 +497,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             return Ok(false);
         }
         let count = u32::try_from(carried.len()).unwrap_or(u32::MAX);
-        Ok(!self.wait_in_queue(slot, Round::new(count), HOLD)?)
+        Ok(!self.wait_in_queue(slot, Round::new(count), HOLD_PATIENCES)?)
     }
 
-    /// Whether it is the member's turn to make a batch in a slot. Those before it get one patience
-    /// each.
+    /// Whether it is the member's turn to make a batch in a slot. Each member before it gets one
+    /// unit of patience.
     pub fn is_turn_for_batch(&mut self, slot: &Slot) -> Result<bool> {
         let Some(before) = self.workspace.tally().turn_for_batch(slot, self.member()) else {
             return Ok(false);
@@ -526,7 +526,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok((id, &node.charter))
     }
 
-    /// Starts a timer of the queue if it is not running. Returns whether so many patiences have passed.
+    /// Starts a timer of the queue if it is not running. Returns whether the timer has run for
+    /// `patiences` units of patience.
     fn wait_in_queue(&mut self, slot: &Slot, round: Round, patiences: usize) -> Result<bool> {
         let now = self.clock.now();
         let timer = Timer {
@@ -594,7 +595,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 }
 
-/// Refuses to sign beside votes that this run does not know.
+/// Returns the error for a key that has signed votes that this run does not know.
 fn votes_withheld() -> Error {
     let message = "The key has signed votes that this clone does not know. Only a command that \
                    reaches the home remote can find out what became of them, so nothing was signed.";

@@ -22,7 +22,7 @@ use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Statement};
 use crate::wording::charter_changes;
 
-/// The next charter, as somebody gives it.
+/// The next charter, as the caller describes it.
 #[derive(Debug)]
 pub enum NextCharter {
     /// The whole charter. Members that the file leaves out are removed.

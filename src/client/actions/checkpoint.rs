@@ -1,4 +1,4 @@
-//! Writing down what this clone has seen of its ledger.
+//! Saving a checkpoint of the ledger.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,4 @@
-//! Telling the author of a proposal something, without a verdict.
+//! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
 use super::ProposalAnswer;
 use crate::client::answer::Answer;
@@ -28,10 +28,10 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
         return Err(Error::new(Code::BadInput, "The comment is blank.").next(next));
     }
     let earlier = session.loaded.tally.comments(id);
-    let is_said = earlier
+    let is_repeat = earlier
         .last()
         .is_some_and(|(entry, last)| entry.member == *writer.member() && last.text == comment.text);
-    if !is_said {
+    if !is_repeat {
         writer.append(vec![Statement::Comment(comment)], None)?;
     }
     writer.finish(&[])?;

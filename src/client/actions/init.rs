@@ -21,7 +21,7 @@ use crate::repo::{Expect, RefEdit, Repo};
 use crate::signer::Signer;
 use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 
-/// What to found.
+/// A request to create a ledger.
 #[derive(Debug, Clone)]
 pub struct Init {
     /// The first charter. The ledger gets its format version: see [`Charter::upgraded`].
@@ -97,7 +97,7 @@ pub(super) fn init_as(
             }
             founder.found(repo, context, request)?
         }
-        [one] if is_founded_so(repo, *one, request)? => *one,
+        [one] if matches_request(repo, *one, request)? => *one,
         [ledger, ..] => {
             let message = format!(
                 "This repository has another ledger already: {ledger}. If it was a mistake, \
@@ -107,14 +107,15 @@ pub(super) fn init_as(
         }
     };
     remember(repo, ledger, membership)?;
-    let pushed = remote.as_deref().map(|to| publish(repo, ledger, to));
-    pushed.transpose().map_err(|mut error| {
+    if let Some(remote) = &remote
+        && let Err(mut error) = publish(repo, ledger, remote)
+    {
         error.message = format!(
             "Ledger {ledger} is founded here but was not pushed. {}",
             error.message
         );
-        error
-    })?;
+        return Err(error);
+    }
     remember_remote(repo, request.remote.as_deref())?;
     let view = founded(request, &founder, ledger, !here.is_empty(), remote);
     let mut notes: Vec<_> = view.warnings.iter().cloned().map(Note::Charter).collect();
@@ -125,7 +126,7 @@ pub(super) fn init_as(
         .notes(notes))
 }
 
-/// Says what was founded.
+/// Builds the view of a new ledger.
 pub(super) fn founded(
     request: &Init,
     founder: &Founder<'_>,
@@ -147,7 +148,7 @@ pub(super) fn founded(
     }
 }
 
-/// The member that founds a ledger, with what signs for it.
+/// The member that founds a ledger, with its key and signer.
 pub(super) struct Founder<'a> {
     name: &'a MemberName,
     key: PublicKey,
@@ -227,7 +228,7 @@ fn bad_charter(reject: Reject) -> Error {
 
 /// Whether the ledger here has the founder and the charter of this request. An older program may
 /// have founded it in an older format version.
-fn is_founded_so(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
+fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
     let dag = loaded.tally.dag();
     let genesis = dag.find(ledger);
@@ -239,18 +240,18 @@ fn is_founded_so(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
 }
 
 /// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.
-/// A remote that is away says nothing: then the ledger is pushed later.
+/// An unreachable remote is not an error here, because the ledger can be pushed later.
 pub(super) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
     let Ok(refs) = repo.ls_remote(remote, &["refs/quorum/*"]) else {
         return Ok(());
     };
     match refs.keys().find(|name| is_genesis_name(name)) {
-        Some(other) => Err(has_ledger(remote, other).next(NextStep::Join)),
+        Some(other) => Err(ledger_exists_error(remote, other).next(NextStep::Join)),
         None => Ok(()),
     }
 }
 
-fn has_ledger(remote: &str, genesis: &str) -> Error {
+fn ledger_exists_error(remote: &str, genesis: &str) -> Error {
     let message = format!(
         "{remote} has a ledger already ({genesis}). If that one was a mistake, docs/start-over.md \
          says how to remove it."
@@ -265,7 +266,9 @@ fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
     let genesis = LedgerRefs::of(ledger).genesis();
     for name in remote_refs.keys() {
         if is_genesis_name(name) && *name != genesis {
-            return Err(has_ledger(remote, name).next(NextStep::GiveUpOwnLedger { genesis }));
+            return Err(
+                ledger_exists_error(remote, name).next(NextStep::GiveUpOwnLedger { genesis })
+            );
         }
     }
     let outcome = push_own(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;

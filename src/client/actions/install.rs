@@ -51,14 +51,14 @@ pub enum Installed {
 /// Installs the hooks of a clone or the gate of a server. Run again, it changes what has changed
 /// since.
 pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
-    let as_asked = repo;
+    let with_command_settings = repo;
     // A setting that is in force for this command only must still be written.
     let repo = &repo.with_lasting_settings();
     match request {
         Install::Clone { program, remote } => {
             let options = CloneOptions {
-                program: checked(program)?,
-                remote: configured_remote(as_asked, remote.as_deref())?,
+                program: checked_program_path(program)?,
+                remote: configured_remote(with_command_settings, remote.as_deref())?,
             };
             let installed = install::install_clone(repo, &options)?;
             let mut notes: Vec<_> = installed.notes.iter().cloned().map(Note::Install).collect();
@@ -89,7 +89,7 @@ pub fn install_gate(
     form: &GateForm,
 ) -> Result<Answer<Installed>> {
     let server = &repo.with_lasting_settings();
-    checked(&options.program)?;
+    checked_program_path(&options.program)?;
     let installed = install::install_gate(server, options, form)?;
     let mut notes = Vec::new();
     if !installed.founded {
@@ -158,7 +158,7 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
 }
 
 /// Hooks run in other folders, so they can call a program by an absolute path only.
-fn checked(program: &std::path::Path) -> Result<PathBuf> {
+fn checked_program_path(program: &std::path::Path) -> Result<PathBuf> {
     crate::client::error::path_setting(program)?;
     Ok(program.to_owned())
 }

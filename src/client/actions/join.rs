@@ -67,7 +67,7 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     let choice = Choice::make(repo, request.genesis.as_deref(), remote.as_deref())?;
     let before = pinned_ledger(&repo.with_lasting_settings())?;
     remember(repo, choice.ledger, None)?;
-    let joined = finish(repo, context, request, choice, remote.as_deref());
+    let joined = fetch_and_join(repo, context, request, choice, remote.as_deref());
     match &joined {
         Ok(_) => remember_remote(repo, request.options.remote.as_deref())?,
         Err(_) if before.is_none() => repo.unset_config("quorum.ledger")?,
@@ -146,7 +146,7 @@ fn no_ledger(remote: Option<&str>) -> Error {
     Error::new(Code::NoLedger, message).next(NextStep::Found)
 }
 
-fn finish(
+fn fetch_and_join(
     repo: &Repo,
     context: &Context,
     request: &Join,
@@ -182,7 +182,7 @@ fn finish(
 
 /// Checks that the member's key signs, and stores both.
 ///
-/// Notes that the key has signed entries elsewhere, if so.
+/// Adds a note if the member has entries, but its key has signed nothing on this machine.
 fn check_member(
     session: &mut Session,
     context: &Context,
@@ -198,9 +198,9 @@ fn check_member(
     let ledger = session.ledger();
     remember(&session.repo, ledger, Some(membership))?;
     let mut entries = session.loaded.tally.dag().entries();
-    let is_known = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
+    let has_entries = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
     let state_folder = context.sign_state.as_ref();
-    if is_known && !state_folder.is_ok_and(|root| has_signed(root, ledger, *key.bytes())) {
+    if has_entries && !state_folder.is_ok_and(|root| has_signed(root, ledger, *key.bytes())) {
         let note = Note::NoSignState(identity.member.clone());
         session.notes.push(note);
     }

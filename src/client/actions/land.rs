@@ -59,7 +59,7 @@ struct Landing {
     decisions: Vec<EntryId>,
 }
 
-/// What the decisions of a ledger can do with its refs.
+/// The refs that decisions can move, and the refs that are stuck.
 #[derive(Default)]
 struct Landings {
     moving: Vec<Landing>,
@@ -122,7 +122,7 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
             }
             PushOutcome::Refused { reasons, lines } => {
                 last = PushReply::new(reasons, lines);
-                // Each host has its own words for a lost race, so the refs must show it.
+                // Each host words a lost race differently, so check whether the refs have moved.
                 if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
                     return Err(last.landing_refused(participant.remote_name()));
                 }
@@ -140,10 +140,10 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
 fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
     let found = match proposal {
         Some(typed) => Landings {
-            moving: land_one(participant, typed)?.into_iter().collect(),
+            moving: plan_one(participant, typed)?.into_iter().collect(),
             stuck: Vec::new(),
         },
-        None => land_all(participant)?,
+        None => plan_all(participant)?,
     };
     for landing in &found.moving {
         check_landing(participant, landing)?;
@@ -161,7 +161,7 @@ fn have_moved(participant: &Participant, landings: &[Landing]) -> bool {
 }
 
 /// The landing of one decision. `None` if it has landed already.
-fn land_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
+fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     let session = participant.session();
     let id = session.current_proposal(typed)?;
     let tally = &session.loaded.tally;
@@ -217,7 +217,7 @@ fn cannot_land(name: &str, now: Option<Oid>) -> Error {
 }
 
 /// Every ref that can move, as far along its chain as it can, and every ref that is stuck.
-fn land_all(participant: &Participant) -> Result<Landings> {
+fn plan_all(participant: &Participant) -> Result<Landings> {
     let tally = &participant.session().loaded.tally;
     let mut landings = Landings::default();
     for name in tally.proposed_refs() {
@@ -234,9 +234,10 @@ fn land_all(participant: &Participant) -> Result<Landings> {
                 rivals: progress.rivals.clone(),
             });
         }
-        if let Some(run) = run {
-            let landing = landing(participant, &progress.ahead, run, now);
-            landings.moving.extend(landing);
+        if let Some(run) = run
+            && let Some(landing) = landing(participant, &progress.ahead, run, now)
+        {
+            landings.moving.push(landing);
         }
     }
     Ok(landings)

@@ -1,4 +1,4 @@
-//! Landing without a person: goes on after a refusal, and reports each obstacle once.
+//! Unattended landing: continues after a refusal, and reports each obstacle once.
 
 use std::collections::BTreeSet;
 
@@ -24,7 +24,7 @@ pub(super) enum LandingNews {
     Recovered,
 }
 
-/// Lands decisions again and again.
+/// The state that unattended landing keeps between attempts.
 #[derive(Default)]
 pub(super) struct Lander {
     obstacle: Option<Obstacle>,
@@ -70,7 +70,11 @@ impl Lander {
             at: now,
             pause,
         });
-        is_new.then_some(LandingNews::Failed(error))
+        if is_new {
+            Some(LandingNews::Failed(error))
+        } else {
+            None
+        }
     }
 
     fn recover(&mut self) -> Option<LandingNews> {
@@ -78,7 +82,7 @@ impl Lander {
     }
 
     /// Deletes the refs of landed proposals, which only a gate with `proc-receive` does by itself.
-    /// They do no harm, so a failure is no news.
+    /// They do no harm, so a failure is not reported.
     fn delete_landed_proposals(&mut self, participant: &mut Participant) {
         if self.keeps_proposals {
             return;

@@ -1,4 +1,4 @@
-//! A proposal in the making: what it builds on, what its objects determine, and its entry.
+//! Building a proposal: finds its base, binds it to its objects, and appends its entry.
 
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
@@ -9,7 +9,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Review, Statement, Verdict};
 use crate::store::{ProposedMove, compute_binding};
 
-/// A proposal in the making.
+/// A proposal without the fields that [`bind`] computes from its objects.
 pub(super) struct Wanted {
     pub(super) name: RefName,
     pub(super) base: EntryId,

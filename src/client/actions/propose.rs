@@ -111,10 +111,10 @@ pub fn propose(
         Some(typed) => Some(find_replaced(writer, typed)?),
         None => None,
     };
-    let (title, text) = words(request, replaced.as_ref());
+    let (title, text) = title_and_text(request, replaced.as_ref());
     check_title(&title)?;
     if let Some(replaced) = &replaced
-        && let Some(id) = goes_on(writer, replaced, request)?
+        && let Some(id) = continuing_version(writer, replaced, request)?
     {
         return Proposed::answer(writer, id, true);
     }
@@ -125,7 +125,7 @@ pub fn propose(
     let (base, from) = expected_value(writer, &name)?;
     let to = proposed_value(writer, context, &request.target, &name, from);
     let moved = writer.session().forced_move(&name, base, from)?;
-    // Who proposes the decided value again undoes the move.
+    // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
     let is_undone = moved.is_some_and(|decided| matches!(to, Ok(to) if to == decided));
     if !is_undone {
         check_forced_move(&name, moved, from, request.ratify)?;
@@ -133,7 +133,7 @@ pub fn propose(
     let to = to?;
     let because = answers_to_cite(writer.session(), &request.because, replaced.as_ref())?;
     if from == to {
-        let message = format!("{name} {} already.", is_value(to));
+        let message = format!("{name} {} already.", describe_value(to));
         let error = Error::new(Code::NothingToPropose, message);
         return Err(match name.as_str().strip_prefix("refs/heads/") {
             Some(branch) if !writer.session().repo.has_remotes()? => {
@@ -240,12 +240,16 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     })
 }
 
-/// Returns the latest version of a proposal that is to be replaced by itself, although it goes on:
-/// it has been renewed, or it is renewed here. Returns `None` if the request asks for something
-/// else, or if the proposal cannot go on.
+/// Handles a request that would replace a proposal by an identical one. Makes the renewals that are
+/// due, and returns the latest version if it is queued, decided, or an open renewal. Returns `None`
+/// otherwise, and if the request asks for something else.
 ///
-/// Why: a withdrawal counts for all versions. It would take the approvals along for nothing.
-fn goes_on(writer: &mut Writer, replaced: &Replaced, request: &Propose) -> Result<Option<EntryId>> {
+/// Why: a withdrawal counts for all versions. Their approvals would be lost for nothing.
+fn continuing_version(
+    writer: &mut Writer,
+    replaced: &Replaced,
+    request: &Propose,
+) -> Result<Option<EntryId>> {
     if replaced.is_withdrawn || !asks_for_the_same(writer.session(), replaced, request)? {
         return Ok(None);
     }
@@ -256,8 +260,8 @@ fn goes_on(writer: &mut Writer, replaced: &Replaced, request: &Propose) -> Resul
     let latest = tally.current_version(replaced.id);
     let is_renewed = latest != tally.first_version(replaced.id);
     let state = session.view(latest)?.state;
-    let goes_on = state == ProposalState::Queued || (is_renewed && state.is_open());
-    if goes_on || state.is_decided() {
+    let is_pending = state == ProposalState::Queued || (is_renewed && state.is_open());
+    if is_pending || state.is_decided() {
         Ok(Some(latest))
     } else {
         Ok(None)
@@ -286,7 +290,7 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
 }
 
 /// The title and the description of a new proposal.
-fn words(request: &Propose, replaced: Option<&Replaced>) -> (String, String) {
+fn title_and_text(request: &Propose, replaced: Option<&Replaced>) -> (String, String) {
     let old = replaced.map(|replaced| &replaced.change);
     let title = request.title.clone();
     let text = request.text.clone();
@@ -322,7 +326,8 @@ fn answers_to_cite(
     Ok(answers.into_iter().collect())
 }
 
-/// Refuses to accept in silence that somebody moved a ref without a decision.
+/// Requires `ratify` exactly if somebody moved the ref without a decision. In that case, `moved`
+/// holds the value that was decided last.
 fn check_forced_move(
     name: &RefName,
     moved: Option<Option<Oid>>,
@@ -334,7 +339,7 @@ fn check_forced_move(
             let message = format!(
                 "{name} {}, which nobody decided: the last decision {}. A proposal from there accepts \
                  that move.",
-                is_value(found),
+                describe_value(found),
                 decided.map_or("deletes it".to_owned(), |oid| format!("is for {oid}"))
             );
             let next = NextStep::Ratify { decided, found };
@@ -369,7 +374,7 @@ pub(super) fn check_title(title: &str) -> Result<()> {
 }
 
 /// A value of a ref, for a message: "is absent" or "is at <id>".
-fn is_value(value: Option<Oid>) -> String {
+fn describe_value(value: Option<Oid>) -> String {
     value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
 }
 

@@ -65,7 +65,7 @@ pub struct AnswerPlan {
     pub q: usize,
 }
 
-/// Says what a new question would meet. Signs nothing.
+/// Lists the questions that have the same short name as a new one. Signs nothing.
 pub fn plan_question(session: &Session, question: &Ask) -> Result<Answer<AskPlan>> {
     check_title(&question.title)?;
     let known = session.loaded.tally.questions();
@@ -200,7 +200,7 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
     Proposed::answer(writer, id, existing.is_some())
 }
 
-/// The next answer to a question, and its slot. Fails if it is the one that stands.
+/// The next answer to a question, and its slot. Fails if it repeats the last decided answer.
 fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, AnswerProposal)> {
     check_title(&request.answer)?;
     let question = session.find_question(&request.question)?;
@@ -218,8 +218,8 @@ fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, Answ
         text: request.text.clone(),
         title: request.answer.clone(),
     };
-    let standing = tally.content_of(proposal.base);
-    if standing.is_some_and(|answer| answer.title() == proposal.title) {
+    let last_decided = tally.content_of(proposal.base);
+    if last_decided.is_some_and(|answer| answer.title() == proposal.title) {
         let message = "This is the answer that was decided last.";
         return Err(Error::new(Code::NothingToPropose, message));
     }

@@ -52,8 +52,8 @@ pub(super) fn remember_remote(repo: &Repo, asked: Option<&str>) -> Result<()> {
         return Ok(());
     };
     // A plain path could be taken for the name of a remote.
-    let is_clear = repo.remote_exists(remote)? || is_address(remote);
-    let remote = if is_clear {
+    let is_unambiguous = repo.remote_exists(remote)? || is_address(remote);
+    let remote = if is_unambiguous {
         remote.to_owned()
     } else {
         format!("./{remote}")

@@ -131,8 +131,8 @@ pub fn found_successor(
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }
 
-/// Says what it means to go on with another ledger, and does so if the request accepts that. The
-/// way back is the same, as long as the new ledger has decided nothing.
+/// Describes the switch to another ledger, and makes it if `request.accept` is set. Also switches
+/// back to the earlier ledger, as long as its successor has decided nothing.
 pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answer<Successor>> {
     let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
     let session = open(repo, context, remote.as_deref())?;
@@ -171,7 +171,6 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         Some(succession) if !goes_back => succession.decided.as_slice(),
         _ => &[],
     };
-    let refs = decided.iter();
     let view = Successor {
         ledger,
         before,
@@ -182,7 +181,8 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         leaving: leaving.collect(),
         staying,
         changes: charter_changes(charter, &payload.charter),
-        refs: refs
+        refs: decided
+            .iter()
             .map(|last| ContinuedRef {
                 name: last.name.clone(),
                 value: last.value,

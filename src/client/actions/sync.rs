@@ -21,13 +21,13 @@ use crate::id::EntryId;
 use crate::ledger::Round;
 use crate::repo::Repo;
 
-/// The longest sleep of [`wait`] between two looks.
+/// The longest sleep of [`wait`] between two polls of the remote.
 const POLL: Duration = Duration::from_secs(2);
 
-/// How long [`wait`] sleeps after a look that found new entries, when nothing is due earlier.
+/// How long [`wait`] sleeps after a poll that found new entries, when nothing is due earlier.
 const SOON: Duration = Duration::from_millis(250);
 
-/// The shortest sleep between two looks.
+/// The shortest sleep between two polls.
 pub(super) const SHORTEST: Duration = Duration::from_millis(20);
 
 /// What a vote waits for.
@@ -138,7 +138,7 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// Returns how long to sleep after a look that found this many entries in the ledger, at most
+    /// Returns how long to sleep after a poll that found this many entries in the ledger, at most
     /// `longest`.
     pub(super) fn after(&mut self, known: usize, longest: Duration) -> Duration {
         self.pause = if known == self.known {

@@ -24,8 +24,8 @@ pub(super) fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
         return Ok(());
     }
     let carried = tally.parts(id).iter().copied();
-    let mut wanted = std::iter::once(id).chain(carried);
-    let Some(withdrawn) = wanted.find(|id| tally.is_withdrawn(*id)) else {
+    let mut with_parts = std::iter::once(id).chain(carried);
+    let Some(withdrawn) = with_parts.find(|id| tally.is_withdrawn(*id)) else {
         return Ok(());
     };
     let Some(proposal) = tally.proposal(withdrawn) else {

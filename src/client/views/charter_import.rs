@@ -115,7 +115,7 @@ pub fn import_charter(
         if in_force.is_some_and(|charter| can_be_proposed(&toml, charter)) {
             NextStep::ProposeCharter { file: file.clone() }
         } else {
-            complete_first(file, in_force.is_some())
+            edit_draft_step(file, in_force.is_some())
         }
     });
     let view = ImportedCharter {
@@ -168,7 +168,7 @@ fn can_be_proposed(toml: &str, in_force: &Charter) -> bool {
 }
 
 /// The next step for a draft that would be refused as it is.
-fn complete_first(file: &Path, has_charter: bool) -> NextStep {
+fn edit_draft_step(file: &Path, has_charter: bool) -> NextStep {
     let command = if has_charter {
         "git quorum charter propose -h"
     } else {
@@ -203,8 +203,10 @@ fn default_branch(repo: &Repo) -> Result<Option<RefPattern>> {
 
 /// Adds what the first charter of a ledger needs too.
 fn complete_first_charter(draft: &mut Draft, branch: Option<RefPattern>) {
-    if draft.protect.is_empty() {
-        draft.protect.extend(branch);
+    if draft.protect.is_empty()
+        && let Some(branch) = branch
+    {
+        draft.protect.push(branch);
     }
     if draft.protect.is_empty() {
         let text = "Name the refs to protect, such as main.";
@@ -400,7 +402,7 @@ fn notes(draft: &Draft, version: Version) -> Vec<Note> {
     } else {
         spelling_warning(patterns).map(Note::Charter)
     };
-    // What the draft does not ask for comes first, because nobody notices it later.
+    // Remarks on laxer rules come first, because nobody notices a missing rule later.
     let (laxer, others): (Vec<_>, Vec<_>) = draft
         .remarks
         .iter()

@@ -1,7 +1,7 @@
 //! Questions that nobody has to answer any more, although they have no decided answer of their own:
 //! their askers withdrew them, or an answer to the same question settles them.
 //!
-//! The ledger has no words for either. Tools read both from answers.
+//! The ledger has no statement for either case. Tools derive both from answers.
 
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Subject};
@@ -60,8 +60,8 @@ impl Session {
             let Some(answer) = chain.decided.last().copied() else {
                 continue;
             };
-            let is_news = dag.find(answer).is_some_and(|at| !dag.reaches(at, asked));
-            if is_news {
+            let was_unknown_to_asker = dag.find(answer).is_some_and(|at| !dag.reaches(at, asked));
+            if was_unknown_to_asker {
                 return Some(answer);
             }
         }

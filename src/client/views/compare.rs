@@ -186,8 +186,11 @@ fn compare_repository(
         } else {
             NextStep::FetchFrom(address)
         };
-        let next = view.lacks_entries().then_some(fetch);
-        Answer::yes(view).next(next)
+        if view.lacks_entries() {
+            Answer::yes(view).next(fetch)
+        } else {
+            Answer::yes(view)
+        }
     } else {
         Answer::no(Code::Faults, view).next(NextStep::AskOperator)
     };
@@ -218,9 +221,10 @@ fn compare_checkpoint(
     };
     let answer = if view.is_contradiction() {
         Answer::no(Code::SplitView, view).next(NextStep::AskOperator)
+    } else if view.lacks_entries() {
+        Answer::yes(view).next(NextStep::Sync)
     } else {
-        let next = view.lacks_entries().then_some(NextStep::Sync);
-        Answer::yes(view).next(next)
+        Answer::yes(view)
     };
     Ok(answer.notes(session.notes))
 }

@@ -176,8 +176,8 @@ impl Session {
             let same = lost
                 .iter()
                 .position(|(old, _)| self.is_same_work(old, proposal));
-            // What a proposal replaces by name is withdrawn, and so it is not in the list.
-            let stands_for = if self.replaced_by(proposal).is_some() {
+            // An explicitly replaced proposal is withdrawn, so it is not in the list.
+            let replaced_index = if self.replaced_by(proposal).is_some() {
                 None
             } else if tally.first_version(proposal.id) != proposal.id {
                 // A tool made the renewal. That says nothing about the author's other work.
@@ -190,7 +190,7 @@ impl Session {
                 lost.iter()
                     .position(|(old, state)| self.knew_of_loss(proposal, old, *state))
             };
-            if let Some(replaced) = stands_for {
+            if let Some(replaced) = replaced_index {
                 lost.remove(replaced);
             }
             if let Some(state) = losses.get(&proposal.id) {

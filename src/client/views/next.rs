@@ -125,8 +125,8 @@ impl Session {
                 _ => {}
             }
         }
-        // Second looks are short, and their authors have waited longest. Then comes what has passed
-        // its checks.
+        // Revisions of changes that the member has reviewed come first: they are quick to review,
+        // and their authors have waited longest. Proposals that passed their checks come next.
         to_review.sort_by_cached_key(|proposal| {
             (
                 self.reviewed_before(proposal, member).is_none(),
@@ -163,8 +163,12 @@ impl Session {
             .count();
 
         tasks.extend(own);
-        tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
-        tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &decided));
+        if let Some(task) = shared_task(TaskKind::Vote, NextStep::Sync, &to_vote) {
+            tasks.push(task);
+        }
+        if let Some(task) = shared_task(TaskKind::Land, NextStep::Land(None), &decided) {
+            tasks.push(task);
+        }
         tasks.extend(
             open.iter()
                 .flat_map(|open| self.comment_tasks(open, member)),
@@ -230,8 +234,9 @@ impl Session {
         if !proposal.rejections.is_empty() {
             reasons.push(self.objection(proposal.id));
         }
-        let old = self.loaded.tally.proposal(proposal.change_id);
-        if let Some(old) = old.and_then(|new| self.replaced_by(new)) {
+        if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
+            && let Some(old) = self.replaced_by(first)
+        {
             reasons.push(format!("revises {}", self.change_id(old).short()));
         }
         for check in missing_checks(proposal) {
@@ -260,9 +265,12 @@ impl Session {
             && proposal.proposer == *member
             && proposal.parts.is_empty()
             && proposal.has_objection();
+        if !is_due {
+            return None;
+        }
         let step = after_objection(proposal, Some(member));
         let reason = self.objection(proposal.id);
-        is_due.then(|| Task::of(TaskKind::Revise, proposal, reason, step))
+        Some(Task::of(TaskKind::Revise, proposal, reason, step))
     }
 
     fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
@@ -287,7 +295,7 @@ impl Session {
     fn lost_task(&self, lost: &LostProposal, member: &MemberName) -> Task {
         let obstacle = lost.obstacle().unwrap_or_default();
         let (kind, reason) = match &lost.winner {
-            // An objection is worth more than a conflict: the same commit would meet it again.
+            // An objection comes before a conflict: members would object to the same commit again.
             _ if !lost.reason.is_empty() => (TaskKind::Revise, lost.reason.clone()),
             _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
             Some(winner) if lost.state != ProposalState::Stale => {

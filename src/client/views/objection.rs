@@ -36,7 +36,7 @@ fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
     found
 }
 
-/// The same, for a view.
+/// Returns the [`failures`] of a report as views.
 pub(super) fn failed_checks(report: &ProposalReport) -> Vec<FailedCheck> {
     let mut views = Vec::new();
     for result in failures(report) {

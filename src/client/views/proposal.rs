@@ -236,6 +236,7 @@ impl Session {
             rejections,
             failures: failed_checks(&report),
             approvals: report.approvals,
+            // The first condition is the quorum, which has fields of its own.
             conditions: report.conditions.into_iter().skip(1).collect(),
             needs: report.needs.name(),
             missing: report.missing,
@@ -268,7 +269,7 @@ impl Session {
         self.standing_of(proposals.filter_map(|proposal| proposal.slot.subject.ref_name()))
     }
 
-    /// The same for these refs.
+    /// Looks up the values of these refs, and how far each ref follows its decisions.
     fn standing_of<'a>(
         &'a self,
         names: impl Iterator<Item = &'a RefName>,
@@ -371,7 +372,7 @@ impl Session {
     }
 
     /// Whether the ref already has what an open proposal of this slot wants. Then a fetch brought
-    /// the ref before the votes, and they tell what happens to the others.
+    /// the ref before the votes, and only the votes show what becomes of the other proposals.
     fn is_fetched_before_votes(&self, proposal: &Proposal, value: Option<Oid>) -> bool {
         let tally = &self.loaded.tally;
         if tally.has_decision(&proposal.slot) {

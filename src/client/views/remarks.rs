@@ -47,18 +47,18 @@ impl Session {
             .map(|comment| (comment.entry.member.clone(), comment))
             .collect();
         let own_comment = last.remove(member).map(|comment| comment.entry.id);
-        let own_words: Vec<_> = own_comment
+        let own_entries: Vec<_> = own_comment
             .into_iter()
             .chain(self.last_review(proposal.id, member))
             .filter_map(|entry| dag.find(entry))
             .collect();
         let mut unanswered = Vec::new();
         for (by, comment) in last {
-            let is_addressed =
-                *member == proposal.proposer || (by == proposal.proposer && !own_words.is_empty());
+            let is_addressed = *member == proposal.proposer
+                || (by == proposal.proposer && !own_entries.is_empty());
             if is_addressed
                 && let Some(said) = dag.find(comment.entry.id)
-                && !own_words.iter().any(|own| dag.reaches(said, *own))
+                && !own_entries.iter().any(|own| dag.reaches(said, *own))
             {
                 unanswered.push(comment);
             }
@@ -77,7 +77,7 @@ impl Session {
         Some(own.entry)
     }
 
-    /// Returns the start of the text of that review.
+    /// Returns the start of the text of a member's last review of a change.
     pub(in crate::client) fn review_reason(
         &self,
         id: EntryId,

@@ -16,7 +16,7 @@ use crate::ledger::RefProposal;
 use crate::repo::Printed;
 
 /// The longest difference that is shown by default, in bytes.
-const DIFFERENCE: usize = 12_000;
+const DIFFERENCE_BYTES: usize = 12_000;
 
 /// What changed between two versions of a proposal.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -63,7 +63,7 @@ pub enum Comparison {
 /// # Errors
 /// If one of them changes the charter, or if commits are not in this repository.
 pub fn since(session: &Session, typed: &str, since: &str) -> Result<Answer<Since>> {
-    since_up_to(session, typed, since, DIFFERENCE)
+    since_up_to(session, typed, since, DIFFERENCE_BYTES)
 }
 
 /// Does what [`since`] does, and cuts the difference after `limit` bytes.

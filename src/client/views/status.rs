@@ -246,7 +246,7 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
             statement.is_some_and(|statement| statement.proposal_in(entry.id) == Some(id))
         });
     }
-    // Entries arrive in any order, which must not show.
+    // The result must not depend on the order in which entries arrived.
     all.sort_by_cached_key(|found| {
         let entry = dag.entry(found.place.entry);
         (entry.time, entry.id, found.place.statement)
@@ -287,7 +287,9 @@ fn subjects(session: &Session, limit: usize) -> Result<Bounded<SubjectView>> {
     let mut views = Vec::new();
     for name in &names {
         let value = values.get(name.as_str()).copied();
-        views.extend(subject_view(session, name, value, limit));
+        if let Some(view) = subject_view(session, name, value, limit) {
+            views.push(view);
+        }
     }
     Ok(Bounded::first(views, limit))
 }

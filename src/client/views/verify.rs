@@ -277,8 +277,8 @@ pub(super) fn audited_values(
     Ok(refs)
 }
 
-/// Marks branches of this clone that are older than all decisions, if their remote is right. Nobody
-/// needs to move a branch that it does not use.
+/// Marks branches of this clone that are older than all decisions, if a decision backs the remote's
+/// value. Nobody needs to update a branch that they do not use.
 fn mark_older(session: &Session, refs: &mut [RefAudit]) -> Result<()> {
     let mut backed = Vec::new();
     for audit in refs.iter() {

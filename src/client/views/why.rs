@@ -95,7 +95,7 @@ pub struct LineRange {
     pub last: usize,
 }
 
-/// What the words of the caller mean.
+/// The commit or file that the caller asks about.
 enum Asked {
     Commit(Oid),
     /// A file, and lines of it if any were named.
@@ -117,7 +117,7 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
         None => first_ref(session)?,
     };
     let mut history = History::new(&session.loaded.tally, session.loaded.objects(), &name);
-    let (path, origins) = match understand(session, request, value)? {
+    let (path, origins) = match parse_asked(session, request, value)? {
         Asked::Commit(commit) => (None, vec![Origin::of(Some(commit))]),
         Asked::File(path, lines) => {
             let origins = origins_of_lines(session, value, &path, lines, &mut history)?;
@@ -305,8 +305,8 @@ fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
     Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
 }
 
-/// Reads the words of the caller. Lines come first, then a file, then a commit.
-fn understand(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
+/// Interprets the request: first as lines of a file, then as a file, then as a commit.
+fn parse_asked(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
     let asked = request.asked.as_str();
     if let Some((path, lines)) = split_lines(asked)? {
         return Ok(Asked::File(in_tree(&request.folder, path), Some(lines)));

@@ -1,4 +1,4 @@
-//! Draws decisions by lot, so that nobody can choose them and everybody can draw them again.
+//! Samples decisions from a seed, so that nobody picks them and anybody can repeat the sample.
 
 use crate::id::{Digest, EntryId};
 

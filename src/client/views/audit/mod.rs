@@ -43,7 +43,7 @@ pub struct Audit {
     pub to: Option<String>,
     /// Only this protected ref, as a full name or as a branch. `None` means all, and the charter.
     pub name: Option<String>,
-    /// How many decisions to draw by lot, and the seed.
+    /// How many decisions to sample, and the seed.
     pub sample: Option<(usize, String)>,
     /// Whether to add the certificate of each decision.
     pub certificates: bool,
@@ -62,11 +62,11 @@ const NOT_SHOWN: [&str; 7] = [
     "Branches that the charter does not protect are not part of the report.",
 ];
 
-/// What is left out if nobody vouched for the ledger id.
+/// The caveat that the report adds if nobody vouched for the ledger id.
 const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its founder for the id.";
 
-/// What is left out if all decisions look like those of programs. Members are agents unless somebody
-/// names their kind.
+/// The caveat that the report adds if the charter lists no person. Members are agents unless
+/// somebody names their kind.
 const NO_PERSON: &str = "The charter calls no member a person, so all decisions are by agents only. \
      If members are people, change their kinds: git quorum charter edit --title TEXT";
 
@@ -109,8 +109,8 @@ pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
             other_refs += 1;
         } else if !belongs_to(&period, found.moment) {
             outside_period += 1;
-        } else {
-            rows.extend(maker.row(place.saturating_add(1), found));
+        } else if let Some(row) = maker.row(place.saturating_add(1), found) {
+            rows.push(row);
         }
     }
 
@@ -212,7 +212,7 @@ fn verified(session: &Session) -> Result<Verification> {
 }
 
 impl Population {
-    /// Says whether the counts add up.
+    /// Sets `is_complete` according to whether the counts add up.
     fn checked(self) -> Self {
         let counted = self.listed + self.outside_period + self.other_refs;
         let by_subject: usize = self.subjects.iter().map(|count| count.decided).sum();

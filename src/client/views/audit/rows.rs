@@ -133,7 +133,7 @@ impl<'a> RowMaker<'a> {
             problem = differs.or(unchecked);
         }
         let mut exceptions = Vec::new();
-        // Nobody reviews a batch, but everybody its parts.
+        // Members review the parts of a batch, not the batch itself.
         if self.tally.parts(id).is_empty() {
             exceptions = questions_about(&dossier, &self.suspects);
         }

@@ -31,7 +31,7 @@ pub(super) struct NewFolder {
 }
 
 impl NewFolder {
-    /// Begins a folder. None must be at this path yet, or an empty one.
+    /// Begins a folder. The path must not exist yet, or be an empty folder.
     pub fn begin(path: &Path) -> Result<Self> {
         // The path can be a link to a folder, and a link cannot be replaced by one.
         let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());

@@ -77,7 +77,7 @@ pub struct Exported {
     pub violations: usize,
 }
 
-/// The file that holds the others together.
+/// The file that lists the exported refs and the digests of all other files.
 #[derive(Serialize)]
 struct Manifest<'a> {
     about: &'static str,
