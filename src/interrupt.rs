@@ -3,7 +3,7 @@
 //!
 //! A separate thread waits for SIGINT, SIGTERM and SIGHUP. It ends the child processes, so that
 //! code that waits for them continues and removes its files. Then the signal ends the process, as
-//! it would without this room. If the command expects a signal, the process ends successfully
+//! it would without this module. If the command expects a signal, the process ends successfully
 //! instead. Knows nothing of what is interrupted.
 
 #[cfg(unix)]
@@ -46,7 +46,9 @@ mod unix {
         let ignored = ignored_signals();
         let wanted = [SIGINT, SIGTERM, SIGHUP];
         // `nohup` and shells let commands ignore a signal. That must stay.
-        let handled = wanted.into_iter().filter(|n| ignored & (1 << (n - 1)) == 0);
+        let handled = wanted
+            .into_iter()
+            .filter(|signal| !is_in_mask(*signal, ignored));
         end_on(handled.collect());
     }
 
@@ -91,14 +93,21 @@ mod unix {
     /// Makes a signal end the process with exit status 0 from now on. For commands that run until
     /// they are interrupted. Returns whether SIGHUP stays ignored, as `nohup` wants it.
     ///
-    /// SIGINT and SIGTERM end the process even if it was started to ignore them. A script starts
-    /// every command with `&` so that it ignores SIGINT, and could not end this one.
+    /// SIGINT and SIGTERM end the process even if it was started to ignore them. A command that a
+    /// script starts with `&` ignores SIGINT, so the script could not interrupt it otherwise.
     pub fn expect_end() -> bool {
         IS_EXPECTED.store(true, Ordering::SeqCst);
         let ignored = ignored_signals();
-        let is_ignored = |signal: &i32| ignored & (1 << (signal - 1)) != 0;
-        end_on([SIGINT, SIGTERM].into_iter().filter(is_ignored).collect());
-        is_ignored(&SIGHUP)
+        let unhandled = [SIGINT, SIGTERM]
+            .into_iter()
+            .filter(|signal| is_in_mask(*signal, ignored));
+        end_on(unhandled.collect());
+        is_in_mask(SIGHUP, ignored)
+    }
+
+    /// Returns whether a mask of signals contains `signal`. The lowest bit is signal 1.
+    fn is_in_mask(signal: i32, mask: u64) -> bool {
+        mask & (1 << (signal - 1)) != 0
     }
 
     fn end(signal: i32) {

@@ -1,8 +1,8 @@
 //! Reads files and standard input that people and other programs write.
 //!
 //! All such input passes here. Reading stops at a limit, before the input fills the memory. Text
-//! becomes UTF-8 with line feeds, whichever editor, shell or system has written it. This room does
-//! not know what a text means.
+//! becomes UTF-8 with line feeds, whichever editor, shell or system has written it. This module
+//! does not know what a text means.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -164,7 +164,7 @@ fn not_text(name: &str, before: &str, problem: NotText) -> ReadError {
     }
 }
 
-/// Decodes as much as is text. Also returns what stands there instead of the rest.
+/// Decodes the bytes up to the first problem. Returns the text, and the problem if there is one.
 fn decode(bytes: &[u8]) -> (String, Option<NotText>) {
     match bytes {
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => (String::new(), Some(NotText::Utf32)),

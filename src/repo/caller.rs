@@ -1,8 +1,9 @@
-//! What the user of a command says to git beside the command: which repository to use
+//! Applies the options that a user gives to git itself: which repository to use
 //! (`git --git-dir=DIR quorum`), and settings for this command (`git -c KEY=VALUE quorum`).
 //!
-//! Commands heed it, or refuse it in words. Hooks must never do that, because their variables can
-//! come from whoever pushes. They open the repository that git names ([`Repo::open`]).
+//! Commands heed these options, or refuse them with a message. Hooks must never heed them, because
+//! their variables can come from whoever pushes. Hooks open the repository that git names
+//! ([`Repo::open`]).
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -84,11 +85,11 @@ impl Repo {
     ///
     /// Only for commands that a user runs. A hook would heed what a stranger says.
     pub fn of_user(start: &Path, mut env: Environment) -> Result<Repo, RepoError> {
-        let said: Vec<_> = LOCATORS
+        let locators: Vec<_> = LOCATORS
             .iter()
             .filter_map(|name| Some((*name, env.dropped(name)?.to_owned())))
             .collect();
-        let settings = settings_of_user(start, &env, &said)?;
+        let settings = settings_of_user(start, &env, &locators)?;
         let (heeded, set_aside): (Vec<_>, Vec<_>) = settings
             .into_iter()
             .filter_map(|setting| Some((use_of(&setting.key)?, setting)))
@@ -100,8 +101,8 @@ impl Repo {
         env.set_aside(set_aside.iter().map(|(_, setting)| setting.name()));
 
         // Nearly every command needs the settings too. So git lists them at the same time.
-        let config = with_variables(GitCommand::new(&env, start, "config"), &said);
-        let rev_parse = with_variables(GitCommand::new(&env, start, "rev-parse"), &said);
+        let config = with_variables(GitCommand::new(&env, start, "config"), &locators);
+        let rev_parse = with_variables(GitCommand::new(&env, start, "rev-parse"), &locators);
         let (found, settings) = std::thread::scope(|scope| {
             let settings = scope.spawn(|| all_settings(config));
             (discover::find(rev_parse, start), settings.join())
@@ -137,7 +138,9 @@ impl Repo {
         let quarantine = self.quarantine();
         let common = [self.git_dir().to_owned()];
         let mut objects = vec![self.git_dir().join("objects")];
-        objects.extend(quarantine.clone());
+        if let Some(folder) = &quarantine {
+            objects.push(folder.clone());
+        }
         let names = [
             "GIT_COMMON_DIR",
             "GIT_OBJECT_DIRECTORY",
@@ -182,7 +185,7 @@ fn is_one_of(path: &Path, places: &[PathBuf]) -> bool {
 fn settings_of_user(
     start: &Path,
     env: &Environment,
-    said: &[(&str, OsString)],
+    locators: &[(&str, OsString)],
 ) -> Result<Vec<Setting>, RepoError> {
     let variables: Vec<_> = env
         .dropped_settings()
@@ -191,7 +194,7 @@ fn settings_of_user(
     if variables.is_empty() {
         return Ok(Vec::new());
     }
-    let config = with_variables(GitCommand::new(env, start, "config"), said);
+    let config = with_variables(GitCommand::new(env, start, "config"), locators);
     let output = with_variables(config, &variables)
         .args(["--null", "--show-scope", "--list"])
         .run()?;

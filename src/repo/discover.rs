@@ -90,7 +90,7 @@ fn is_object_format(line: &[u8]) -> bool {
 /// Returns why git found no repository that it can use.
 fn not_found(output: &Output, start: &Path) -> RepoError {
     let (dir, message) = (start.to_owned(), output.message());
-    // In quotation marks stands what GIT_DIR says, and no place that a repository has left.
+    // A path in quotation marks is the value of GIT_DIR. It does not mean that a repository moved.
     if let Some((_, missing)) = message.split_once("not a git repository: ")
         && !missing.starts_with('\'')
     {

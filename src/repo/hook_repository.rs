@@ -28,18 +28,19 @@ impl Repo {
     /// Linked worktrees and repositories with unusual settings cost one more.
     pub fn open_in_hook(git_dir: &Path) -> Result<Repo, RepoError> {
         let env = Environment::of_process();
-        let Some(place) = ordinary_place(git_dir) else {
+        let Some(place) = ordinary_git_dir(git_dir) else {
             return Self::open_with(git_dir, env);
         };
-        let found = Self::of(found(place, ObjectFormat::Sha1, true), env);
-        let settings = found.settings()?;
+        // The format and `bare` are guesses. They do not matter for reading the settings.
+        let guessed = Self::of(found(place, ObjectFormat::Sha1, true), env);
+        let settings = guessed.settings()?;
         let opened = OpenedRepo {
-            git_dir: found.common_dir,
+            git_dir: guessed.common_dir,
             settings: settings.to_vec(),
         };
-        match Self::reopen_with(opened, found.env.clone()) {
+        match Self::reopen_with(opened, guessed.env.clone()) {
             Some(repo) => Ok(repo),
-            None => Self::open_with(git_dir, found.env),
+            None => Self::open_with(git_dir, guessed.env),
         }
     }
 
@@ -56,7 +57,7 @@ impl Repo {
     /// The settings are those that the earlier hook read. Returns `None` if `git_dir` is another
     /// repository, or if git must be asked about it.
     pub fn reopen(opened: OpenedRepo, git_dir: &Path) -> Option<Repo> {
-        if ordinary_place(git_dir)? != opened.git_dir {
+        if ordinary_git_dir(git_dir)? != opened.git_dir {
             return None;
         }
         Self::reopen_with(opened, Environment::of_process())
@@ -91,13 +92,14 @@ fn last_value(settings: &Listing, key: &str) -> Option<String> {
     Some(String::from_utf8_lossy(value).to_lowercase())
 }
 
-/// Returns the absolute path of a git directory that no other directory shares its refs with.
-fn ordinary_place(git_dir: &Path) -> Option<PathBuf> {
+/// Returns the absolute path of a git directory. Returns `None` if the path is not a git directory,
+/// or is that of a linked worktree.
+fn ordinary_git_dir(git_dir: &Path) -> Option<PathBuf> {
     let place = git_dir.canonicalize().ok()?;
     let is_ordinary = place.join("HEAD").exists()
         && place.join("objects").is_dir()
         && !place.join("commondir").exists();
-    is_ordinary.then_some(place)
+    if is_ordinary { Some(place) } else { None }
 }
 
 fn found(git_dir: PathBuf, format: ObjectFormat, bare: bool) -> Found {

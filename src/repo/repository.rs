@@ -169,7 +169,7 @@ impl Repo {
         let mut found = self.list_at_least(meant.iter().map(String::as_str))?;
         found.retain(|name, _| meant.contains(name));
         if name.starts_with("refs/") {
-            // Git takes another ref for a full name that no ref has.
+            // If no ref has this full name, Git has resolved another ref in its place.
             return Ok(if found.is_empty() { None } else { Some(commit) });
         }
         let values: BTreeSet<_> = found.values().collect();

@@ -16,11 +16,11 @@ const KEY: &str = "core.sharedRepository";
 /// The permissions of files that the program creates in a repository.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sharing {
-    /// Those whom the umask of each process allows.
+    /// The umask of each process decides.
     Umask,
-    /// Those whom the umask allows, and those whom these permissions of files allow.
+    /// Files get these permission bits in addition to those that the umask allows.
     AtLeast(u32),
-    /// Only those whom these permissions of files allow.
+    /// Files get these permission bits, whatever the umask is.
     Exactly(u32),
 }
 
@@ -66,25 +66,21 @@ impl Sharing {
 
     /// Returns the permissions that a file or folder should have which now has `mode`.
     pub fn wanted(self, mode: u32, is_folder: bool) -> u32 {
-        let (given, kept) = match self {
+        let (mut given, kept) = match self {
             Sharing::Umask => return mode,
             Sharing::AtLeast(given) => (given, mode),
             Sharing::Exactly(given) => (given, mode & !0o777),
         };
-        let given = if mode & 0o200 == 0 {
-            given & !0o222
-        } else {
-            given
-        };
-        let runs = is_folder || mode & 0o100 != 0;
+        // If the owner may not write, nobody gains the permission to write.
+        if mode & 0o200 == 0 {
+            given &= !0o222;
+        }
         // Whoever may read a folder or a script may also enter or run it.
-        let given = if runs {
-            given | (given & 0o444) >> 2
-        } else {
-            given
-        };
+        if is_folder || mode & 0o100 != 0 {
+            given |= (given & 0o444) >> 2;
+        }
         let wanted = kept | given;
-        // New files in a folder then belong to the folder's group.
+        // With the setgid bit, new files in a folder belong to the folder's group.
         if is_folder && wanted & 0o060 != 0 {
             wanted | 0o2000
         } else {

@@ -38,7 +38,7 @@ impl AgentKey {
             public,
             patience,
         };
-        if key.in_time(Self::is_held)? {
+        if key.with_timeout(Self::is_held)? {
             Ok(key)
         } else {
             Err(key.not_held())
@@ -47,7 +47,7 @@ impl AgentKey {
 
     fn is_held(&self) -> Result<bool, SignerError> {
         match self.connect()?.list_all_identities() {
-            Ok(identities) => Ok(identities.iter().any(|identity| self.is(identity))),
+            Ok(identities) => Ok(identities.iter().any(|identity| self.is_same_key(identity))),
             // A locked agent answers with a failure or with an empty list.
             Err(AgentError::RemoteFailure) => Ok(false),
             Err(AgentError::AgentCommunicationError(source)) => Err(self.unreachable(source)),
@@ -57,17 +57,17 @@ impl AgentKey {
         }
     }
 
-    /// Talks with the agent, and gives up when the patience is over.
+    /// Talks with the agent, and gives up after `self.patience`.
     ///
     /// The conversation has a thread of its own. A time-out of the socket is not enough: it does
     /// not cover the connection, and an agent can send one byte at a time.
-    fn in_time<T: Send + 'static>(
+    fn with_timeout<T: Send + 'static>(
         &self,
         talk: impl FnOnce(&Self) -> Result<T, SignerError> + Send + 'static,
     ) -> Result<T, SignerError> {
         let (answer, answered) = mpsc::channel();
         let key = self.clone();
-        // Nobody listens any more after the patience is over. That is no error.
+        // After a time-out the receiver is gone and `send` fails, which is harmless.
         thread::spawn(move || answer.send(talk(&key)));
         match answered.recv_timeout(self.patience) {
             Ok(result) => result,
@@ -86,7 +86,7 @@ impl AgentKey {
     /// Returns the agent's signature of `data`. The signature is not verified yet.
     pub(super) fn sign(&self, data: &[u8]) -> Result<[u8; 64], SignerError> {
         let data = data.to_owned();
-        self.in_time(move |key| {
+        self.with_timeout(move |key| {
             let reply = key.connect()?.sign(ssh_public(key.public), &data);
             key.raw(&reply.map_err(|error| key.failed(error))?)
         })
@@ -95,12 +95,12 @@ impl AgentKey {
     fn raw(&self, signature: &Signature) -> Result<[u8; 64], SignerError> {
         let algorithm = signature.algorithm();
         if algorithm != Algorithm::Ed25519 {
-            return Err(self.answer(format!("its type is {algorithm}")));
+            return Err(self.bad_answer(format!("its type is {algorithm}")));
         }
         let bytes = signature.as_bytes();
         bytes
             .try_into()
-            .map_err(|_| self.answer(format!("its length is {}", bytes.len())))
+            .map_err(|_| self.bad_answer(format!("its length is {}", bytes.len())))
     }
 
     #[cfg(unix)]
@@ -126,7 +126,7 @@ impl AgentKey {
 
     /// Whether an identity of the agent is this key. A certificate for the key does not count: an
     /// agent that holds only the certificate refuses to sign with the key alone.
-    fn is(&self, identity: &Identity<'_>) -> bool {
+    fn is_same_key(&self, identity: &Identity<'_>) -> bool {
         match identity {
             Identity::PublicKey(key) => key.key_data() == ssh_public(self.public).key_data(),
             Identity::Certificate(_) => false,
@@ -140,7 +140,7 @@ impl AgentKey {
                 key: fingerprint(self.public),
             },
             AgentError::AgentCommunicationError(source) => self.unreachable(source),
-            other => self.answer(other.to_string()),
+            other => self.bad_answer(other.to_string()),
         }
     }
 
@@ -158,7 +158,7 @@ impl AgentKey {
         }
     }
 
-    fn answer(&self, problem: String) -> SignerError {
+    fn bad_answer(&self, problem: String) -> SignerError {
         SignerError::AgentAnswer {
             socket: self.socket.clone(),
             problem,

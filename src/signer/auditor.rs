@@ -23,8 +23,8 @@ impl AuditorKey {
     /// Signs an in-toto statement. Returns the raw ed25519 signature of its DSSE pre-authentication
     /// encoding `pae`.
     ///
-    /// The caller must have refused keys of members. A member's key would sign agreements like
-    /// this.
+    /// The caller must have refused keys of members: agreements have the same payload type, so a
+    /// member's key could sign an agreement here.
     ///
     /// # Errors
     /// If `pae` is not such an encoding.

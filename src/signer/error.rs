@@ -1,4 +1,4 @@
-//! The errors of this room: what happened, why, and what the user can do about it.
+//! The errors of this module: what happened, why, and what the user can do about it.
 //!
 //! `Display` says what happened and why. [`SignerError::remedy`] says what to do next. No error
 //! holds key material.

@@ -110,7 +110,7 @@ impl Signer {
         self.sign_payload(CHECKPOINT, pae)
     }
 
-    /// Signs a DSSE pre-authentication encoding that begins like this.
+    /// Signs a DSSE pre-authentication encoding, which must begin with `start`.
     fn sign_payload(&self, start: &[u8], pae: &[u8]) -> Result<[u8; 64], SignerError> {
         if !pae.starts_with(start) {
             return Err(SignerError::NotPae);

@@ -13,10 +13,10 @@ pub(super) const OWNER_ONLY: u32 = 0o600;
 /// The mode of a file that everybody may read.
 pub(super) const READABLE: u32 = 0o644;
 
-/// Returns the permission bits of a key file that is not used, because its user lets others read or
-/// write it. `None` for other files.
+/// Returns the permission bits of a key file that the current user owns and others can access. Such
+/// a key is refused. Returns `None` for other files.
 ///
-/// This is the rule of OpenSSH. It trusts whoever owns the file, unless that is the user. So a
+/// This is the rule of OpenSSH, which does not check files that another user owns. So a
 /// container can mount a key as root:group 0440.
 pub(super) fn exposed_key(metadata: &Metadata) -> Option<u32> {
     #[cfg(unix)]

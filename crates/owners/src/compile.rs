@@ -253,7 +253,7 @@ impl Compiler<'_> {
                 paths: Vec::new(),
                 refs: scope.clone(),
             };
-            if !self.is_known(&condition, &rules.place) {
+            if !self.remark_if_in_force(&condition, &rules.place) {
                 self.draft.checks.push(DraftCondition {
                     condition,
                     origin: format!("{}: {check}", rules.place),
@@ -271,18 +271,19 @@ impl Compiler<'_> {
     }
 
     fn require(&mut self, condition: Condition, place: &Place, origin: String) {
-        if !self.is_known(&condition, place) {
+        if !self.remark_if_in_force(&condition, place) {
             let requirement = DraftCondition { condition, origin };
             self.draft.requirements.push(requirement);
         }
     }
 
-    /// Whether the charter in force asks for the same under another name. Remarks on it.
-    fn is_known(&mut self, condition: &Condition, place: &Place) -> bool {
+    /// Adds a remark if the charter in force has this condition under another name. Returns whether
+    /// it has.
+    fn remark_if_in_force(&mut self, condition: &Condition, place: &Place) -> bool {
         let Some(rules) = self.in_force.map(Charter::rules) else {
             return false;
         };
-        // Only checks are for a kind of members here.
+        // In a draft, checks name a kind of member, and requirements never do.
         let known = match condition.by {
             Holders::Kind(_) => &rules.checks,
             Holders::Member(_) | Holders::Role(_) => &rules.requirements,
@@ -308,6 +309,7 @@ impl Compiler<'_> {
             .map(|owner| plain(last_name(&owner.name)))
             .collect();
         let joined = names.join("-or-");
+        // The first name is cut to 22 characters, to leave room for the suffix.
         let name = match names.as_slice() {
             [first, _, ..] if joined.len() > limits::NAME_BYTES => format!("{first:.22}-or-others"),
             _ => joined,
@@ -324,7 +326,7 @@ impl Compiler<'_> {
             let by = Holders::Role(role.clone());
             let requirements = self.draft.requirements.iter().map(|table| &table.condition);
             let asking = requirements.filter(|condition| condition.by == by);
-            // An author takes a domain away.
+            // If the author cannot approve, the role needs one more fault domain.
             let needed = asking.map(|c| c.count.saturating_add(usize::from(c.not_author)));
             let Some(domains) = needed.max() else {
                 continue;
@@ -346,7 +348,7 @@ impl Compiler<'_> {
         if !lacking.is_empty() {
             self.draft.to_do.push(format!(
                 "Give these roles to members of so many fault domains: {}.",
-                first(&lacking)
+                listed_roles(&lacking)
             ));
         }
         let has_ci = members.iter().any(|member| member.kind == MemberKind::Ci);
@@ -390,7 +392,7 @@ fn is_same_but_for_name(one: &Condition, other: &Condition) -> bool {
 }
 
 /// Joins the first texts of a list, and counts the others.
-fn first(texts: &[String]) -> String {
+fn listed_roles(texts: &[String]) -> String {
     let shown = texts.get(..SHOWN_ROLES).unwrap_or(texts).join(", ");
     match texts.len().saturating_sub(SHOWN_ROLES) {
         0 => shown,
@@ -401,14 +403,14 @@ fn first(texts: &[String]) -> String {
 /// Says why a requirement for this line would ask for more than the line does. `None` if it would
 /// not.
 fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) -> Option<String> {
-    let takers: Vec<_> = later
+    let overriding: Vec<_> = later
         .filter(|later| !later.implies(line) && line.paths.meet(&later.paths))
         .map(|later| later.place.seen_from(&line.place))
         .collect();
-    if !takers.is_empty() {
+    if !overriding.is_empty() {
         return Some(format!(
             "Some of these paths belong to {}. A charter has no exceptions",
-            listed(&takers)
+            listed(&overriding)
         ));
     }
     if !line.paths.is_wider_in_a_charter() {

@@ -58,7 +58,7 @@ fn paths(pattern: &str) -> Result<Paths, PathPatternError> {
     let folder = path.strip_suffix('/');
     let names = folder.unwrap_or(path);
     let is_anchored = pattern.starts_with('/') || names.contains('/');
-    // Other than in .gitignore, `docs/*` does not mean files in folders of docs.
+    // Unlike in .gitignore, `docs/*` does not match files in subfolders of `docs`.
     let is_flat = is_anchored && (names == "*" || names.ends_with("/*"));
     let reach = match folder {
         Some(_) => Reach::Folder,

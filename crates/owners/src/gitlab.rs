@@ -17,7 +17,7 @@ struct Heading {
     name: Option<String>,
     is_optional: bool,
     count: usize,
-    /// Who owns what the lines below it name no owners for.
+    /// The default owners, for lines below the heading that name none.
     owners: BTreeSet<Owner>,
 }
 
@@ -29,7 +29,7 @@ struct Draft {
     place: Place,
     is_optional: bool,
     lines: Vec<OwnerLine>,
-    /// Lines with `!`. What they mean stays without owners, whatever other lines say.
+    /// Lines with `!`. Their paths have no owners, whatever other lines say.
     exclusions: Vec<OwnerLine>,
 }
 
@@ -186,11 +186,12 @@ fn paths(pattern: &str) -> Result<Paths, PathPatternError> {
         return Paths::new(folder, is_anchored, Reach::Folder);
     }
     // At the end of a pattern `**` means the same as `*` here.
-    let start = path
-        .strip_suffix("**")
-        .filter(|start| start.is_empty() || start.ends_with('/'));
-    let path = start.map_or(path.to_owned(), |start| format!("{start}*"));
-    Paths::new(&path, is_anchored, Reach::File)
+    if let Some(start) = path.strip_suffix("**")
+        && (start.is_empty() || start.ends_with('/'))
+    {
+        return Paths::new(&format!("{start}*"), is_anchored, Reach::File);
+    }
+    Paths::new(path, is_anchored, Reach::File)
 }
 
 #[cfg(test)]

@@ -20,11 +20,11 @@ pub struct Ownership {
     pub(crate) sections: Vec<Section>,
     /// Rules for whole refs.
     pub(crate) refs: Vec<RefRules>,
-    /// What is not read as its source means it.
+    /// The places where the import differs from its source.
     pub(crate) remarks: Vec<Remark>,
 }
 
-/// A list of lines, of which the last one that means a path decides about it.
+/// A list of lines. The last line that matches a path names its owners.
 #[derive(Debug)]
 pub(crate) struct Section {
     /// The name. `None` if the file gives none.
@@ -151,12 +151,13 @@ impl Ownership {
 }
 
 impl Owner {
-    /// Reads a name such as `@org/team`, `@user` or `user@example.org`. `None` if it is none.
+    /// Reads a name such as `@org/team`, `@user` or `user@example.org`. `None` for other words.
     pub fn parse(word: &str) -> Option<Self> {
-        let rest = word.strip_prefix('@').unwrap_or(word);
-        let is_email = rest.len() == word.len() && word.contains('@');
-        let is_name = rest.len() < word.len() && !rest.is_empty();
-        if is_email || is_name {
+        let is_owner = match word.strip_prefix('@') {
+            Some(name) => !name.is_empty(),
+            None => word.contains('@'),
+        };
+        if is_owner {
             Some(Self::named(word))
         } else {
             None
@@ -275,10 +276,11 @@ pub(crate) fn split_pattern(line: &str) -> (String, &str) {
         match c {
             '\\' => match chars.next() {
                 Some((_, blank)) if blank.is_whitespace() => pattern.push(blank),
-                escaped => {
+                Some((_, escaped)) => {
                     pattern.push('\\');
-                    pattern.extend(escaped.map(|(_, c)| c));
+                    pattern.push(escaped);
                 }
+                None => pattern.push('\\'),
             },
             c if c.is_whitespace() => return (pattern, line.get(at..).unwrap_or_default()),
             c => pattern.push(c),

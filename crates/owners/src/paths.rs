@@ -5,17 +5,17 @@
 
 use git_quorum_core::charter::{PathPattern, PathPatternError, wildcard};
 
-/// The most `**` of a set that can be found to lie in another one. Each doubles the work.
-const OPEN_PARTS: usize = 4;
+/// A set with more `**` than this never counts as covered by another. Each `**` doubles the work.
+const MAX_ANY_DEPTH_PARTS: usize = 4;
 
 /// A set of paths.
 #[derive(Debug, Clone)]
 pub struct Paths {
     /// What the line means.
     meant: Vec<Part>,
-    /// The same in lists of parts in which no `**` stands for nothing. Empty if there are too many.
+    /// `meant`, expanded by [`readings`]. Empty if it has too many `**`.
     readings: Vec<Vec<Part>>,
-    /// What the line means, if a name that looks like that of a file is none of a folder.
+    /// `meant`, assuming that a last name such as `*.js` names a file and not a folder.
     likely: Vec<Part>,
     /// The charter's pattern.
     pattern: PathPattern,
@@ -102,8 +102,8 @@ impl Paths {
             .all(|reading| wildcard(&self.meant, reading, Part::is_any, Part::covers))
     }
 
-    /// Whether both lines mean some path. `*.js` and `*.md` share none, because nobody calls a
-    /// folder so.
+    /// Whether some path matches both lines. `*.js` and `*.md` share no path, because folders are
+    /// assumed not to have such names.
     pub fn meet(&self, other: &Self) -> bool {
         meet(&self.likely, &other.likely, Part::is_any, Part::meets)
     }
@@ -204,11 +204,11 @@ fn pattern_text(parts: &[Part]) -> String {
     format!("{start}{body}{end}")
 }
 
-/// Returns lists of parts that together mean the same, and in which no `**` stands for nothing.
+/// Expands each `**` into two cases: no component, and one or more. Returns all combinations.
 ///
 /// Only such a list can be compared part by part: `*` covers `a`, but not "nothing, or `a`".
 fn readings(parts: &[Part]) -> Vec<Vec<Part>> {
-    if parts.iter().filter(|part| **part == Part::AnyDepth).count() > OPEN_PARTS {
+    if parts.iter().filter(|part| **part == Part::AnyDepth).count() > MAX_ANY_DEPTH_PARTS {
         return Vec::new();
     }
     let mut readings = vec![Vec::new()];

@@ -45,7 +45,7 @@ struct Approver {
 struct Folder {
     approvers: Vec<Approver>,
     /// Whether approvers of the folders above do not count.
-    is_alone: bool,
+    no_parent_owners: bool,
     /// Whether folders below need no approval, unless they have owners.
     is_flat: bool,
 }
@@ -68,8 +68,10 @@ pub fn parse(
         let folder = Folder::read(&file, text, &aliases, &mut remarks)?;
         let mut all = folder.approvers.clone();
         let above = folders_above(path).find_map(|above| passed_on.get(above));
-        if !folder.is_alone {
-            all.extend(above.into_iter().flatten().cloned());
+        if !folder.no_parent_owners
+            && let Some(inherited) = above
+        {
+            all.extend_from_slice(inherited);
         }
         let endings = folder.endings(&all);
         // Each ending gets a list of its own.
@@ -117,13 +119,8 @@ pub fn file_in(folder: &str) -> String {
 fn folders_above(folder: &str) -> impl Iterator<Item = &str> {
     let folders = std::iter::successors(Some(folder), |folder| match folder.rsplit_once('/') {
         Some((above, _)) => Some(above),
-        None => {
-            if folder.is_empty() {
-                None
-            } else {
-                Some("")
-            }
-        }
+        None if folder.is_empty() => None,
+        None => Some(""),
     });
     folders.skip(1)
 }
@@ -235,7 +232,7 @@ impl Folder {
         };
         let mut folder = Self {
             approvers: Vec::new(),
-            is_alone: is_on(options, "no_parent_owners"),
+            no_parent_owners: is_on(options, "no_parent_owners"),
             is_flat: is_on(options, "auto_approve_unowned_subfolders"),
         };
         if let Some(field) = named(&fields, "approvers") {

@@ -191,7 +191,7 @@ impl Reader {
                 }
                 // All three ways to merge are allowed, so this says nothing.
                 ("allowed_merge_methods", Value::Array(methods)) if methods.len() > 2 => {}
-                (_, value) if says_nothing(value) => {}
+                (_, value) if is_default(value) => {}
                 (name, _) => self.read_other(name),
             }
         }
@@ -228,14 +228,14 @@ fn whole_number(value: &Value) -> Option<usize> {
 }
 
 /// Whether a parameter has the value that it has if nobody asks for anything.
-fn says_nothing(value: &Value) -> bool {
+fn is_default(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Bool(value) => !value,
         Value::Number(number) => number.as_u64() == Some(0),
         Value::String(text) => text.is_empty(),
         Value::Array(items) => items.is_empty(),
-        Value::Object(fields) => fields.values().all(says_nothing),
+        Value::Object(fields) => fields.values().all(is_default),
     }
 }
 

@@ -11,7 +11,7 @@ const DEPTH: usize = 4;
 /// Characters that begin something else than a plain text.
 const INDICATORS: &str = "-?:,[]{}#&*!|>'\"%@`";
 
-/// What stands behind a name.
+/// The value of a field.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Value {
     /// Nothing.
@@ -237,10 +237,10 @@ fn scalar<'a>(line: &Line<'_>, rest: &'a str, ends: &[char]) -> Result<(String, 
     if rest.is_empty() || rest.starts_with(|c: char| INDICATORS.contains(c)) {
         return Err(line.refused("this line has a form of YAML that is not read here"));
     }
-    let mut before = 'x';
+    let mut follows_blank = false;
     let end = rest.char_indices().find(|(_, c)| {
-        let is_comment = *c == '#' && before.is_whitespace();
-        before = *c;
+        let is_comment = *c == '#' && follows_blank;
+        follows_blank = c.is_whitespace();
         is_comment || ends.contains(c)
     });
     let (text, rest) = rest.split_at(end.map_or(rest.len(), |(at, _)| at));
@@ -258,7 +258,9 @@ fn quoted<'a>(line: &Line<'_>, rest: &'a str, quote: char) -> Result<(String, &'
     while let Some(c) = chars.next() {
         match c {
             '\'' if quote == '\'' && chars.as_str().starts_with('\'') => {
-                text.extend(chars.next());
+                // Inside single quotes, `''` is one quotation mark.
+                chars.next();
+                text.push('\'');
             }
             c if c == quote => return Ok((text, chars.as_str())),
             '\\' if quote == '"' => match chars.next() {

@@ -43,17 +43,17 @@ impl LedTo {
 
 /// The commits that a walk still has to follow, the latest first.
 ///
-/// The times are claims, so they only make a walk short: it ends when everything that only the
-/// start leads to has been followed.
+/// Commit times can be false, so they only choose the order, which keeps a walk short. The walk
+/// ends when no commit is left that only the start leads to.
 #[derive(Default)]
-struct Ahead {
+struct Frontier {
     led_to: HashMap<Oid, LedTo>,
     by_time: BinaryHeap<(u64, Oid)>,
     /// The commits ahead that only the start leads to.
     new: HashSet<Oid>,
 }
 
-impl Ahead {
+impl Frontier {
     fn add(&mut self, commit: Oid, by: LedTo, time: u64) {
         let known = self.led_to.entry(commit).or_default();
         let now = known.or(by);
@@ -116,9 +116,9 @@ impl<'a> Ancestry<'a> {
         let commit = self.peel(commit)?;
         let base = base.map(|base| self.peel(base)).transpose()?;
         let mut found = BTreeSet::new();
-        self.walk(commit, base, |passed| {
-            if wanted.contains(&passed) {
-                found.insert(passed);
+        self.walk(commit, base, |visited| {
+            if wanted.contains(&visited) {
+                found.insert(visited);
             }
             if found.len() == wanted.len() {
                 ControlFlow::Break(())
@@ -126,26 +126,29 @@ impl<'a> Ancestry<'a> {
                 ControlFlow::Continue(())
             }
         })?;
-        // A commit that claims a wrong time can be passed before the base leads to it.
+        // A commit that claims a wrong time can be visited before the base leads to it.
         let mut new = BTreeSet::new();
         for commit in found {
-            let is_old = base.map(|base| self.contains(base, commit)).transpose()?;
-            if is_old != Some(true) {
+            let is_old = match base {
+                Some(base) => self.contains(base, commit)?,
+                None => false,
+            };
+            if !is_old {
                 new.insert(commit);
             }
         }
         Ok(new)
     }
 
-    /// Passes all commits that `start` leads to and `base` does not, and perhaps some more. Returns
-    /// whether `start` leads to `base`.
+    /// Visits all commits that `start` leads to and `base` does not, and perhaps some more. Returns
+    /// whether `start` leads to `base`, or `false` if `visit` stops the walk.
     fn walk(
         &mut self,
         start: Oid,
         base: Option<Oid>,
-        mut pass: impl FnMut(Oid) -> ControlFlow<()>,
+        mut visit: impl FnMut(Oid) -> ControlFlow<()>,
     ) -> Result<bool, RepoError> {
-        let mut ahead = Ahead::default();
+        let mut ahead = Frontier::default();
         let mut first_error = None;
         if let Some(base) = base {
             ahead.add(base, LedTo::BY_BASE, self.time(base));
@@ -153,7 +156,7 @@ impl<'a> Ancestry<'a> {
         ahead.add(start, LedTo::BY_START, self.time(start));
         while let Some((commit, by)) = ahead.next() {
             let is_new = by == LedTo::BY_START;
-            if is_new && pass(commit).is_break() {
+            if is_new && visit(commit).is_break() {
                 return Ok(false);
             }
             match self.links(commit) {
@@ -167,8 +170,10 @@ impl<'a> Ancestry<'a> {
                 Err(_) => {}
             }
         }
+        if base.is_some_and(|base| ahead.start_leads_to(base)) {
+            return Ok(true);
+        }
         match first_error {
-            _ if base.is_some_and(|base| ahead.start_leads_to(base)) => Ok(true),
             Some(error) => Err(error),
             None => Ok(false),
         }

@@ -13,9 +13,9 @@ use crate::repo::process::git::{GitCommand, parse_oid, unreadable};
 use crate::repo::{Repo, RepoError};
 
 /// The number of bytes in which Git looks for a zero byte, to recognise a binary file.
-const LOOKED_AT: usize = 8000;
+const BINARY_CHECK_BYTES: usize = 8000;
 
-/// A file of a commit, as far as it has lines.
+/// The number of lines in a file of a commit, or why they cannot be counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FileLines {
     /// The commit has no file of this path.
@@ -58,11 +58,11 @@ impl LineMap {
     pub fn in_commit(&self, line: usize) -> Option<usize> {
         let (mut added, mut removed) = (0, 0);
         for hunk in &self.0 {
-            let is_behind = match hunk.new_count {
+            let ends_before_line = match hunk.new_count {
                 0 => hunk.new_start < line,
                 count => hunk.new_start.saturating_add(count) <= line,
             };
-            if !is_behind {
+            if !ends_before_line {
                 let is_new = hunk.new_count > 0 && hunk.new_start <= line;
                 if is_new {
                     return None;
@@ -87,7 +87,7 @@ impl Objects {
             Err(RepoError::TooLarge { .. }) => return Ok(FileLines::NotText),
             Err(error) => return Err(error),
         };
-        if data.iter().take(LOOKED_AT).any(|byte| *byte == 0) {
+        if data.iter().take(BINARY_CHECK_BYTES).any(|byte| *byte == 0) {
             return Ok(FileLines::NotText);
         }
         let ends = data.iter().filter(|byte| **byte == b'\n').count();
@@ -183,6 +183,7 @@ fn plain(command: GitCommand) -> GitCommand {
 
 /// Parses a line such as `@@ -3,2 +4 @@`. Returns `None` for every other line.
 fn parse_hunk(line: &[u8]) -> Option<Hunk> {
+    // The first 80 bytes are enough for the numbers.
     let start = line.get(..line.len().min(80))?;
     let text = match std::str::from_utf8(start) {
         Ok(text) => text,

@@ -225,6 +225,7 @@ fn read_object(reader: &mut Reader<'_>) -> Result<(ObjectKind, Vec<u8>), BundleE
 /// Parses a zlib stream (RFC 1950, RFC 1951) of `size` bytes that are stored without compression.
 fn read_stored(reader: &mut Reader<'_>, size: usize) -> Result<Vec<u8>, BundleError> {
     let [method, flags] = reader.array()?;
+    // Method 8 is deflate. A valid header is a multiple of 31. Flag 0x20 asks for a dictionary.
     let is_zlib =
         method & 15 == 8 && u16::from_be_bytes([method, flags]) % 31 == 0 && flags & 0x20 == 0;
     if !is_zlib {
@@ -232,6 +233,7 @@ fn read_stored(reader: &mut Reader<'_>, size: usize) -> Result<Vec<u8>, BundleEr
     }
     let mut raw = Vec::new();
     loop {
+        // Bit 0 marks the last block. Bits 1 and 2 name the compression, and are zero for none.
         let block = reader.byte()?;
         match block {
             0 | 1 => {}

@@ -56,7 +56,11 @@ impl Repo {
         let printed = start_of_output("range-diff", command, limit)?;
         let signs: Vec<_> = printed.text.lines().filter_map(sign_of_pair).collect();
         let shows_all = signs.contains(&"!") && signs.iter().all(|sign| ["=", "!"].contains(sign));
-        Ok(shows_all.then_some(printed))
+        if shows_all {
+            Ok(Some(printed))
+        } else {
+            Ok(None)
+        }
     }
 
     /// Compares the files of two commits at these paths. `limit` bounds the text, in bytes.

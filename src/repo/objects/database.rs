@@ -167,7 +167,7 @@ impl Objects {
         }
         Err(RepoError::Malformed {
             oid,
-            why: wanted(kind),
+            why: wrong_kind_reason(kind),
         })
     }
 
@@ -214,8 +214,8 @@ impl Objects {
                 continue;
             };
             // The object was in a pack already, or another user has stored it.
-            let is_other = [ErrorKind::NotFound, ErrorKind::PermissionDenied];
-            if !is_other.contains(&source.kind()) {
+            let harmless = [ErrorKind::NotFound, ErrorKind::PermissionDenied];
+            if !harmless.contains(&source.kind()) {
                 return Err(RepoError::Io { path, source });
             }
         }
@@ -356,7 +356,7 @@ fn git_name(kind: ObjectKind) -> &'static str {
     }
 }
 
-fn wanted(kind: ObjectKind) -> &'static str {
+fn wrong_kind_reason(kind: ObjectKind) -> &'static str {
     match kind {
         ObjectKind::Blob => "it is not a blob",
         ObjectKind::Tree => "it is not a tree",

@@ -8,7 +8,7 @@ use super::database::{ObjectKind, Objects};
 use crate::id::Oid;
 use crate::repo::RepoError;
 
-/// The words of a commit about itself. Nothing proves them.
+/// The author and the title that a commit claims. Neither is verified.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CommitHead {
     /// The name and address of the author.

@@ -12,8 +12,8 @@ use crate::repo::{Objects, Repo};
 impl Objects {
     /// Makes this object database use the digests that were remembered, and remember new ones.
     ///
-    /// They rest on the ids of Git, which are SHA-1 in most repositories. So whoever checks
-    /// everything must not call this.
+    /// The digests are looked up by Git's ids, which are SHA-1 in most repositories. So a full
+    /// verification must not call this.
     pub fn remember_digests(&mut self) {
         self.remembers_digests = true;
     }

@@ -45,7 +45,7 @@ pub enum MergeOutcome {
     Conflict(Vec<String>),
 }
 
-/// A merge that is only looked at. Its objects are gone with this value.
+/// A merge that is not stored in the repository. Dropping the value deletes its objects.
 #[derive(Debug)]
 pub struct TrialMerge {
     /// The repository, with the objects of the merge.
@@ -71,7 +71,7 @@ impl Repo {
     ) -> Result<MergeOutcome, RepoError> {
         let options = ["--write-tree", "-z", "--name-only", "--no-messages"];
         let empty = self.empty_repository()?;
-        self.share_like_this(&empty)?;
+        self.copy_sharing_to(&empty)?;
         let command = GitCommand::new(&self.env, empty.path(), "merge-tree")
             .git_dir(empty.path())
             .env("GIT_OBJECT_DIRECTORY", self.common_dir.join("objects"));
@@ -139,9 +139,9 @@ impl Repo {
         }
     }
 
-    /// Makes git give the objects that it stores from another repository the permissions of this
-    /// one. Git reads that setting only from the repository's own file.
-    fn share_like_this(&self, other: &TempDir) -> Result<(), RepoError> {
+    /// Copies `core.sharedRepository` to `other`. Objects that git writes from there then get the
+    /// permissions of this repository. Git reads the setting only from a repository's own file.
+    fn copy_sharing_to(&self, other: &TempDir) -> Result<(), RepoError> {
         const KEY: &str = "core.sharedRepository";
         if let Some(value) = self.config(KEY)? {
             GitCommand::new(&self.env, other.path(), "config")
@@ -160,7 +160,7 @@ impl Repo {
         message: &str,
         by: &Ident,
     ) -> Result<Oid, RepoError> {
-        let mut command = identified(self.git("commit-tree"), by)
+        let mut command = with_ident(self.git("commit-tree"), by)
             .config("commit.gpgSign", "false")
             .config("i18n.commitEncoding", "UTF-8")
             .args(["--no-gpg-sign", "-F", "-"]);
@@ -183,7 +183,7 @@ fn pinned(command: GitCommand, format: ObjectFormat) -> GitCommand {
     pinned
 }
 
-fn identified(mut command: GitCommand, by: &Ident) -> GitCommand {
+fn with_ident(mut command: GitCommand, by: &Ident) -> GitCommand {
     let date = format!("@{} +0000", by.seconds);
     for role in ["AUTHOR", "COMMITTER"] {
         command = command

@@ -107,8 +107,7 @@ pub fn reports_failed_write(message: &str) -> bool {
     phrases.iter().any(|phrase| message.contains(phrase))
 }
 
-/// Returns what helps if a message says why a file cannot be written. Returns `None` if it does not
-/// say that.
+/// Returns the remedy for a failed write. Returns `None` if the message names no known cause.
 pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
     let known: [(&[&str], &str); 3] = [
         (
@@ -125,10 +124,12 @@ pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
              signed is kept",
         ),
     ];
-    let mut causes = known.into_iter();
-    let (_, remedy) =
-        causes.find(|(phrases, _)| phrases.iter().any(|phrase| message.contains(phrase)))?;
-    Some(remedy)
+    for (phrases, remedy) in known {
+        if contains_any(message, phrases) {
+            return Some(remedy);
+        }
+    }
+    None
 }
 
 /// Returns whether a line that a remote printed names an obstacle that stays if the push is tried

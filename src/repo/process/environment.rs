@@ -41,7 +41,7 @@ pub struct Environment {
     vars: Vec<(OsString, OsString)>,
     /// The variables of the caller that were left out.
     dropped: Vec<(OsString, OsString)>,
-    /// The names of settings of the caller that have no effect, though they look as if they had.
+    /// The names of settings that the user made for one command, and that the command ignores.
     set_aside: Vec<String>,
 }
 

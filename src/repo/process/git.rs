@@ -365,9 +365,9 @@ impl GitCommand {
 /// while this process waits for its input to be read.
 fn feed(child: &mut Child, input: Option<Vec<u8>>) -> Option<std::thread::JoinHandle<()>> {
     let (mut stdin, input) = (child.stdin.take()?, input?);
-    Some(std::thread::spawn(move || match stdin.write_all(&input) {
-        Err(error) if error.kind() != ErrorKind::BrokenPipe => drop(error),
-        _ => {}
+    Some(std::thread::spawn(move || {
+        // A failed write is ignored: the exit status of the child decides.
+        let _ = stdin.write_all(&input);
     }))
 }
 

@@ -39,7 +39,7 @@ impl Repo {
             command.args(["hook", "run", "--ignore-missing"]);
             command.arg("--to-stdin").arg(input.path());
             command.args([hook.event, "--"]);
-            // Any status can come from a hook, so none says anything about this Git.
+            // A hook can exit with any status, so the status says nothing about Git itself.
             return Ok(run(self, command, hook)?.success());
         }
         let file = self.git_dir().join("hooks").join(hook.event);

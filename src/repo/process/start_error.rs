@@ -7,11 +7,11 @@ use std::path::Path;
 use super::environment::is_executable;
 use crate::repo::text::clean_text;
 
-/// The number of the system's error for a file that is no program.
+/// `ENOEXEC`: the system's error number for a file that is not a program.
 const NO_PROGRAM_FORMAT: i32 = 8;
 
 /// The most characters of a program's name in a message.
-const SHOWN: usize = 200;
+const MAX_NAME_CHARS: usize = 200;
 
 /// Why a program could not be started. `Display` says it in a sentence without a full stop.
 #[derive(Debug, thiserror::Error)]
@@ -28,7 +28,7 @@ impl StartError {
     pub(super) fn new(program: &OsStr, folder: &Path, source: io::Error) -> Self {
         let text = clean_text(&program.to_string_lossy());
         Self {
-            program: text.chars().take(SHOWN).collect(),
+            program: text.chars().take(MAX_NAME_CHARS).collect(),
             why: why(program, folder, &source),
             source,
         }
@@ -38,13 +38,12 @@ impl StartError {
 fn why(program: &OsStr, folder: &Path, source: &io::Error) -> String {
     let path = folder.join(program);
     let is_path = program.as_encoded_bytes().contains(&b'/');
-    let is_script = source.kind() == ErrorKind::NotFound && path.is_file();
     let why = match source.kind() {
         ErrorKind::NotFound if !is_path && path.is_file() => {
             "no folder in PATH has it; to run the proposed file of this name, write ./ before it"
         }
         ErrorKind::NotFound if !is_path => "no folder in PATH has a program of this name",
-        ErrorKind::NotFound if is_script => {
+        ErrorKind::NotFound if path.is_file() => {
             "the file exists, but not the interpreter that its first line names"
         }
         ErrorKind::NotFound => "there is no such file",

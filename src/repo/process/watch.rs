@@ -68,7 +68,7 @@ impl std::fmt::Debug for Watcher {
 pub(super) struct Sieve {
     line: Vec<u8>,
     /// Whether the last byte was a carriage return.
-    returned: bool,
+    after_carriage_return: bool,
     /// The lines that are not progress.
     kept: Vec<u8>,
 }
@@ -77,12 +77,12 @@ impl Sieve {
     /// Processes the next bytes. Reports progress lines to `watcher` and keeps the other lines.
     pub fn take(&mut self, bytes: &[u8], watcher: &Watcher) {
         for byte in bytes {
-            match (self.returned, byte) {
+            match (self.after_carriage_return, byte) {
                 (_, b'\n') => self.end_line(false, watcher),
                 (true, _) => self.end_line(true, watcher),
                 (false, _) => {}
             }
-            self.returned = *byte == b'\r';
+            self.after_carriage_return = *byte == b'\r';
             if !matches!(byte, b'\r' | b'\n') {
                 self.line.push(*byte);
             }

@@ -51,8 +51,8 @@ impl Repo {
                 Err(_) => return None,
             }
         }
-        // Git writes a ref into this file before it removes the file of the ref. So no ref is
-        // missed in this order, and a ref that has a file of its own has its latest value there.
+        // Reading `packed-refs` last misses no ref: Git packs a ref before it removes the ref's own
+        // file. If a ref is in both places, its own file has the latest value.
         reading.add_packed(&self.git_dir().join("packed-refs"), prefixes)?;
         Some(reading.found)
     }

@@ -39,7 +39,7 @@ pub(in crate::repo) fn name_of_revision(revision: &str) -> &str {
 
 /// Returns the full names of the refs that somebody can mean by a name. Some may be invalid.
 ///
-/// A full name means its own ref only. Names such as `HEAD` are no matter of lookup.
+/// A full name means its own ref only. Names such as `HEAD` give an empty list.
 pub(in crate::repo) fn refs_meant_by(name: &str) -> Vec<String> {
     if name.ends_with("HEAD") && !name.contains('/') {
         return Vec::new();

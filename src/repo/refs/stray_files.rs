@@ -11,11 +11,11 @@ use crate::id::Oid;
 use crate::repo::Repo;
 
 /// The most files that are listed.
-const MOST: usize = 10;
+const MOST_FILES: usize = 10;
 
 impl Repo {
-    /// Returns the files below `refs/` that Git takes for refs although they are none. Returns none
-    /// for a repository that keeps its refs in tables.
+    /// Returns the files below `refs/` that Git mistakes for refs. The list is empty for a
+    /// repository that keeps its refs in tables.
     pub fn stray_ref_files(&self) -> Vec<PathBuf> {
         let mut found = Vec::new();
         if self.refs_are_files().is_ok_and(|are_files| are_files) {
@@ -34,8 +34,8 @@ fn add_stray(git_dir: &Path, folder: &str, found: &mut Vec<PathBuf>) {
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
         let part = entry.file_name().to_string_lossy().into_owned();
-        // Git skips these too.
-        if found.len() >= MOST || part.starts_with('.') || part.ends_with(".lock") {
+        // Git also skips hidden files and locks.
+        if found.len() >= MOST_FILES || part.starts_with('.') || part.ends_with(".lock") {
             continue;
         }
         let name = format!("{folder}/{part}");

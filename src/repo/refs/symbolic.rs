@@ -38,7 +38,9 @@ impl Repo {
                 Storage::Tables(symbolic) => symbolic.get(&name).cloned(),
                 Storage::Unknown => self.ask_for_target(raw)?,
             };
-            found.extend(target.map(|target| (name, target)));
+            if let Some(target) = target {
+                found.insert(name, target);
+            }
         }
         Ok(found)
     }
@@ -59,7 +61,7 @@ impl Repo {
                 let mut found = BTreeMap::new();
                 for (name, value) in self.list_values(&[folder])? {
                     if let Some(target) = value.symbolic {
-                        found.insert(name, followed(&target));
+                        found.insert(name, valid_target(&target));
                     }
                 }
                 Ok(found)
@@ -81,7 +83,9 @@ impl Repo {
                 let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
                 let path = entry.path();
                 if !path.is_dir() {
-                    found.extend(read_file(&path)?.map(|target| (name, target)));
+                    if let Some(target) = read_file(&path)? {
+                        found.insert(name, target);
+                    }
                 } else if is_link(&path) {
                     // A linked folder gives one file two names.
                     found.insert(name, None);
@@ -116,7 +120,7 @@ impl Repo {
         }
         let mut targets = BTreeMap::new();
         for (name, bytes) in symbolic {
-            let target = std::str::from_utf8(&bytes).ok().and_then(followed);
+            let target = std::str::from_utf8(&bytes).ok().and_then(valid_target);
             targets.insert(String::from_utf8_lossy(&name).into_owned(), target);
         }
         Ok(targets)
@@ -155,7 +159,7 @@ impl Repo {
             .output()?;
         let printed = std::str::from_utf8(output.stdout.trim_ascii_end()).ok();
         match output.status.code() {
-            Some(0) => Ok(Some(printed.and_then(followed))),
+            Some(0) => Ok(Some(printed.and_then(valid_target))),
             Some(1) => Ok(None),
             _ => Err(git::failed("symbolic-ref", &output).into()),
         }
@@ -213,7 +217,7 @@ fn entries(
     }
 }
 
-/// Returns whether Git takes the error for the answer that there is no such ref.
+/// Returns whether Git treats this error as "no such ref".
 fn is_absent(error: &std::io::Error) -> bool {
     matches!(
         error.kind(),
@@ -250,12 +254,12 @@ fn read_file(path: &Path) -> Result<Option<Target>, RepoError> {
         return Ok(None);
     };
     let target = std::str::from_utf8(target.trim_ascii_start()).ok();
-    Ok(Some(target.and_then(followed)))
+    Ok(Some(target.and_then(valid_target)))
 }
 
 /// Returns the target if it is a valid ref name. Git also follows targets such as
 /// `refs/heads/../heads/x`. But these are second names of a file, so `None` is returned.
-fn followed(target: &str) -> Target {
+fn valid_target(target: &str) -> Target {
     if target == "HEAD" || valid_ref_name(target) {
         Some(target.to_owned())
     } else {

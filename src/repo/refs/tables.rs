@@ -61,6 +61,7 @@ fn add_table(found: &mut SymbolicRefs, table: &[u8]) -> Option<()> {
     }
     let version = header.number(1)?;
     let block_size = header.number(3)?;
+    // Skips the lowest and the highest update index, of eight bytes each.
     header.take(16)?;
     let (header_size, footer_size, id_bytes) = match version {
         1 => (24, 68, 20),
@@ -87,8 +88,8 @@ fn add_table(found: &mut SymbolicRefs, table: &[u8]) -> Option<()> {
         add_records(found, Reader(records), id_bytes)?;
         let end = start + length;
         // Zeros fill a block up to its size, unless the next block follows at once.
-        let is_filled = blocks.get(end) == Some(&0);
-        start = if is_filled {
+        let is_padded = blocks.get(end) == Some(&0);
+        start = if is_padded {
             end.max(start + block_size)
         } else {
             end

@@ -78,7 +78,7 @@ impl Repo {
         let refspecs: Vec<_> = refs.iter().map(RefPush::refspec).collect();
         let pushed = self.push_refspecs(remote, &options, &refspecs);
         let took_another_ref = match &pushed {
-            Ok(report) => !has_each(report, refs),
+            Ok(report) => !reports_every_ref(report, refs),
             Err(error) => is_ambiguous(error),
         };
         if took_another_ref {
@@ -102,7 +102,9 @@ impl Repo {
             "--no-verify".to_owned(),
             format!("--receive-pack={receive_pack}"),
         ];
-        options.extend(pushed.lease());
+        if let Some(lease) = pushed.lease() {
+            options.push(lease);
+        }
         if atomic {
             options.push("--atomic".to_owned());
         }
@@ -125,7 +127,7 @@ impl Repo {
         refspecs.push(format!("{OUTGOING}*:refs/*"));
         let pushed = self.push_refspecs(remote, options, &refspecs);
         drop(outgoing);
-        if matches!(&pushed, Ok(report) if has_each(report, refs)) {
+        if matches!(&pushed, Ok(report) if reports_every_ref(report, refs)) {
             return pushed;
         }
         for InTheWay { wanted, found } in self.in_the_way(remote, refs)? {
@@ -235,7 +237,7 @@ fn check_names(refs: &[RefPush]) -> Result<(), RepoError> {
 }
 
 /// Returns whether a report has a result for each pushed ref, under its own name.
-fn has_each(report: &PushReport, refs: &[RefPush]) -> bool {
+fn reports_every_ref(report: &PushReport, refs: &[RefPush]) -> bool {
     refs.iter()
         .all(|pushed| report.refs.contains_key(&pushed.name))
 }

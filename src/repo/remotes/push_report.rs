@@ -1,4 +1,4 @@
-//! The output of `git push --porcelain`, parsed.
+//! Parses the output of `git push --porcelain`.
 
 use std::collections::BTreeMap;
 
@@ -86,6 +86,7 @@ fn remote_line(line: &str) -> Option<String> {
             .strip_prefix("error: ")
             .filter(|text| text.starts_with("remote unpack failed: "))?,
     };
+    // Git can end the line with the terminal code that erases the rest of a line.
     let cleaned = clean_text(text.trim_end_matches("\u{1b}[K"));
     Some(cleaned.trim_end().to_owned())
 }

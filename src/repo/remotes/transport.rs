@@ -116,7 +116,7 @@ impl Repo {
     }
 
     fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
-        let mut command = plain(self.git("push"));
+        let mut command = without_colours(self.git("push"));
         // A mirror setting would make git push every ref.
         let mirror = format!("remote.{remote}.mirror");
         if self.remote_exists(remote)? && self.config(&mirror)?.is_some() {
@@ -145,7 +145,7 @@ impl Repo {
         if was_stopped && (is_unknown || is_stopped_by_hook(&output.message())) {
             return Err(TransportError::Stopped {
                 remote: remote.to_owned(),
-                message: words_of_hook(output),
+                message: hook_message(output),
             });
         }
         Err(error)
@@ -164,7 +164,7 @@ impl Repo {
         let Some(cause) = RemoteCause::of(&message) else {
             return git::failed(command, output).into();
         };
-        // On this machine the same user can trust the repository, and nobody else has to.
+        // If the remote is a local folder, this user can mark it as safe without anybody's help.
         if let Some(Cause::Owner(folder)) = Cause::of(&message)
             && self.folder_of(remote).is_some()
         {
@@ -217,7 +217,7 @@ impl Repo {
 
 /// Returns what a hook printed that stopped a push. Git passes on its standard output and its
 /// standard error, and adds one line. That line is the message if the hook printed nothing.
-fn words_of_hook(output: &Output) -> String {
+fn hook_message(output: &Output) -> String {
     let printed = String::from_utf8_lossy(&output.stdout);
     let message = output.message();
     let own = message.lines().filter(|line| !is_stopped_by_hook(line));
@@ -237,7 +237,7 @@ fn plain_push(command: GitCommand) -> GitCommand {
 }
 
 fn fetch_options(command: GitCommand) -> GitCommand {
-    plain(command)
+    without_colours(command)
         .config("fetch.prune", "false")
         .config("fetch.writeCommitGraph", "false")
         // By default Git walks all commits that are newer than the oldest ref, such as a genesis.
@@ -255,7 +255,7 @@ fn fetch_options(command: GitCommand) -> GitCommand {
 }
 
 /// Turns colours off, because settings can force them on.
-fn plain(mut command: GitCommand) -> GitCommand {
+fn without_colours(mut command: GitCommand) -> GitCommand {
     for key in ["color.ui", "color.push", "color.transport", "color.remote"] {
         command = command.config(key, "false");
     }

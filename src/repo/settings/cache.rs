@@ -12,6 +12,7 @@ use crate::repo::error::RepoError;
 #[derive(Debug, Clone, Default)]
 pub(in crate::repo) struct SettingsCache(Arc<Mutex<Option<Arc<Listing>>>>);
 
+/// The keys and values of settings, in git's order.
 pub(in crate::repo) type Listing = Vec<(String, Vec<u8>)>;
 
 impl SettingsCache {

@@ -58,7 +58,7 @@ impl Repo {
         if !self.is_linked_worktree() {
             return None;
         }
-        // Git reads the first one last, if at all.
+        // If Git reads `config.worktree`, it reads that file last, so its value wins.
         for name in ["config.worktree", FILE] {
             let path = self.own_dir.join(name);
             let asked = self.git("config").arg("--file").arg(&path);

@@ -20,11 +20,11 @@ const VERSION: u32 = 1;
 const MAX_LINE: usize = MAX_RAW / 3 * 4 + 512;
 /// How many of the last records are checked when the log is opened. The number is high enough to
 /// notice a damaged file, and low enough for every command to check.
-const CHECKED: usize = 64;
+const CHECKED_RECORDS: usize = 64;
 /// The bytes at the end of the log that are read when it is opened. So a long log takes no more time
 /// than a short one. They usually contain the records that are checked.
 const WINDOW: u64 = 256 * 1024;
-/// The bytes that are read if the others contain fewer records. They contain at least one whole line.
+/// The bytes that are read if [`WINDOW`] holds too few records. They hold at least one whole line.
 const LONG_WINDOW: u64 = 1024 * 1024;
 const _: () = assert!(LONG_WINDOW > MAX_LINE as u64 + 1);
 
@@ -43,7 +43,7 @@ struct Line {
     buries: bool,
 }
 
-/// A line of the log, checked.
+/// A line of the log whose record has passed [`check_record`].
 struct ParsedLine {
     record: SignedRecord,
     buries: bool,
@@ -57,7 +57,7 @@ pub(super) struct Log {
     /// Where the last whole line ends, in bytes.
     len: u64,
     last: Option<SignedRecord>,
-    /// Whether the last record is buried.
+    /// Whether the last record is buried: given up, because its entry can never be published.
     is_last_buried: bool,
     /// Whether a failed write could not be undone, so that the content of the file is unknown.
     unknown: bool,
@@ -83,7 +83,7 @@ impl Log {
         };
         let (start, mut end) = log.end()?;
         let repair = log.repair(start, &mut end)?;
-        let skipped = start_of_last(CHECKED, &end);
+        let skipped = start_of_last(CHECKED_RECORDS, &end);
         let checked = end.get(skipped..).unwrap_or_default();
         let mut records = log.parse_all(start + skipped as u64, checked)?;
         log.last = records.pop();
@@ -132,8 +132,8 @@ impl Log {
         Ok(())
     }
 
-    /// Completes or removes a last line that has no newline. `end` is the end of the log, which begins
-    /// at the offset `start`, and is repaired too.
+    /// Completes or removes a last line that has no newline. `end` holds the bytes of the log from
+    /// the offset `start` on, and gets the same repair.
     fn repair(&mut self, start: u64, end: &mut Vec<u8>) -> Result<Option<Repair>, StateError> {
         let last_newline = end.iter().rposition(|byte| *byte == b'\n');
         let whole = last_newline.map_or(0, |at| at + 1);
@@ -165,7 +165,7 @@ impl Log {
     fn end(&self) -> Result<(u64, Vec<u8>), StateError> {
         let mut start = self.len.saturating_sub(WINDOW);
         let mut end = self.read(start)?;
-        if start > 0 && end.iter().filter(|byte| **byte == b'\n').count() <= CHECKED {
+        if start > 0 && end.iter().filter(|byte| **byte == b'\n').count() <= CHECKED_RECORDS {
             start = self.len.saturating_sub(LONG_WINDOW);
             end = self.read(start)?;
         }

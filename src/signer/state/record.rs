@@ -24,7 +24,7 @@ pub struct SignedRecord {
 pub enum Repair {
     /// An incomplete record with this many bytes was removed. Its signature was never published.
     Cut(u64),
-    /// A complete record without its newline was kept. To remember an entry that was not published
-    /// is safe, and to forget an entry that was published is not.
+    /// A complete record without its newline was kept. Remembering an unpublished entry is safe,
+    /// but forgetting a published entry is not.
     Kept,
 }

@@ -35,7 +35,7 @@ impl Allowance {
         Self { most, used: 0 }
     }
 
-    /// Returns whether this amount was left.
+    /// Counts `amount` as used. Returns whether the total is still within the limit.
     fn take(&mut self, amount: u64) -> bool {
         self.used = self.used.saturating_add(amount);
         self.used <= self.most

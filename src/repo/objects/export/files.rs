@@ -19,7 +19,7 @@ const LINK: u32 = 0o120_000;
 /// The mode of an executable file.
 const EXECUTABLE: u32 = 0o100_755;
 
-/// What an export has found that the commits only name, and how much it may still write.
+/// The state of an export: the submodules and pointers that are still to be filled, and the budget.
 #[derive(Debug)]
 pub(super) struct Special {
     /// The folders of submodules, and their commits.
@@ -54,7 +54,7 @@ impl Objects {
         self.export_with(commit, folder, &mut Special::new(Budget::new(commit)))
     }
 
-    /// Does the same, and adds what the commit only names to `special`.
+    /// Exports as [`Objects::export`] does, and adds submodules and pointers to `special`.
     pub(super) fn export_with(
         &self,
         commit: Oid,
@@ -96,13 +96,15 @@ impl Objects {
                 let header = self.read_header(entry.oid)?;
                 let (_, size) = header.ok_or(RepoError::Missing(entry.oid))?;
                 special.budget.take_bytes(size)?;
-                special.pointers.extend(self.export_file(&entry, &path)?);
+                if let Some(pointer) = self.export_file(&entry, &path)? {
+                    special.pointers.push(pointer);
+                }
             }
         }
         Ok(())
     }
 
-    /// Writes a file. Returns the pointer of Git LFS that it looks like.
+    /// Writes a file. If its content looks like a pointer of Git LFS, returns that pointer.
     fn export_file(&self, entry: &Entry<'_>, path: &Path) -> Result<Option<Pointer>, RepoError> {
         if entry.mode == LINK {
             let target = self.expect(entry.oid, ObjectKind::Blob)?;

@@ -14,7 +14,7 @@ use crate::id::Digest;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::{Repo, RepoError};
 
-/// Git LFS takes only shorter files for pointers.
+/// A pointer of Git LFS is shorter than this many bytes.
 pub(super) const POINTER_BYTES: usize = 1024;
 
 /// How many bytes are copied at once.

@@ -29,7 +29,9 @@ impl Repo {
                 break;
             }
             if is_git_directory(&folder) {
-                found.extend(self.submodule(&folder).objects().ok());
+                if let Ok(objects) = self.submodule(&folder).objects() {
+                    found.push(objects);
+                }
                 folders.push(folder.join("modules"));
             } else {
                 // The name of a submodule can contain slashes.

@@ -12,8 +12,8 @@ use crate::id::Oid;
 use crate::repo::text::clean_text;
 use crate::repo::{Objects, RepoError};
 
-/// How many paths a text names.
-const NAMED: usize = 5;
+/// How many paths of each kind a message lists.
+const MAX_LISTED_PATHS: usize = 5;
 
 /// What a commit needs and this clone lacks. Paths begin in the top folder of the commit. They
 /// contain no unprintable characters.
@@ -45,12 +45,16 @@ impl std::fmt::Display for Lacking {
 
 /// A count and the first paths. Returns `None` if there are none.
 fn named(paths: &[String], one: &str, several: &str) -> Option<String> {
-    let first = paths.iter().take(NAMED).map(|path| {
+    let first = paths.iter().take(MAX_LISTED_PATHS).map(|path| {
         let short: String = path.chars().take(100).collect();
         format!("{short:?}")
     });
     let names: Vec<_> = first.collect();
-    let more = if paths.len() > NAMED { ", …" } else { "" };
+    let more = if paths.len() > MAX_LISTED_PATHS {
+        ", …"
+    } else {
+        ""
+    };
     match paths.len() {
         0 => None,
         1 => Some(format!("1 {one} ({})", names.join(", "))),
@@ -107,7 +111,7 @@ impl Objects {
     }
 
     /// Puts the files of Git LFS into `part`, which has the files of one repository. Returns the
-    /// paths of those that are not here, from `top` on.
+    /// paths of the files that this clone lacks, relative to `top`.
     fn fill_pointers(
         &self,
         top: &Path,
