@@ -1,5 +1,5 @@
-//! Makes text safe to print on a terminal, whoever wrote it. All output passes here last, also what
-//! `quote` has quoted already. Line breaks stay, because they are those of this program.
+//! Makes text safe to print on a terminal, whoever wrote it. This is the last step for all output,
+//! even for quoted text. Line breaks stay, because this program wrote them.
 
 use crate::repo::is_unprintable;
 

@@ -1,5 +1,5 @@
 //! Reads what the environment of the process says about keys and the sign state, and asks for
-//! passphrases at the terminal. The rooms below get it as values.
+//! passphrases at the terminal. Lower layers receive the results as plain values.
 
 use std::fs::File;
 use std::io::{self, IsTerminal as _};

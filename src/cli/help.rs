@@ -9,7 +9,7 @@ use super::style;
 use super::table::{Examples, Group, Table};
 use crate::client::Exit;
 
-/// A thing and what it is for.
+/// A row of a help section: a name or a command line, and its description.
 pub type Row = (&'static str, &'static str);
 
 /// Examples of the program as a whole.
@@ -48,7 +48,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-/// Variables that are read.
+/// The environment variables that the program reads.
 pub const ENVIRONMENT: &[Row] = &[
     (
         "GIT_QUORUM_MEMBER",

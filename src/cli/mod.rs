@@ -103,7 +103,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
                     Err(Failure::of_code(Code::NoFolder, message))
                 }
             };
-            // An answer about what the signal broke off would only confuse.
+            // After a signal, exit without the answer: an error of interrupted work would confuse.
             interrupt::end_if_asked();
             output::render(name, answer, json)
         }
@@ -112,7 +112,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
             let failure = Failure::of_code(Code::Usage, message.trim_end());
             output::render("", Err(failure), true)
         }
-        // clap words help, version and errors for people. Its status for errors is 2.
+        // clap formats help, version and errors for people. Its status for errors is 2.
         Err(error) => {
             let status = error.exit_code() as u8;
             match usage::print(error) {

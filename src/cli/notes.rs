@@ -84,8 +84,7 @@ pub fn describe(note: &Note) -> String {
              the change, propose a commit that reverts it.",
             proposal.short()
         ),
-        Note::Renewed {
-            asked, onto, .. } => format!(
+        Note::Renewed { asked, onto, .. } => format!(
             "{} was renewed on top of {}; the change is the same.",
             asked.short(),
             onto.short()
@@ -137,19 +136,27 @@ pub fn describe(note: &Note) -> String {
              docs/start-over.md says how to correct it."
         ),
         Note::NoLines(patterns) => {
-let mut words: Vec<_> = patterns.iter().map(|pattern| shell_word(pattern)).collect();
-if words.is_empty() { words.push("PATTERN".to_owned()); }
-format!("A change loses its approvals when another one changes the same file first. To keep \
-                 them where lines merge: git quorum charter set --lines {}", words.join(" "))
-}
+            let mut words: Vec<_> = patterns.iter().map(|pattern| shell_word(pattern)).collect();
+            if words.is_empty() {
+                words.push("PATTERN".to_owned());
+            }
+            format!(
+                "A change loses its approvals when another one changes the same file first. To \
+                 keep them where lines merge: git quorum charter set --lines {}",
+                words.join(" ")
+            )
+        }
         Note::FalseProposal(id) => format!(
             "Proposal {} does NOT match its commits, so its files are not listed. Do not judge it by \
              these commits: an approval would count for another change.",
             id.short()
         ),
-        Note::NoRunner => { "Proposed code runs as your user, and can read your keys. To run it in a container, set \
-             quorum.runner: git quorum try --help".to_owned() }
-Note::OneUser => {
+        Note::NoRunner => {
+            "Proposed code runs as your user, and can read your keys. To run it in a container, \
+             set quorum.runner: git quorum try --help"
+                .to_owned()
+        }
+        Note::OneUser => {
             "One user of the operating system is one fault domain: each of its programs can sign \
              with all of these keys. docs/agents.md says how to separate the members."
                 .to_owned()

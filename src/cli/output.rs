@@ -52,8 +52,8 @@ impl Reply {
         }
     }
 
-    /// The same reply with a finished file instead of text, without colours and next step. Whoever
-    /// makes the file has cleaned what others wrote.
+    /// The same reply with a finished file instead of text, without colours and next step. The file
+    /// is printed as it is, so the caller must clean text that others wrote.
     pub fn with_document(self, document: String) -> Self {
         Self {
             document: Some(document),
@@ -84,7 +84,7 @@ pub struct Failure {
     pub message: String,
     /// Whether this program wrote each line of the message.
     has_own_lines: bool,
-    // The two are boxed to keep results small.
+    // `hint` and `data` are boxed to keep results small.
     hint: Box<Hint>,
     data: Option<Box<Value>>,
     /// What was found, for people. It is printed to standard output.
@@ -119,8 +119,8 @@ impl Failure {
         Self::of_code(Code::Refused, "").hint("")
     }
 
-    /// The same failure, whose message is a list of this program: lines without line breaks of
-    /// others. Its lines are printed as they are.
+    /// Prints the lines of the message without continuation marks. Use it only if this program
+    /// wrote every line break in the message.
     pub fn in_own_lines(self) -> Self {
         Self {
             has_own_lines: true,

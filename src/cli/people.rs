@@ -8,8 +8,8 @@ use super::output::Printer;
 use super::{environment, shell};
 use crate::charter::MemberName;
 
-/// Asks which of these members are people. Returns nobody if nobody can be asked, so that scripts
-/// go on as without the question.
+/// Asks which of these members are people. Returns an empty set if no prompt is possible, so that
+/// scripts never wait for input.
 pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
     let is_for_programs = shell::printer() == Printer::Silent;
     if members.is_empty() || is_for_programs || !may_ask() {
@@ -20,7 +20,7 @@ pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
     loop {
         eprint!("Names of {}, or \"all\", or nothing: ", names.join(", "));
         let mut answer = String::new();
-        // Whoever closes the terminal answers nothing.
+        // A closed terminal counts as an empty answer.
         if io::stdin().read_line(&mut answer).is_err() {
             return BTreeSet::new();
         }
@@ -42,7 +42,9 @@ fn people_in<'a>(answer: &'a str, members: &[MemberName]) -> Result<BTreeSet<Mem
     let mut people = BTreeSet::new();
     for word in answer.split([' ', ',', '\t', '\r', '\n']) {
         match members.iter().find(|member| member.as_str() == word) {
-            Some(member) => drop(people.insert(member.clone())),
+            Some(member) => {
+                people.insert(member.clone());
+            }
             None if word == "all" => people.extend(members.iter().cloned()),
             None if word.is_empty() => {}
             None => return Err(word),

@@ -21,10 +21,10 @@ const DELAY: Duration = Duration::from_millis(500);
 const PAUSE: Duration = Duration::from_millis(80);
 
 /// Width of the bar, in characters.
-const BAR: u64 = 20;
+const BAR_WIDTH: u64 = 20;
 
 /// Width of a terminal whose width is not known, in columns.
-const WIDTH: usize = 80;
+const DEFAULT_WIDTH: usize = 80;
 
 static LINE: Mutex<Line> = Mutex::new(Line::new(None));
 
@@ -53,7 +53,7 @@ pub fn allow() {
     }
 }
 
-/// The listener for the rooms below. It does nothing while the progress line is disabled.
+/// The listener for lower layers. It does nothing while the progress line is disabled.
 pub fn watcher() -> Watcher {
     if with_line(|line| line.delay.is_some()) {
         Watcher::new(Arc::new(Terminal))
@@ -105,6 +105,7 @@ impl Line {
         }
     }
 
+    /// Returns whether to draw the line now. The first call starts the delay.
     fn is_due(&mut self, what: &str, now: Instant) -> bool {
         let began = *self.began.get_or_insert(now);
         let waited = self
@@ -125,8 +126,8 @@ impl Line {
 
     fn draw(&mut self, text: &str) {
         let width = terminal_size::terminal_size_of(std::io::stderr())
-            .map_or(WIDTH, |(width, _)| usize::from(width.0));
-        let (drawn, columns) = over(text, self.columns, width);
+            .map_or(DEFAULT_WIDTH, |(width, _)| usize::from(width.0));
+        let (drawn, columns) = overwrite(text, self.columns, width);
         self.columns = columns;
         // A failed drawing changes nothing for the command.
         let _ = std::io::stderr().lock().write_all(drawn.as_bytes());
@@ -142,7 +143,7 @@ impl Line {
 }
 
 /// The characters that replace a line of `before` columns, and the number of columns they take up.
-fn over(text: &str, before: usize, width: usize) -> (String, usize) {
+fn overwrite(text: &str, before: usize, width: usize) -> (String, usize) {
     // The last column stays free: a character there makes some terminals start a new line.
     let text: String = text.chars().take(width.saturating_sub(1)).collect();
     let columns = text.chars().count();
@@ -160,8 +161,8 @@ fn describe(Progress { what, done, of }: &Progress) -> String {
     let part = |whole: u64| {
         u64::try_from(u128::from(whole) * u128::from(done) / u128::from(of)).unwrap_or(whole)
     };
-    let filled: String = (0..BAR)
-        .map(|place| if place < part(BAR) { '=' } else { ' ' })
+    let filled: String = (0..BAR_WIDTH)
+        .map(|place| if place < part(BAR_WIDTH) { '=' } else { ' ' })
         .collect();
     format!("{what} [{filled}] {:>3}% ({done}/{of})", part(100))
 }
@@ -195,10 +196,10 @@ mod tests {
 
     #[test]
     fn a_progress_line_overwrites_the_previous_one_and_leaves_the_last_column_free() {
-        assert_eq!(over("abc", 0, 80), ("\rabc".to_owned(), 3));
-        assert_eq!(over("a", 3, 80), ("\ra  ".to_owned(), 1));
-        assert_eq!(over("abcdef", 0, 4), ("\rabc".to_owned(), 3));
-        assert_eq!(over("", 3, 0), ("\r   ".to_owned(), 0));
+        assert_eq!(overwrite("abc", 0, 80), ("\rabc".to_owned(), 3));
+        assert_eq!(overwrite("a", 3, 80), ("\ra  ".to_owned(), 1));
+        assert_eq!(overwrite("abcdef", 0, 4), ("\rabc".to_owned(), 3));
+        assert_eq!(overwrite("", 3, 0), ("\r   ".to_owned(), 0));
     }
 
     #[test]

@@ -31,17 +31,17 @@ pub fn reply<V: Serialize>(
     }
 }
 
-/// The refusal of an answer that is never no.
+/// The `refusal` argument of [`reply`] for commands whose outcome is always `Yes`.
 pub fn never<V>(_: &V) -> String {
     String::new()
 }
 
-/// The refusal of an answer that is no only where an exchange left something out.
+/// The `refusal` argument for commands whose outcome is `No` only after an incomplete exchange.
 pub fn incomplete<V>(_: &V) -> String {
     "Some of it could not be exchanged with the remote. Everything else was done.".to_owned()
 }
 
-/// Errors of the rooms below reach the process as the client describes them.
+/// Converts errors of lower layers through the client's [`Error`], which gives code and message.
 macro_rules! described_by_the_client {
     ($($error:ty),*) => {$(
         impl From<$error> for Failure {

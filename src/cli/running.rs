@@ -13,7 +13,7 @@ pub const TIMEOUT: u64 = 3600;
 /// After how many bytes a line of output is broken.
 const LINE_BYTES: usize = 1 << 16;
 
-/// Variables that a command gets without being asked for. None of them leads to a secret.
+/// Variables that a command gets without `--env`. None of them leads to a secret.
 const HARMLESS: [&str; 6] = ["PATH", "LANG", "LC_ALL", "TERM", "TZ", "RUSTUP_HOME"];
 
 /// How a check runs: with few variables, and those of `--env`.
@@ -25,7 +25,8 @@ pub fn check_options(asked: &[OsString], seconds: u64) -> RunOptions {
     }
 }
 
-/// How a trial runs: with the user's variables. Those of Git would lead to the user's repository.
+/// How a trial runs: with the user's variables, except `GIT_*`, which would lead to the user's
+/// repository.
 pub fn trial_options(seconds: u64) -> RunOptions {
     RunOptions {
         environment: std::env::vars_os()

@@ -14,8 +14,8 @@ use crate::reader::{ReadError, read_stdin, read_text};
 /// than in an entry.
 const INPUT_BYTES: usize = 1 << 20;
 
-/// Returns a text without what a program wrote for a terminal only: colours and other control
-/// characters. Tabs and line ends stay. Output of tests can be a text for an entry then.
+/// Removes colours and other control characters, so that an entry can hold the output of tests.
+/// Tabs and line ends stay.
 fn plain_text(text: &str) -> String {
     let lines = text.replace("\r\n", "\n").replace('\r', "\n");
     let mut plain = strip_str(&lines).to_string();

@@ -162,7 +162,7 @@ impl ObjectFormat {
     /// Every format.
     pub const ALL: [ObjectFormat; 2] = [ObjectFormat::Sha1, ObjectFormat::Sha256];
 
-    /// Returns the format that this one is not.
+    /// Returns the other of the two formats.
     pub const fn other(self) -> Self {
         match self {
             Self::Sha1 => Self::Sha256,
@@ -224,8 +224,8 @@ impl fmt::Display for ObjectFormat {
     }
 }
 
-/// The id of a Git object. It names an object in a repository, and knows its format. Nothing is
-/// trusted because of it.
+/// The id of a Git object. It includes the object format. It only locates an object in a
+/// repository, and is never a reason to trust the object.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Oid(Hash);
 

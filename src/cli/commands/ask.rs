@@ -77,11 +77,13 @@ fn asked_text(asked: &Asked) -> Text {
 
 fn ask_plan_text(plan: &AskPlan) -> Text {
     let slug = &plan.slug;
-    Text::from(match ids(&plan.same_slug) {
-        same if same.is_empty() => format!("nothing was signed; {slug} would be a new question"),
-        same => format!(
+    let same = ids(&plan.same_slug);
+    Text::from(if same.is_empty() {
+        format!("nothing was signed; {slug} would be a new question")
+    } else {
+        format!(
             "nothing was signed; {slug} would be the short name of several questions: {same}\n    one \
              answer can settle all of them"
-        ),
+        )
     })
 }

@@ -71,8 +71,9 @@ fn checked_text(checked: &CheckedProof) -> Text {
     ];
     for fault in &checked.faults.shown {
         lines.push(texts::fault::line(fault));
-        let key = fault.key.as_ref();
-        lines.extend(key.map(|key| Text::from(format!("    key {key}"))));
+        if let Some(key) = &fault.key {
+            lines.push(Text::from(format!("    key {key}")));
+        }
         lines.push(Text::from(format!("    charter {}", fault.fault.charter)));
         lines.extend(texts::fault::votes(fault));
     }

@@ -87,16 +87,16 @@ fn refusal(found: &FaultsView) -> String {
 fn faults_text(found: &FaultsView) -> Text {
     let broken = found.broken.shown.iter().map(broken_slot);
     let mut lines: Vec<_> = broken.map(|line| Text::of(Role::Bad, line)).collect();
-    lines.extend(more(&found.broken, "broken slots"));
+    push_more(&mut lines, &found.broken, "broken slots");
     for fault in &found.faults.shown {
         lines.push(texts::fault::line(fault));
         lines.extend(texts::fault::votes(fault));
     }
-    lines.extend(more(&found.faults, "faults"));
+    push_more(&mut lines, &found.faults, "faults");
     for seen in &found.observed.shown {
         lines.push(Text::of(Role::Bad, "seen  ").with(Role::Plain, quote::line(&seen.text)));
     }
-    lines.extend(more(&found.observed, "observations"));
+    push_more(&mut lines, &found.observed, "observations");
     for fork in &found.forks {
         let ends: Vec<_> = fork.ends.iter().map(EntryId::short).collect();
         lines.push(Text::from(format!(
@@ -115,10 +115,12 @@ fn faults_text(found: &FaultsView) -> Text {
     Text::lines(lines)
 }
 
-/// How many items were left out, and how to see them. `None` if all are listed.
-fn more<T>(list: &Bounded<T>, what: &str) -> Option<Text> {
-    let line = format!("… and {} more {what}: git quorum faults --all", list.more);
-    (list.more > 0).then(|| Text::of(Role::Faint, line))
+/// If items were left out, adds a line that says how many, and how to see them.
+fn push_more<T>(lines: &mut Vec<Text>, list: &Bounded<T>, what: &str) {
+    if list.more > 0 {
+        let line = format!("… and {} more {what}: git quorum faults --all", list.more);
+        lines.push(Text::of(Role::Faint, line));
+    }
 }
 
 fn proved_text(proved: &Proved) -> Text {

@@ -37,7 +37,7 @@ pub struct JoinRequest {
     command: String,
 }
 
-/// Makes the command with which a member proposes whoever asks.
+/// Makes the command with which a member proposes to add this user.
 fn request(args: &WriteArgs) -> CommandResult {
     let (Some(member), Some(key)) = (&args.member, &args.key) else {
         let failure = Failure::of_code(Code::Usage, "--request needs a name and a key.");

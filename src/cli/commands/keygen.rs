@@ -36,7 +36,7 @@ pub const DATA: Data = Data::of::<NewKey>();
 pub fn run(args: KeygenArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
     let answer = keygen(&args.dir, &name)?;
-    let exposed = exposure(&args.dir, &answer.view);
+    let exposed = working_tree_warning(&args.dir, &answer.view);
     let next = "send the public key to the member that founds the ledger, or adds you to it; keep \
                 the private key to yourself";
     // Most members begin with this command, so it also says how to read the help.
@@ -45,7 +45,7 @@ pub fn run(args: KeygenArgs) -> CommandResult {
 }
 
 /// Warns if Git would commit the private key with everything else.
-fn exposure(folder: &Path, key: &NewKey) -> Option<String> {
+fn working_tree_warning(folder: &Path, key: &NewKey) -> Option<String> {
     let repo = Repo::discover(folder).ok()?;
     if repo.is_bare() {
         return None;

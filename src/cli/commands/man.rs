@@ -109,8 +109,8 @@ fn default_folder() -> Result<PathBuf, Failure> {
     let program = std::env::current_exe().map_err(|e| {
         Failure::of_code(Code::NoProgram, e.to_string()).hint("name a folder: --dir DIR")
     })?;
-    let bin = program.parent().and_then(Path::parent);
-    Ok(bin
+    let prefix = program.parent().and_then(Path::parent);
+    Ok(prefix
         .unwrap_or(Path::new("/"))
         .join("share")
         .join("man")
@@ -124,7 +124,7 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
         let path = dir.join(format!("{}.{SECTION}", page.name));
         std::fs::write(&path, &page.roff).map_err(|e| write_failed(&path, e))?;
     }
-    let found = found_in();
+    let found = installed_page();
     let is_found = found
         .as_ref()
         .is_some_and(|path| path.parent().is_some_and(|at| is_same(at, &dir)));
@@ -157,10 +157,10 @@ fn write_failed(path: &Path, e: std::io::Error) -> Failure {
     )
 }
 
-/// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none, and
-/// Git answers that option itself. `None` where no person reads it.
+/// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none,
+/// and Git answers that option itself. Returns `None` if standard error is not a terminal.
 pub fn advice() -> Option<String> {
-    if !std::io::stderr().is_terminal() || found_in().is_some() {
+    if !std::io::stderr().is_terminal() || installed_page().is_some() {
         return None;
     }
     Some(
@@ -171,7 +171,7 @@ pub fn advice() -> Option<String> {
 }
 
 /// The path where `man` finds the page. `None` if it does not find it.
-fn found_in() -> Option<PathBuf> {
+fn installed_page() -> Option<PathBuf> {
     let mut man = Process::new("man");
     let asked = man
         .args(["-w", SECTION, "git-quorum"])

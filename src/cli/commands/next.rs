@@ -21,10 +21,10 @@ use crate::quote;
 pub const ROOM: usize = 400;
 
 /// The longest title in a line, in characters.
-const TITLE: usize = 30;
+const TITLE_CHARS: usize = 30;
 
 /// The longest reason in a line, in characters.
-const REASON: usize = 60;
+const REASON_CHARS: usize = 60;
 
 /// How many new tasks a wait lists.
 const NEW_TASKS_SHOWN: usize = 6;
@@ -205,7 +205,9 @@ fn inbox_text(listed: &Listed) -> String {
     if listed.tasks.shown.is_empty() {
         let what = if rest.is_empty() { "due" } else { "new" };
         rest.insert(0, format!("nothing {what}"));
-        rest.extend(waiting_text(listed.waiting));
+        if let Some(waiting) = waiting_text(listed.waiting) {
+            rest.push(waiting);
+        }
     } else if listed.tasks.more > 0 {
         rest.insert(0, format!("… and {} more", listed.tasks.more));
     }
@@ -223,7 +225,7 @@ fn waiting_text(waiting: usize) -> Option<String> {
     }
 }
 
-/// The tasks that have room, then how many more there are, and how much waits for others.
+/// The tasks that fit in `room` characters, how many more there are, and how much waits for others.
 pub fn text(listed: &Listed, room: usize) -> Text {
     let waiting = waiting_text(listed.waiting);
     let tasks = &listed.tasks;
@@ -237,7 +239,7 @@ pub fn text(listed: &Listed, room: usize) -> Text {
     let mut used = 0_usize;
     let mut lines = Vec::new();
     for task in &tasks.shown {
-        let shown = line(task, REASON);
+        let shown = line(task, REASON_CHARS);
         used = used.saturating_add(shown.chars().count() + 1);
         // The first task is shown even if it does not fit.
         if used > room && !lines.is_empty() {
@@ -250,13 +252,15 @@ pub fn text(listed: &Listed, room: usize) -> Text {
         let more = format!("… and {more} more: git quorum next --all");
         lines.push(Text::of(Role::Faint, more));
     }
-    lines.extend(waiting.map(Text::from));
+    if let Some(waiting) = waiting {
+        lines.push(Text::from(waiting));
+    }
     Text::lines(lines)
 }
 
 /// A task in one line: what, why, and the command.
 fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> String {
-    let title = format!("\"{}\"", start_of(&task.title, TITLE));
+    let title = format!("\"{}\"", start_of(&task.title, TITLE_CHARS));
     let what = match task.kind {
         TaskKind::Review => format!("review {title} by {}", task.proposer),
         TaskKind::Check => format!("check {title}"),

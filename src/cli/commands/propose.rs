@@ -127,8 +127,8 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     reply(answer, proposed_text, never)
 }
 
-/// The proposed commit and what it changes. So an author sees at once that another commit was
-/// checked out than the one that was meant.
+/// The proposed commit and what it changes. The author then sees at once if the wrong commit was
+/// checked out.
 fn commit_text(proposed: &Proposed) -> String {
     let Some(commit) = proposed.proposal.to else {
         return String::new();

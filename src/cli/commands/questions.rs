@@ -82,11 +82,12 @@ fn question_text(question: &QuestionView) -> Text {
         if let Some(reading) = &question.reading {
             text.push_str(&format!("\n    until it is answered: {reading}"));
         }
-        text.push_str(&match ids(&question.proposed) {
-            proposed if proposed.is_empty() && question.withdrawn => String::new(),
-            proposed if proposed.is_empty() => "\n    no answer is proposed".to_owned(),
-            proposed => format!("\n    proposed answers: {proposed}"),
-        });
+        let proposed = ids(&question.proposed);
+        if !proposed.is_empty() {
+            text.push_str(&format!("\n    proposed answers: {proposed}"));
+        } else if !question.withdrawn {
+            text.push_str("\n    no answer is proposed");
+        }
         return text;
     };
     let approvals = texts::proposal::names(&answer.approvals);
@@ -120,10 +121,10 @@ fn markdown(list: &QuestionList) -> Text {
         if question.answers.is_empty() && is_closed {
             continue;
         }
-        page.push_str(&format!("\n## {}\n\n", plain(&question.title)));
+        page.push_str(&format!("\n## {}\n\n", escape_markdown(&question.title)));
         match question.answer() {
             Some(answer) => {
-                page.push_str(&format!("**{}**\n", plain(&answer.answer)));
+                page.push_str(&format!("**{}**\n", escape_markdown(&answer.answer)));
                 page.push_str(&quoted(&answer.text));
                 page.push_str(&format!(
                     "\n`{}`, decision {}\n",
@@ -133,7 +134,7 @@ fn markdown(list: &QuestionList) -> Text {
             }
             None => {
                 let reading = match &question.reading {
-                    Some(reading) => plain(reading),
+                    Some(reading) => escape_markdown(reading),
                     None => "Do not rely on an answer.".to_owned(),
                 };
                 page.push_str(&format!("Not decided yet. Until then: {reading}\n"));
@@ -148,8 +149,8 @@ fn markdown(list: &QuestionList) -> Text {
     Text::from(page.trim_end().to_owned())
 }
 
-/// A line of a member, without marks that Markdown would read.
-fn plain(text: &str) -> String {
+/// Escapes Markdown punctuation in a line that a member wrote.
+fn escape_markdown(text: &str) -> String {
     let mut escaped = String::new();
     for c in text.chars() {
         if c.is_ascii_punctuation()
@@ -168,6 +169,8 @@ fn quoted(text: &str) -> String {
     if text.trim().is_empty() {
         return String::new();
     }
-    let lines = text.lines().map(|line| format!("> {}\n", plain(line)));
+    let lines = text
+        .lines()
+        .map(|line| format!("> {}\n", escape_markdown(line)));
     std::iter::once("\n".to_owned()).chain(lines).collect()
 }

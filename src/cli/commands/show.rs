@@ -59,7 +59,7 @@ pub fn run(args: ShowArgs) -> CommandResult {
     reply(answer, |view| since_text(view, args.full), never)
 }
 
-/// The files, and then what git says about them, behind bars: its lines quote what others wrote.
+/// The changed files, then the diff. A bar marks each line of the diff, because others wrote it.
 fn since_text(view: &Since, is_full: bool) -> Text {
     let (id, mut old) = (view.id.short(), view.since.short());
     if let Some(value) = view.merged_with {

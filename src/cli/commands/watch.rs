@@ -98,7 +98,7 @@ pub fn run(args: WatchArgs) -> CommandResult {
 
 /// Prints an event or a note. Breaks when nobody reads any more.
 fn print_news(news: News) -> ControlFlow<()> {
-    // A signal makes git fail, which is no news.
+    // A signal also makes git fail. Exit before that failure is printed as an event.
     interrupt::end_if_asked();
     let as_json = shell::printer() == Printer::Silent;
     let printed = match news {

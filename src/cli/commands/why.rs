@@ -137,7 +137,7 @@ fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
         }
         lines.push(head);
     }
-    let came = how(origin.state, origin.decision);
+    let came = origin_text(origin.state, origin.decision);
     let Some(commit) = origin.commit else {
         lines.push(Text::of(Role::Bad, format!("    {came}")));
         return lines;
@@ -168,7 +168,7 @@ fn range(lines: &LineRange) -> String {
     }
 }
 
-fn how(state: OriginState, decision: Option<EntryId>) -> String {
+fn origin_text(state: OriginState, decision: Option<EntryId>) -> String {
     let id = decision.map_or("none yet".to_owned(), |id| id.short());
     match state {
         OriginState::Decided => format!("let in by decision {id}"),

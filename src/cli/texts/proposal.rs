@@ -18,7 +18,7 @@ pub fn lines(proposal: &ProposalView) -> Text {
     lines_with(proposal, &format!("  {}", proposal.title))
 }
 
-/// The same with another end of the first line than the title.
+/// Like [`lines`], but the first line ends with `end` instead of the title.
 pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     let ProposalView {
         approvals,
@@ -106,7 +106,7 @@ fn condition_line(condition: &ConditionReport) -> String {
     format!("\n    {kind}{name}: {state}{taken_back}")
 }
 
-/// The votes of a slot, round by round. `own` is the proposal that needs no name.
+/// The votes of a slot, round by round. Votes for a proposal other than `own` name that rival.
 pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
     let mut text = String::new();
     if rounds.more > 0 {
@@ -142,7 +142,7 @@ pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
     texts
 }
 
-/// Proposals of the reader that lost, in a line each: which, why, and what to do.
+/// The user's lost proposals, in a line each: which, why, and what to do.
 pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
     let mut texts: Vec<_> = lost.shown.iter().map(lost_line).collect();
     if lost.more > 0 {

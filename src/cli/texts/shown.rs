@@ -10,11 +10,11 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{Statement, Verdict};
 use crate::quote;
 
-/// How many characters the short form has of a description, an objection or a comment.
-const TEXT: usize = 600;
+/// The short form cuts a description, an objection or a comment after this many characters.
+const TEXT_CHARS: usize = 600;
 
-/// How many characters it has of an approval or a passed check.
-const SUPPORT: usize = 240;
+/// The short form cuts the text of an approval or a passed check after this many characters.
+const SUPPORT_CHARS: usize = 240;
 
 /// An entry, or the proposal that it makes. `is_full` leaves nothing out. `is_diff_next` says that
 /// the answer ends with the command that prints the patch.
@@ -44,7 +44,11 @@ pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
     // The text of an answer is what members approve, so they see all of it.
     page.add(
         &description,
-        if change.is_some() { TEXT } else { usize::MAX },
+        if change.is_some() {
+            TEXT_CHARS
+        } else {
+            usize::MAX
+        },
     );
     if about.judgements.more > 0 {
         page.text += &format!("\n    {} earlier judgements", about.judgements.more);
@@ -97,11 +101,11 @@ impl Page {
                 let words = quote::indented(&review.text) + &entry::evidence(&review.evidence);
                 let adds_nothing = words.is_empty() && !judgement.is_taken_back;
                 match review.verdict {
-                    // The second line names all who approve.
+                    // The proposal's summary already names all approvers.
                     Verdict::Approve if adds_nothing && !self.is_full => return,
-                    Verdict::Approve => ("approves".to_owned(), words, SUPPORT),
-                    Verdict::Reject => ("rejects".to_owned(), words, TEXT),
-                    Verdict::Abstain => ("abstains".to_owned(), words, TEXT),
+                    Verdict::Approve => ("approves".to_owned(), words, SUPPORT_CHARS),
+                    Verdict::Reject => ("rejects".to_owned(), words, TEXT_CHARS),
+                    Verdict::Abstain => ("abstains".to_owned(), words, TEXT_CHARS),
                 }
             }
             Statement::Check(check) => {
@@ -116,9 +120,9 @@ impl Page {
                     words += &format!("\n    log: SHA-256 {log}");
                 }
                 let (result, limit) = if check.passed {
-                    ("passes", SUPPORT)
+                    ("passes", SUPPORT_CHARS)
                 } else {
-                    ("fails", TEXT)
+                    ("fails", TEXT_CHARS)
                 };
                 let on = if is_old { " on another version" } else { "" };
                 (
@@ -127,10 +131,12 @@ impl Page {
                     limit,
                 )
             }
-            Statement::Comment(comment) => {
-                ("comments".to_owned(), quote::indented(&comment.text), TEXT)
-            }
-            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new(), TEXT),
+            Statement::Comment(comment) => (
+                "comments".to_owned(),
+                quote::indented(&comment.text),
+                TEXT_CHARS,
+            ),
+            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new(), TEXT_CHARS),
             Statement::Propose(_)
             | Statement::ProposeCharter(_)
             | Statement::ProposeAnswer(_)

@@ -90,8 +90,8 @@ impl Tally {
 
     /// Returns the pairs of votes that convict, among the votes in wanted entries.
     ///
-    /// A vote whose charter is not decided by votes known to it is not considered. Under such a
-    /// charter, somebody's name can be beside anybody's key.
+    /// A vote whose charter is not decided by votes known to it is not considered. Anybody can
+    /// propose a charter that lists their own key under another member's name.
     pub(super) fn pairs(&self, wanted: impl Fn(EntryIndex) -> bool) -> Vec<Pair> {
         let mut found = Vec::new();
         // Most votes can convict nobody, whatever else the ledger has. The tally keeps a list of
@@ -102,24 +102,19 @@ impl Tally {
             .filter_map(|(key, ())| Some((key, self.cast.get(key)?)));
         // The freeze is computed once for all slots of a member and charter. These slots are
         // adjacent in the table.
-        let mut frozen: Option<(&MemberName, EntryId, Freeze)> = None;
+        let mut cached_freeze: Option<(&MemberName, EntryId, Freeze)> = None;
         for ((member, charter, slot), votes) in suspects {
             let votes = &self.in_fixed_order(self.usable_as_evidence(votes, *charter, &wanted));
             if votes.is_empty() {
                 continue;
             }
             let mut convict = |rule, first: &Vote, second: &Vote| {
-                let (member, slot, votes) = (
-                    member.clone(),
-                    slot.clone(),
-                    [first.clone(), second.clone()],
-                );
                 found.push(Pair {
-                    member,
+                    member: member.clone(),
                     rule,
                     charter: *charter,
-                    slot,
-                    votes,
+                    slot: slot.clone(),
+                    votes: [first.clone(), second.clone()],
                 });
             };
             for (first, second) in equivocations(votes) {
@@ -131,11 +126,11 @@ impl Tally {
             if *slot == change_of(*charter) {
                 continue;
             }
-            let known = frozen
+            let known = cached_freeze
                 .take()
                 .filter(|(of, under, _)| *of == member && *under == *charter);
             let (.., freeze) =
-                frozen.insert(known.unwrap_or_else(|| {
+                cached_freeze.insert(known.unwrap_or_else(|| {
                     (member, *charter, self.freeze_of(member, *charter, &wanted))
                 }));
             if let Some((first, second)) = self.freeze_violation(votes, freeze) {
@@ -186,10 +181,10 @@ impl Tally {
     ) -> Vec<(&'a Vote, &'a Vote)> {
         let (prevotes, locks) =
             votes.split_at(votes.partition_point(|v| v.phase == Phase::Prevote));
-        let before_it = other_before(locks);
+        let previous_rivals = previous_rival_indices(locks);
         let mut violations = Vec::new();
         for prevote in prevotes {
-            if let Some(lock) = last_other_lock(prevote, locks, &before_it)
+            if let Some(lock) = last_other_lock(prevote, locks, &previous_rivals)
                 && !self.released_between(charter, slot, lock.round, prevote)
             {
                 violations.push((lock, prevote));
@@ -278,18 +273,11 @@ impl Tally {
 
 /// Returns for each vote the index of the last vote before it that is for another proposal. The
 /// value is `None` if there is no such vote.
-fn other_before(votes: &[Vote]) -> Vec<Option<usize>> {
+fn previous_rival_indices(votes: &[Vote]) -> Vec<Option<usize>> {
     let mut found: Vec<Option<usize>> = Vec::with_capacity(votes.len());
-    for (place, pair) in std::iter::once(None)
-        .chain(votes.windows(2).map(Some))
-        .take(votes.len())
-        .enumerate()
-    {
-        found.push(match pair {
-            Some([before, vote]) if before.proposal != vote.proposal => Some(place - 1),
-            Some(_) => found.last().copied().flatten(),
-            None => None,
-        });
+    for run in votes.chunk_by(|a, b| a.proposal == b.proposal) {
+        let before_run = found.len().checked_sub(1);
+        found.extend(std::iter::repeat_n(before_run, run.len()));
     }
     found
 }
@@ -311,11 +299,11 @@ fn equivocations(votes: &[Vote]) -> Vec<(&Vote, &Vote)> {
 }
 
 /// Returns the last precommit for another proposal in a round below that of the prevote.
-/// `before_it` is the result of [`other_before`] for `locks`.
+/// `previous_rivals` is the result of [`previous_rival_indices`] for `locks`.
 fn last_other_lock<'a>(
     prevote: &Vote,
     locks: &'a [Vote],
-    before_it: &[Option<usize>],
+    previous_rivals: &[Option<usize>],
 ) -> Option<&'a Vote> {
     let earlier = locks.partition_point(|lock| lock.round < prevote.round);
     let last = earlier.checked_sub(1)?;
@@ -323,6 +311,6 @@ fn last_other_lock<'a>(
     if lock.proposal != prevote.proposal {
         return Some(lock);
     }
-    let other = before_it.get(last).copied().flatten()?;
+    let other = previous_rivals.get(last).copied().flatten()?;
     locks.get(other)
 }

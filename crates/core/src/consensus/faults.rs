@@ -218,18 +218,18 @@ impl Tally {
             votes,
         }: Pair,
     ) -> Fault {
-        let said = votes
+        let vote_refs = votes
             .iter()
-            .filter_map(|vote| self.said(vote.place))
+            .filter_map(|vote| self.vote_at(vote.place))
             .collect::<Vec<_>>();
-        let last = said.last();
-        // Rule 7 permits to report one of several pairs. This value is equal for all of them.
-        let what = match rule {
+        let last = vote_refs.last();
+        // Rule 7 allows reporting any of several pairs. All of them must give the same fault id.
+        let id_detail = match rule {
             EvidenceRule::Equivocation => {
-                last.map(|said| format!("{} {}", word(said.phase), said.round))
+                last.map(|vote| format!("{} {}", phase_name(vote.phase), vote.round))
             }
             EvidenceRule::LockViolation => {
-                last.map(|said| format!("{} {}", said.entry, said.statement))
+                last.map(|vote| format!("{} {}", vote.entry, vote.statement))
             }
             EvidenceRule::FreezeViolation => None,
         };
@@ -237,28 +237,28 @@ impl Tally {
             member,
             (rule.into(), rule.number(), None),
             (charter, Some(slot)),
-            said,
-            &what.unwrap_or_default(),
+            vote_refs,
+            &id_detail.unwrap_or_default(),
         )
     }
 
     fn fault_of_vote(&self, discounted: &Discounted) -> Option<Fault> {
-        let said = self.said(discounted.place)?;
+        let vote = self.vote_at(discounted.place)?;
         let reason = discounted.discount.reason();
         let (kind, rule) = FaultKind::of_vote(reason)?;
         let entry = self.dag.entry(discounted.place.entry);
         let slot = self
-            .known_proposal(said.proposal, discounted.place)
+            .known_proposal(vote.proposal, discounted.place)
             .ok()
             .map(|p| p.slot.clone());
-        let what = format!("{} {}", said.entry, said.statement);
+        let id_detail = format!("{} {}", vote.entry, vote.statement);
         let why = (kind, rule, Some(reason));
         Some(self.fault(
             entry.member.clone(),
             why,
             (entry.charter, slot),
-            vec![said],
-            &what,
+            vec![vote],
+            &id_detail,
         ))
     }
 
@@ -268,7 +268,7 @@ impl Tally {
         (kind, rule, code): (FaultKind, &'static str, Option<DiscountReason>),
         (charter, slot): (EntryId, Option<Slot>),
         votes: Vec<VoteRef>,
-        what: &str,
+        id_detail: &str,
     ) -> Fault {
         let (id_of_slot, subject, base) = match slot {
             Some(slot) => (Some(slot.id()), Some(slot.subject), Some(slot.base)),
@@ -276,7 +276,7 @@ impl Tally {
         };
         let of_slot = id_of_slot.map_or("none".to_owned(), |id| id.to_string());
         let named = format!(
-            "git-quorum fault v1\n{}\n{member}\n{charter}\n{of_slot}\n{what}\n",
+            "git-quorum fault v1\n{}\n{member}\n{charter}\n{of_slot}\n{id_detail}\n",
             kind.code()
         );
         let id = Digest::of(named.as_bytes());
@@ -295,7 +295,7 @@ impl Tally {
     }
 
     /// Returns the vote at a place. Returns `None` if the statement there is no vote.
-    fn said(&self, place: Place) -> Option<VoteRef> {
+    fn vote_at(&self, place: Place) -> Option<VoteRef> {
         let entry = self.dag.entry(place.entry);
         let VoteStatement {
             phase,
@@ -392,7 +392,7 @@ impl Tally {
     }
 }
 
-fn word(phase: Phase) -> &'static str {
+fn phase_name(phase: Phase) -> &'static str {
     match phase {
         Phase::Prevote => "prevote",
         Phase::Precommit => "precommit",
@@ -419,7 +419,7 @@ impl Fault {
 
     /// Returns the entries that contain the votes.
     pub fn entries(&self) -> BTreeSet<EntryId> {
-        self.votes.iter().map(|said| said.entry).collect()
+        self.votes.iter().map(|vote| vote.entry).collect()
     }
 }
 

@@ -29,7 +29,7 @@ pub struct RefProgress {
     pub last_landed: Option<EntryId>,
     /// The decisions that have not landed, in order.
     pub ahead: Vec<EntryId>,
-    /// What each of them does.
+    /// The move of each decision in `ahead`.
     pub moves: Vec<RefMove>,
     /// The decisions of the next slot if there are several: agreement is broken there. Otherwise
     /// the list is empty.

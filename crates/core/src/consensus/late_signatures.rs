@@ -1,7 +1,7 @@
 //! Checks agreement signatures after all votes are judged.
 //!
 //! The check of a signature needs nothing but the proposal and the charter. So many signatures can
-//! be checked side by side. Until then the precommits provisionally count.
+//! be checked in parallel. Until then the precommits provisionally count.
 
 use std::collections::BTreeSet;
 
@@ -51,8 +51,10 @@ impl Tally {
             let Some(Statement::Precommit(vote)) = entry.statements.get(place.statement) else {
                 return false;
             };
-            let known = last.take().filter(|it| it.is_of(entry.charter, vote));
-            let agreement = known.unwrap_or_else(|| Agreement::of(self, entry.charter, vote));
+            let agreement = match last.take() {
+                Some(cached) if cached.is_of(entry.charter, vote) => cached,
+                _ => Agreement::of(self, entry.charter, vote),
+            };
             let node = self.dag().charter(entry.charter);
             let author = node.and_then(|node| node.charter.member(&entry.member));
             let signed_bytes = agreement.signed_bytes.as_ref();

@@ -14,13 +14,13 @@ impl Draft {
         let Some(own) = self.own_last() else {
             return false;
         };
-        let shown = Place {
+        let end_of_own_entry = Place {
             entry: own,
             statement: usize::MAX,
         };
         for subject in tally.subjects() {
             for decided in tally.decisions_back(subject).into_iter().flatten() {
-                if tally.decided_before(decided.id, shown) {
+                if tally.decided_before(decided.id, end_of_own_entry) {
                     break;
                 }
                 if self.is_missed(decided) {

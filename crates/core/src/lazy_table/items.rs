@@ -82,7 +82,7 @@ impl<T> Items<T> {
         self.source.read(self.extent.start + start, length)
     }
 
-    /// Returns whether the key with this hash may be here. If not, it surely is not.
+    /// Returns whether the key with this hash may be here. Only `false` is certain.
     pub(super) fn may_have(&self, key: KeyHash) -> bool {
         self.filter_part(key).is_none_or(|part| key.is_in(&part))
     }

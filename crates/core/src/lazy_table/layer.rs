@@ -34,7 +34,7 @@ impl Source for Bytes {
 
 /// Takes the bytes of a new layer, in order.
 pub trait Sink {
-    /// Takes the next bytes. Keeps an error until the end.
+    /// Appends bytes. A sink that can fail stores the error and reports it after the last write.
     fn write(&mut self, bytes: &[u8]);
 }
 
@@ -112,8 +112,8 @@ fn checksum(bytes: &[u8]) -> [u8; size_of::<Checksum>()] {
     xxh3_128(bytes).to_le_bytes()
 }
 
-/// Writes tables in one piece, after a checksum of all bytes. Returns nothing that
-/// [`read_whole`] accepts if a table is too large for one layer.
+/// Writes tables in one piece, after a checksum of all bytes. If a table is too large for one
+/// layer, returns an empty vector, which [`read_whole`] rejects.
 pub(crate) fn write_whole(write: impl FnOnce(&mut TableWriter<'_>)) -> Vec<u8> {
     let mut layer = Vec::new();
     let mut writer = TableWriter::new(&mut layer, 0);
@@ -153,10 +153,14 @@ impl Tables {
     /// Returns the size of the layer that was written last. Returns `None` if the tables do not
     /// follow each other.
     pub fn end(&self) -> Option<u64> {
-        self.extents.iter().try_fold(0, |end, extent| {
-            let next = extent.next()?;
-            (extent.start == end).then_some(next)
-        })
+        let mut end = 0;
+        for extent in &self.extents {
+            if extent.start != end {
+                return None;
+            }
+            end = extent.next()?;
+        }
+        Some(end)
     }
 }
 
@@ -200,7 +204,10 @@ impl<'a> TableWriter<'a> {
     /// Returns what is to be kept beside the layer. Returns `None` if a table is too large for one
     /// layer.
     pub fn finish(self) -> Option<Tables> {
-        (!self.is_too_large).then_some(self.tables)
+        if self.is_too_large {
+            return None;
+        }
+        Some(self.tables)
     }
 }
 

@@ -190,7 +190,7 @@ impl TableReader {
     }
 }
 
-/// How many items a search looks at before it only halves what is left.
+/// How many interpolation steps a search takes before it falls back to binary search.
 const GUESSES: usize = 8;
 
 /// Searches a key in a layer. `wanted` is the encoded key. Returns its index, or as the error the index
@@ -224,7 +224,7 @@ where
 }
 
 /// Guesses how far a key lies on the way from one item to another, from 0 to 1. Compares the bytes
-/// after those that both items begin with. Returns `None` if the key does not begin so.
+/// after those that both items begin with. Returns `None` if the key lacks that prefix.
 fn share(below: &[u8], above: &[u8], wanted: &[u8]) -> Option<f64> {
     let same = below.iter().zip(above).take_while(|(a, b)| a == b).count();
     if wanted.get(..same) != below.get(..same) {

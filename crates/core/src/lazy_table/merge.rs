@@ -17,6 +17,7 @@ pub(super) fn merged<'a, K: Ord + 'a, V: 'a>(
             let Some((key, _)) = sequence.peek() else {
                 continue;
             };
+            // With `<=`, the later sequence wins a tie.
             if least.is_none_or(|(_, found)| key <= found) {
                 least = Some((number, key));
             }
@@ -24,7 +25,7 @@ pub(super) fn merged<'a, K: Ord + 'a, V: 'a>(
         let number = least?.0;
         let found = sequences.get_mut(number)?.next()?;
         for sequence in &mut sequences {
-            // An earlier value of the same key.
+            // Skip older values of the same key.
             let _ = sequence.next_if(|(key, _)| *key == found.0);
         }
         Some(found)

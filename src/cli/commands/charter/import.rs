@@ -60,14 +60,14 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<ImportedCharter>();
 
 pub fn run(args: ImportCharterArgs) -> CommandResult {
-    let one = [
+    let owner_files = [
         args.codeowners.map(Source::GitHub),
         args.gitlab_codeowners.map(Source::GitLab),
         args.owners.map(Source::Prow),
     ];
     let rulesets = args.ruleset.into_iter().map(Source::Ruleset);
     let request = Import {
-        sources: one.into_iter().flatten().chain(rulesets).collect(),
+        sources: owner_files.into_iter().flatten().chain(rulesets).collect(),
         exact: args.exact,
         output: args.output,
     };

@@ -52,7 +52,7 @@ impl Liar {
         })
     }
 
-    /// Returns the last entry of a lane on the server. Returns the genesis if the lane is empty.
+    /// Fetches a ref from the server, and returns the entry that it points to.
     pub fn look(&self, play: &Play, name: &str) -> Result<Seen, Failure> {
         play.run(&Cue::git(
             LIAR,
@@ -137,8 +137,7 @@ fn unwritable(play: &Play, e: &crate::ledger::Reject) -> Failure {
     play.wrong(&format!("the lie cannot be written down: {e}"))
 }
 
-/// Returns the sequence number in the payload, the last line of an entry. Returns `None` for a
-/// genesis.
+/// Returns the sequence number in the payload, the last line of an entry. Returns 0 for a genesis.
 fn sequence(raw: &[u8]) -> u64 {
     let text = String::from_utf8_lossy(raw);
     let payload: Option<Value> = text

@@ -37,7 +37,7 @@ impl Play {
         }
     }
 
-    /// Prints a text. Lines are wrapped, and all lines but the first are indented.
+    /// Prints a text. Lines are wrapped. `first` prefixes the first line, and `rest` the others.
     pub fn print(&self, first: &str, rest: &str, text: &str) -> Result<(), Failure> {
         let printed = self.printer.line(wrap(first, rest, text));
         printed.map_err(|e| failed(format!("cannot print: {e}")))
@@ -161,10 +161,10 @@ impl Play {
     pub fn until(
         &self,
         what: &str,
-        mut so: impl FnMut(&Play) -> Result<bool, Failure>,
+        mut condition: impl FnMut(&Play) -> Result<bool, Failure>,
     ) -> Result<(), Failure> {
         let end = Instant::now() + DEADLINE;
-        while !so(self)? {
+        while !condition(self)? {
             if Instant::now() > end {
                 return Err(self.wrong(&format!("not in {} s: {what}", DEADLINE.as_secs())));
             }
@@ -182,7 +182,7 @@ impl Play {
         failed(format!("{at}: {what}"))
     }
 
-    /// Returns the address of the server, relative to a clone in the folder.
+    /// Returns the absolute path of the server's repository.
     pub fn server_path(&self) -> String {
         self.stage.folder().join(SERVER).display().to_string()
     }
@@ -210,9 +210,10 @@ fn unprefixed(line: &str) -> &str {
     let Some(said) = line.strip_prefix("remote: ") else {
         return line;
     };
-    said.split_once(": ")
-        .filter(|(name, _)| name.starts_with("refs/"))
-        .map_or(said, |(_, said)| said)
+    match said.split_once(": ") {
+        Some((name, message)) if name.starts_with("refs/") => message,
+        _ => said,
+    }
 }
 
 fn wrap(first: &str, rest: &str, text: &str) -> String {

@@ -13,7 +13,7 @@ use crate::cli::{Failure, clean};
 pub const SERVER: &str = "server.git";
 
 /// The only variables of the caller's environment that are passed on. Programs need them to run.
-const KEPT: &[&str] = &[
+const INHERITED_VARIABLES: &[&str] = &[
     "PATH",
     "PATHEXT",
     "SYSTEMROOT",
@@ -118,7 +118,8 @@ impl Stage {
     fn isolate(&self, command: &mut Command, who: &str) {
         command.env_clear();
         command.envs(
-            KEPT.iter()
+            INHERITED_VARIABLES
+                .iter()
                 .filter_map(|name| std::env::var_os(name).map(|value| (name, value))),
         );
         command
@@ -143,6 +144,7 @@ impl Stage {
                 digits.push(c);
                 continue;
             }
+            // The shortest full id, a SHA-1, has 40 digits.
             if digits.len() >= 40 {
                 digits.truncate(12);
             }

@@ -176,10 +176,10 @@ fn wait_for_the_silent(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         &["status", &cast.winner.id.to_string()],
         "/proposal/missing",
     )?;
-    let names_it = missing
+    let is_faulty_missing = missing
         .as_array()
         .is_some_and(|names| names.contains(&json!(FAULTY)));
-    play.fact("missing", missing, names_it)
+    play.fact("missing", missing, is_faulty_missing)
 }
 
 fn has_left_round_0(play: &Play, agent: &'static str, cast: &Cast) -> Result<bool, Failure> {
@@ -272,8 +272,7 @@ fn vote_both_ways(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         "With dave's key the liar can vote as dave, so it votes for both rivals. Both votes count. Still only one rival can win, because honest members vote for one rival in each round.",
     )?;
     let genesis = cast.liar.look(play, &cast.liar.refs.genesis())?;
-    let [a, b, c] =
-        [("alice"), ("bob"), ("carol")].map(|member| cast.liar.look_at_lane(play, member));
+    let [a, b, c] = ["alice", "bob", "carol"].map(|member| cast.liar.look_at_lane(play, member));
     let (a, b, c) = (a?, b?, c?);
     let known = [&genesis, &a, &b, &c];
     let one = cast
@@ -331,8 +330,8 @@ fn decide(play: &mut Play, cast: &Cast) -> Result<u64, Failure> {
     )?;
     let loser = cast.loser.id.to_string();
     let rival = play.ask("alice", &["status", &loser], "/state")?;
-    play.fact("rival", rival.clone(), rival == "superseded")
-        .map(|()| round)
+    play.fact("rival", rival.clone(), rival == "superseded")?;
+    Ok(round)
 }
 
 fn convict(play: &mut Play) -> Result<(), Failure> {

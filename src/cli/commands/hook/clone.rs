@@ -31,11 +31,11 @@ pub fn pre_push(args: &[std::ffi::OsString]) -> CommandResult {
     answer(|repo| judge_push(repo, &target, &pushed))
 }
 
-/// Opens the repository that Git runs the hook for. Git names it, unless it is in the folder in
-/// which the hook runs.
+/// Opens the repository that Git runs the hook for. Git sets `GIT_DIR`, unless the repository is in
+/// the hook's working directory.
 ///
-/// Git asks who owns a repository only if nobody names it. Here Git has opened the repository
-/// already, perhaps by a `safe.directory` that hooks do not heed.
+/// Discovery comes last, because Git checks ownership only when it discovers a repository. Git has
+/// already accepted this one, perhaps through a `safe.directory` that hooks ignore.
 fn repo() -> Result<Repo, Failure> {
     if let Some(git_dir) = std::env::var_os("GIT_DIR") {
         return Ok(Repo::open(Path::new(&git_dir))?);

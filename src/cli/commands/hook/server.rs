@@ -29,11 +29,11 @@ const PUSHER: [&str; 5] = [
 
 /// Answers by the exit status. People read standard error.
 ///
-/// The script names the process that receives the push if that is not the parent of this one.
+/// The first argument is the id of the process that receives the push. The default is the parent.
 pub fn pre_receive(args: &[OsString]) -> CommandResult {
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     let named = args.first().and_then(|arg| arg.to_str()?.parse().ok());
-    let server = server(named.or_else(parent));
+    let server = server(named.or_else(parent_pid));
     answer(despite_damage(|| judge_early(&server, &push)))
 }
 
@@ -88,7 +88,7 @@ fn answer(judged: Result<(), Vec<String>>) -> CommandResult {
 
 /// Holds the conversation with receive-pack on standard output. People read standard error.
 pub fn proc_receive() -> CommandResult {
-    let server = server(parent());
+    let server = server(parent_pid());
     let mut input = BufReader::new(std::io::stdin().lock());
     let mut output = BufWriter::new(std::io::stdout().lock());
     let (mut landed, mut options) = (Vec::new(), None);
@@ -119,7 +119,7 @@ fn server(receiver: Option<u32>) -> ServerRepository {
 }
 
 /// Returns the process that has started this one. Git starts all hooks of a push from one process.
-fn parent() -> Option<u32> {
+fn parent_pid() -> Option<u32> {
     #[cfg(unix)]
     let parent = Some(std::os::unix::process::parent_id());
     #[cfg(not(unix))]

@@ -73,12 +73,13 @@ struct Layout<'a> {
     nodes: &'a [Node],
     /// For each lane, the entry that each of its columns leads to.
     columns: Vec<Vec<Option<usize>>>,
-    /// The entries on the line of each lane: the newest one, the one before that, and so on.
+    /// For each entry, whether it is on its lane's line. That line starts at the lane's newest
+    /// entry and follows own parents.
     main: Vec<bool>,
     /// For each lane, the entries on its line that are still to come. The next one is last.
     to_come: Vec<Vec<usize>>,
     /// The column that the previous row left empty.
-    left: Option<Column>,
+    vacated: Option<Column>,
 }
 
 impl<'a> Layout<'a> {
@@ -88,7 +89,7 @@ impl<'a> Layout<'a> {
             columns: vec![vec![None]; lanes],
             main: vec![false; nodes.len()],
             to_come: vec![Vec::new(); lanes],
-            left: None,
+            vacated: None,
         };
         for lane in 0..lanes {
             let mut next = nodes.iter().position(|node| node.lane == lane);
@@ -178,33 +179,40 @@ impl<'a> Layout<'a> {
             return Marks::default();
         };
         let ending = self.leading_to(row);
-        let star = match self.is_main(row) {
-            true => (lane, 0),
+        let star = if self.is_main(row) {
+            (lane, 0)
+        } else if let Some(column) = ending.first() {
+            *column
+        } else {
             // A star right below another one would look like its parent.
-            false => ending
-                .first()
-                .copied()
-                .unwrap_or_else(|| self.beside(lane, self.left.as_slice())),
+            self.beside(lane, self.vacated.as_slice())
         };
         let mut own: Vec<_> = ending
             .iter()
             .filter(|column| **column != star)
             .map(|column| (*column, '\''))
             .collect();
-        ending
-            .iter()
-            .chain([&star])
-            .for_each(|column| self.set(*column, None));
-        if self.is_main(row) {
-            self.to_come.get_mut(lane).and_then(Vec::pop);
+        for column in ending.iter().chain([&star]) {
+            self.set(*column, None);
+        }
+        if self.is_main(row)
+            && let Some(to_come) = self.to_come.get_mut(lane)
+        {
+            to_come.pop();
         }
         let taken: Vec<_> = std::iter::once(star).chain(ending).collect();
-        let passing = self.leading();
+        let passing = self.used_columns();
         for parent in self.parents(row) {
-            own.extend(self.lead_to(parent, (row, &taken)));
+            if let Some(joint) = self.lead_to(parent, row, &taken) {
+                own.push(joint);
+            }
         }
-        let below = self.leading();
-        self.left = (!below.contains(&star)).then_some(star);
+        let below = self.used_columns();
+        self.vacated = if below.contains(&star) {
+            None
+        } else {
+            Some(star)
+        };
         Marks {
             star,
             own,
@@ -215,11 +223,7 @@ impl<'a> Layout<'a> {
 
     /// Makes sure that a line leads to this entry, and returns the character where that line meets
     /// the row. Returns `None` in the star's own column, which is the first of the taken ones.
-    fn lead_to(
-        &mut self,
-        parent: usize,
-        (row, taken): (usize, &[Column]),
-    ) -> Option<(Column, char)> {
+    fn lead_to(&mut self, parent: usize, row: usize, taken: &[Column]) -> Option<(Column, char)> {
         let (lane, star) = (self.lane(parent)?, *taken.first()?);
         let is_next = self.to_come.get(lane).and_then(|to_come| to_come.last()) == Some(&parent);
         let line_is_free = self
@@ -231,7 +235,7 @@ impl<'a> Layout<'a> {
             .is_none();
         let known = self.leading_to(parent);
         if lane == star.0 {
-            let star_is_free = self.leading().iter().all(|column| *column != star);
+            let star_is_free = !self.used_columns().contains(&star);
             let goes_on = star_is_free && (known.is_empty() || (self.is_main(row) && is_next));
             if goes_on {
                 self.set(star, Some(parent));
@@ -252,7 +256,7 @@ impl<'a> Layout<'a> {
     }
 
     /// The columns that are in use.
-    fn leading(&self) -> BTreeSet<Column> {
+    fn used_columns(&self) -> BTreeSet<Column> {
         let columns = self.columns.iter().enumerate().flat_map(|(lane, columns)| {
             let leading = columns
                 .iter()

@@ -17,10 +17,10 @@ use graph::Node;
 const WIDTH: usize = 80;
 
 /// The smallest width of a text beside the graph, in columns.
-const LEAST: usize = 30;
+const MIN_TEXT_WIDTH: usize = 30;
 
-/// The number of lines for one entry beside the graph.
-const LINES: usize = 4;
+/// The largest number of lines for one entry beside the graph.
+const MAX_LINES: usize = 4;
 
 /// List entries, newest first. With --graph, draw which entries cite which.
 ///
@@ -112,8 +112,9 @@ fn with_graph(entries: &[EntryView]) -> Vec<Text> {
     let mut lines = Vec::new();
     for (entry, row) in entries.iter().zip(rows) {
         let id = entry.id.short();
+        // One space comes before the id, and two after it.
         let taken = row.first.chars().count() + id.len() + 3;
-        let room = WIDTH.saturating_sub(taken).max(LEAST);
+        let room = WIDTH.saturating_sub(taken).max(MIN_TEXT_WIDTH);
         let said = texts::entry::summary(entry);
         let text = format!("{} {}: {said}", entry.member, entry.seq);
         for (number, said) in wrap(&text, room).into_iter().enumerate() {
@@ -180,12 +181,11 @@ fn wrap(text: &str, width: usize) -> Vec<String> {
                 .collect();
         }
     }
-    if lines.len() > LINES {
-        lines.truncate(LINES);
-        lines
-            .last_mut()
-            .into_iter()
-            .for_each(|last| last.push_str(" …"));
+    if lines.len() > MAX_LINES {
+        lines.truncate(MAX_LINES);
+        if let Some(last) = lines.last_mut() {
+            last.push_str(" …");
+        }
     }
     lines
 }

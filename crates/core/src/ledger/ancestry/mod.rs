@@ -141,12 +141,18 @@ impl AncestryStore {
     }
 
     fn total_below(&self, node: u32, level: u8) -> u64 {
-        let branches = self.node(node).into_iter().flatten();
-        let counts = branches.filter(|branch| **branch != 0).map(|branch| {
-            let lower = level.checked_sub(1);
-            lower.map_or(u64::from(*branch), |lower| self.total_below(*branch, lower))
-        });
-        counts.sum()
+        let Some(branches) = self.node(node) else {
+            return 0;
+        };
+        let mut total = 0;
+        for &branch in branches {
+            if level == 0 {
+                total += u64::from(branch);
+            } else if branch != 0 {
+                total += self.total_below(branch, level - 1);
+            }
+        }
+        total
     }
 
     /// Returns whether a table knows one of the marks that `wanted` accepts. The marks are sorted.
@@ -293,8 +299,9 @@ impl AncestryStore {
     /// Returns the number of a node with these branches. Adds the node if it is new.
     fn add(&mut self, node: Node) -> u32 {
         let hash = self.hashing.hash_one(node);
-        let known = self.numbers.get(&hash).copied();
-        if let Some(number) = known.filter(|number| self.node(*number) == Some(&node)) {
+        if let Some(&number) = self.numbers.get(&hash)
+            && self.node(number) == Some(&node)
+        {
             return number;
         }
         self.nodes.push(node);

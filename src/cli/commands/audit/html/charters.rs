@@ -10,7 +10,7 @@ use crate::charter::MemberName;
 use crate::client::views::audit::report::{CharterMember, CharterPeriod, Report};
 use crate::wording::kind_name;
 
-/// A member, and the charters in a row that list it with the same properties.
+/// A member, and the consecutive charters that list it with the same properties.
 #[derive(Debug, PartialEq, Eq)]
 struct Tenure<'a> {
     name: &'a MemberName,

@@ -60,7 +60,7 @@ fn row(exception: &Exception, index: &Index<'_>) -> Markup {
     }
 }
 
-/// The decisions that were drawn by lot.
+/// The decisions that were sampled at random.
 pub fn sample(report: &Report, index: &Index<'_>) -> Markup {
     html! {
         @if let Some(sample) = &report.sample {

@@ -12,8 +12,8 @@ use crate::quote;
 pub struct Index<'a> {
     decisions: BTreeMap<EntryId, &'a DecisionRow>,
     charters: BTreeMap<EntryId, usize>,
-    /// Questions that find at least half of the decisions. They describe the team, and no single
-    /// decision stands out by them.
+    /// Audit questions that flag at least half of the decisions. They describe the team's habits,
+    /// so they do not make a single decision unusual.
     common: BTreeSet<Question>,
 }
 

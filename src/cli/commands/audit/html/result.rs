@@ -8,7 +8,7 @@ use crate::cli::commands::audit::text::counts_by_subject;
 use crate::cli::commands::verify;
 use crate::client::views::audit::report::{Population, Report};
 
-/// One side of the whole ledger and its refs.
+/// A property of the ledger or its refs, which the page shows as OK or FINDING.
 struct Aspect {
     /// Whether it is as it should be.
     is_good: bool,

@@ -22,11 +22,11 @@ const YEAR: u64 = 365 * DAY;
 const COLUMNS: u64 = 100;
 /// How many subjects have a track of their own. All others share one.
 const TRACKS: usize = 10;
-/// The height of the marks of one track, if they lie on each other.
+/// The largest height of a stack of marks.
 const TRACK_HEIGHT: f64 = 60.0;
 /// The largest height of a mark.
 const MARK_HEIGHT: f64 = 14.0;
-/// The smallest height of a mark that people can hit. Lower ones of the same form are drawn as one
+/// The smallest height of a mark that people can click. Thinner marks of the same shape become one
 /// bar, which also keeps the page small.
 const LEAST_HEIGHT: f64 = 4.0;
 /// The height of a track's name.
@@ -121,7 +121,7 @@ impl<'a> Track<'a> {
     }
 }
 
-/// What a mark looks like. Decisions that stand out lie on the others.
+/// What a mark looks like. Decisions that stand out are stacked on top.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Shape {
     Plain,
@@ -213,7 +213,7 @@ pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
     }
 }
 
-/// A track: marks of the same time lie on each other.
+/// Draws a track. Marks in the same column are stacked.
 fn track_drawing(track: &Track<'_>, index: &Index<'_>, axis: Axis, changes: &[u64]) -> Markup {
     let columns = track.columns(axis);
     let tallest = columns.values().map(Vec::len).max().unwrap_or(1) as f64;
@@ -245,7 +245,7 @@ struct Mark<T> {
     top: f64,
 }
 
-/// Lays the decisions of one time on each other, from the bottom up. Each takes `step` pixels.
+/// Stacks the decisions of one column, from the bottom up. Each takes `step` pixels.
 fn pile<T: Copy>(mut decisions: Vec<(Shape, T)>, bottom: f64, step: f64) -> Vec<Mark<T>> {
     decisions.sort_by_key(|(shape, _)| *shape);
     let mut top = bottom;
