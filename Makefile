@@ -18,7 +18,7 @@ zshdir = $(PREFIX)/share/zsh/site-functions
 fishdir = $(PREFIX)/share/fish/vendor_completions.d
 
 all:
-	$(CARGO) build --release --locked
+	$(CARGO) build --release --locked -p git-quorum
 
 install: all
 	mkdir -p "$(DESTDIR)$(bindir)" "$(DESTDIR)$(bashdir)" "$(DESTDIR)$(zshdir)" "$(DESTDIR)$(fishdir)"

@@ -18,6 +18,8 @@ mod landing_account;
 mod lanes;
 mod last_word;
 mod lost;
+#[cfg(feature = "mcp")]
+mod mcp;
 mod merged_lines;
 mod names;
 mod questions;

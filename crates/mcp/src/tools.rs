@@ -1,0 +1,174 @@
+//! The tools, one row each. Tools and parameters have the names of their commands and options, so
+//! a caller can follow the command at the end of an answer.
+//!
+//! No parameter names a member, a key, a remote, a file outside Git, or a command to run.
+
+use rmcp::model::ToolAnnotations;
+
+use crate::arguments::Kind::{Choice, Flag, Operand, Seconds, Text, Texts};
+use crate::arguments::{self, Parameter, optional, required};
+
+pub struct Tool {
+    pub name: &'static str,
+    description: &'static str,
+    is_read_only: bool,
+    /// Operands are in the order of the command line. Only the last of them may be optional.
+    pub parameters: &'static [Parameter],
+}
+
+impl Tool {
+    /// Returns the tool as `tools/list` shows it.
+    pub fn listed(&self) -> rmcp::model::Tool {
+        rmcp::model::Tool::new(
+            self.name,
+            self.description,
+            arguments::schema(self.parameters),
+        )
+        .with_annotations(ToolAnnotations::new().read_only(self.is_read_only))
+    }
+}
+
+const ID: Parameter = required("id", Operand, "The proposal's id, or its first digits");
+const EVIDENCE: Parameter = optional("evidence", Texts, "Commands that you ran, links, digests");
+
+pub const TOOLS: &[Tool] = &[
+    Tool {
+        name: "next",
+        description: "List what needs your judgement. With wait: fetch, vote and land until \
+                      something does. Without wait: only read this clone.",
+        is_read_only: false,
+        parameters: &[
+            optional("wait", Flag, "Usually true"),
+            optional("since", Text, "With wait: --since of the last answer"),
+            optional("timeout", Seconds, "With wait: seconds to wait at most"),
+            optional("all", Flag, "List everything"),
+        ],
+    },
+    Tool {
+        name: "status",
+        description: "Show the open proposals, and who owes what.",
+        is_read_only: true,
+        parameters: &[
+            optional("id", Operand, "Only this proposal"),
+            optional("mine", Flag, "Only your own proposals"),
+        ],
+    },
+    Tool {
+        name: "show",
+        description: "Show a proposal's files, description, reviews and comments.",
+        is_read_only: true,
+        parameters: &[
+            ID,
+            optional(
+                "since",
+                Text,
+                "The id of an earlier proposal to compare with",
+            ),
+            optional("full", Flag, "Do not cut texts"),
+        ],
+    },
+    Tool {
+        name: "diff",
+        description: "Show a proposal's patch.",
+        is_read_only: true,
+        parameters: &[
+            ID,
+            optional("path", Operand, "Only this file or folder"),
+            optional("full", Flag, "Show more of a long patch"),
+        ],
+    },
+    Tool {
+        name: "propose",
+        description: "Propose a commit for the protected branch, and approve it. Commit first.",
+        is_read_only: false,
+        parameters: &[
+            optional("title", Text, "One line. Required without replaces"),
+            optional("description", Text, "What reviewers should know"),
+            optional("commit", Operand, "Default: HEAD"),
+            optional("onto", Text, "The protected ref, if there are several"),
+            optional("merge", Flag, "Merge that ref into the commit first"),
+            optional(
+                "replaces",
+                Text,
+                "The id of your proposal that this revises",
+            ),
+            optional(
+                "because",
+                Texts,
+                "Questions whose decided answers it rests on",
+            ),
+        ],
+    },
+    Tool {
+        name: "review",
+        description: "Sign your verdict on a proposal or an answer. Read show and diff first.",
+        is_read_only: false,
+        parameters: &[
+            ID,
+            required(
+                "verdict",
+                Choice(&["approve", "reject", "abstain"]),
+                "Your judgement",
+            ),
+            required("message", Text, "What you checked, or what to mend"),
+            EVIDENCE,
+            optional("seen", Text, "For a charter: the digest of its changes"),
+        ],
+    },
+    Tool {
+        name: "comment",
+        description: "Ask or reply about a proposal, without a verdict.",
+        is_read_only: false,
+        parameters: &[ID, required("message", Text, "The comment")],
+    },
+    Tool {
+        name: "check",
+        description: "Sign the result of a check. Without result, run the charter's command \
+                      first. That runs proposed code with your rights, so read diff before.",
+        is_read_only: false,
+        parameters: &[
+            ID,
+            required("name", Text, "The check's name in the charter"),
+            optional(
+                "result",
+                Choice(&["pass", "fail"]),
+                "If you ran it yourself",
+            ),
+            optional("message", Text, "What happened"),
+            EVIDENCE,
+        ],
+    },
+    Tool {
+        name: "withdraw",
+        description: "Withdraw a proposal or a question of yours.",
+        is_read_only: false,
+        parameters: &[ID],
+    },
+    Tool {
+        name: "questions",
+        description: "Show what was asked and decided.",
+        is_read_only: true,
+        parameters: &[optional("question", Operand, "One question's short name")],
+    },
+    Tool {
+        name: "ask",
+        description: "Ask the members a question, before anybody builds on a guess.",
+        is_read_only: false,
+        parameters: &[
+            required("question", Operand, "A short name: a to z, digits, hyphens"),
+            required("message", Text, "The question, in one line"),
+            optional("description", Text, "The background"),
+            optional("option", Texts, "Answers to choose from"),
+        ],
+    },
+    Tool {
+        name: "answer",
+        description: "Propose the answer to a question. Others review it like a change.",
+        is_read_only: false,
+        parameters: &[
+            required("question", Operand, "The question's short name"),
+            required("answer", Operand, "One line"),
+            required("message", Text, "The reasons"),
+        ],
+    },
+];
