@@ -284,7 +284,7 @@ mod other {
 
     impl EchoGuard {
         /// Does nothing.
-        pub fn new() -> Self {
+        pub fn start() -> Self {
             Self(())
         }
     }

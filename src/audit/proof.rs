@@ -58,7 +58,7 @@ pub enum ProofError {
     Extra(Oid),
     /// The ledger decided to use a format version that this program does not know.
     #[error(
-        "the ledger has moved on to format version {0}: this git-quorum knows version 1 and gives no verdict"
+        "the ledger has moved on to format version {0}: this git-quorum cannot read it, and gives no verdict"
     )]
     UpgradeNeeded(u64),
     /// The entries convict nobody.

@@ -59,7 +59,7 @@ impl Role {
     pub fn of_state(state: &str) -> Role {
         match state {
             "decided" | "landed" | "contained" => Role::Good,
-            "open" | "approved" => Role::Pending,
+            "open" | "approved" | "queued" => Role::Pending,
             _ => Role::Bad,
         }
     }

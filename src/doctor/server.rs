@@ -15,6 +15,7 @@ use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
 use crate::id::{EntryId, Oid};
 use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LaneRef;
+use crate::quote::shell_word;
 use crate::repo::{Repo, RepoError, is_executable};
 use crate::store::{Loaded, Trust, load};
 
@@ -363,7 +364,7 @@ impl ServerTests<'_> {
             missing: "symbolic refs are at guarded names",
         };
         let first = names.first().map_or("", String::as_str);
-        let mend = format!("git symbolic-ref --delete {first}");
+        let mend = format!("git symbolic-ref --delete {}", shell_word(first));
         findings.expect_none("own-refs", Weight::Needed, &names, wording, &mend);
         Ok(())
     }

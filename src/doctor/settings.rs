@@ -205,7 +205,7 @@ pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
         if let Ok(metadata) = path.metadata()
             && metadata.permissions().mode() & 0o002 != 0
         {
-            found.push(path.display().to_string());
+            found.push(crate::quote::shell_path(path));
         }
     }
     let missing = format!("everybody on this machine can write {}", found.join(", "));

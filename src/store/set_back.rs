@@ -39,9 +39,11 @@ pub(super) fn keep_set_back(
     shown: &Shown<'_>,
 ) -> Result<Vec<SetBack>, RefError> {
     let refs = &loaded.refs;
+    let of_remote = refs.incoming_prefix(remote);
     let kept: BTreeMap<EntryId, Oid> = shown
         .before
         .iter()
+        .filter(|(name, _)| name.starts_with(&of_remote))
         .filter_map(|(name, oid)| Some((refs.read_landed(name)?, *oid)))
         .collect();
     let mut set_back = Vec::new();

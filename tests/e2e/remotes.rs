@@ -333,3 +333,25 @@ fn remote_tracking_branches_follow_as_git_fetch_would_move_them() {
         assert_eq!(seat.git(&["for-each-ref", "refs/remotes/*/other"]), "");
     }
 }
+
+#[test]
+fn a_ref_that_one_remote_set_back_does_not_disturb_another_remote() {
+    let team = Team::with_seats(&FOUR, 3);
+    let alice = &team.seats[0];
+    let before = team.world.git(&team.server, &["rev-parse", "main"]);
+    alice.ok(&["land", &team.decide("one")]);
+    alice.sync();
+    let mirror = copy(&team, &team.server, "mirror.git");
+    alice.git(&["remote", "add", "mirror", mirror.to_str().unwrap()]);
+    team.world
+        .git(&team.server, &["update-ref", "refs/heads/main", &before]);
+    alice.run(&["sync"]);
+    let is_set_back = |remote| {
+        kept(alice, remote)
+            .iter()
+            .any(|name| name.contains("/landed/"))
+    };
+    assert!(is_set_back("origin"));
+    alice.ok(&["sync", "--remote", "mirror"]);
+    assert!(is_set_back("origin") && !is_set_back("mirror"));
+}

@@ -1,5 +1,6 @@
 //! Tests that nobody supports a proposal by mistake that its author has given up.
 
+use git_quorum::ledger::{RefProposal, Withdraw};
 use serde_json::json;
 
 use crate::e2e::checks::reports;
@@ -121,4 +122,29 @@ fn a_check_signs_nothing_if_the_proposal_is_withdrawn_before_it_or_while_it_runs
     assert_eq!(reports(&team, &proposal), 0);
     robot.ok(&[&check[..], &["--anyway", "--", "true"]].concat());
     assert_eq!(reports(&team, &proposal), 1);
+}
+
+#[test]
+fn a_renewal_that_withdraws_itself_is_not_its_own_successor() {
+    let team = Team::with_seats(&FOUR, 3);
+    let (world, server) = (&team.world, &team.server);
+    let lost = team.seats[1].propose("lost");
+    // Nothing renews a withdrawn proposal, so the forged renewal is the only one.
+    team.seats[1].ok(&["withdraw", &lost]);
+    let base = team.decide("won").parse().unwrap();
+    let proposal = lost.parse().unwrap();
+    let tally = world.load(server).tally;
+    let renewal = RefProposal {
+        base,
+        from: tally.ref_change(base).unwrap().to,
+        renews: Some(proposal),
+        ..tally.ref_change(proposal).unwrap().clone()
+    };
+    let parents = ["bob", "alice", "carol"].map(|name| world.tip(server, name));
+    let said = vec![renewal.into(), Withdraw { proposal }.into()];
+    let (forged, oid) = world.forge(server, "bob", &parents, said);
+    team.place("bob", oid);
+    assert!(world.load(server).tally.proposal(forged).is_some());
+    let refused = team.seats[2].no(6, "WITHDRAWN", &["approve", &lost]);
+    assert!(refused["data"]["replaced_by"].is_null(), "{refused}");
 }

@@ -169,7 +169,7 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
         return Err(not_decided(participant, id)?);
     }
     let Some(change) = tally.ref_change(id) else {
-        let message = "A charter needs no landing: it is in force as soon as it is decided.";
+        let message = "A charter or answer needs no landing: it is in force once it is decided.";
         return Err(Error::new(Code::NothingToLand, message));
     };
     let name = &change.name;

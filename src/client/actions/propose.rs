@@ -230,7 +230,7 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
         );
     }
     let change = tally.ref_change(id).cloned().ok_or_else(|| {
-        let message = format!("Proposal {short} changes the charter, which no commit replaces.");
+        let message = format!("Proposal {short} changes no ref, so no commit replaces it.");
         Error::new(Code::BadInput, message).next(NextStep::Withdraw(id))
     })?;
     Ok(Replaced {

@@ -169,7 +169,7 @@ fn beyond_merge(
 /// What a proposal asks of a ref, if its commits are here.
 fn change(session: &Session, id: EntryId) -> Result<&RefProposal> {
     let change = session.loaded.tally.ref_change(id).ok_or_else(|| {
-        let message = format!("Proposal {} changes the charter, not files.", id.short());
+        let message = format!("Proposal {} changes no files.", id.short());
         Error::new(Code::BadInput, message).next(NextStep::Show(id))
     })?;
     let objects = session.loaded.objects();

@@ -19,14 +19,15 @@ impl Session {
             let mut later = tally.proposals_by(&old.proposer, seq + 1);
             let replaces = later.find(|new| {
                 let replaced = self.replaced_by(new);
-                replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
+                tally.first_version(new.id) == new.id
+                    && replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
             });
-            // Each step leads to a later entry, so this ends.
+            // A renewal replaces nothing. So each step leads to a later entry, and this ends.
             let Some(new) = replaces else {
                 return latest;
             };
             latest = Some(tally.current_version(new.id));
-            old = tally.proposal(tally.first_version(new.id))?;
+            old = new;
         }
     }
 }
