@@ -122,7 +122,8 @@ fn write_new(path: &Path, mode: u32, content: &[u8]) -> Result<(), SignerError> 
     }
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod tests {
     use super::super::testing::{files_in, mode};
     use super::super::{PassphraseSource, Signer, read_public};

@@ -12,9 +12,11 @@ mod nonce;
 mod passphrase;
 mod private_fs;
 pub mod state;
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod stock_tests;
-#[cfg(all(test, unix))]
+#[cfg(test)]
+#[cfg(unix)]
 mod testing;
 
 use std::fmt;

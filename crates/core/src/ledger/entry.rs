@@ -57,7 +57,7 @@ pub struct GenesisPayload {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "lowercase")]
 pub(super) enum Body {
-    Genesis(GenesisPayload),
+    Genesis(Box<GenesisPayload>),
     Entry(Payload),
 }
 
@@ -126,7 +126,7 @@ pub fn encode_genesis(
     format: ObjectFormat,
     time: u64,
 ) -> Result<Unsigned, Reject> {
-    build(&Body::Genesis(payload.clone()), format, &[], time)
+    build(&Body::Genesis(Box::new(payload.clone())), format, &[], time)
 }
 
 fn build(
