@@ -116,7 +116,7 @@ fn main() -> Result<()> {
 /// A history that needs no download: part of this project's own sources, written bit by bit.
 pub fn own_sources() -> Releases {
     Releases::Growing {
-        folder: Path::new(env!("CARGO_MANIFEST_DIR")).join("src/ledger/statement"),
+        folder: Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/core/src/ledger/statement"),
         count: 8,
     }
 }
