@@ -119,9 +119,9 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
         let conflicts = match paths {
             Ok(all) => {
                 let paths = all.without_edits_merged_by(session.charter()?.1.workflow());
-                let conflicts = conflicts(session, &paths, &before);
+                let found = conflicts(session, &paths, &before);
                 before.push((proposal.id, paths));
-                Some(conflicts)
+                Some(found)
             }
             Err(RepoError::Missing(_)) => None,
             Err(error) => return Err(error.into()),
