@@ -186,7 +186,11 @@ const BROKEN_RULES: [(&str, &str); 34] = [
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
     let python = python();
-    let whole = std::fs::read_to_string(VERIFIER).unwrap();
+    // One vector that notices a missing rule is enough, so each run ends at its first difference.
+    let report = r#"print(f"{path}: {difference}")"#;
+    let whole = std::fs::read_to_string(VERIFIER)
+        .unwrap()
+        .replace(report, &format!("{report}; break"));
     let folder = TempDir::new().unwrap();
     let verifier = folder.path().join("verify.py");
     let vectors = Path::new(VECTORS);
