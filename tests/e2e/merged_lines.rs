@@ -273,6 +273,21 @@ fn a_change_that_must_now_cite_an_answer_goes_back_to_its_author() {
     assert!(refused.to_string().contains("--because"), "{refused}");
 }
 
+#[test]
+fn a_change_on_top_of_the_winner_is_not_said_to_conflict() {
+    let day = Day::new(&[]);
+    let [alice, _, carol] = day.seats();
+    let winner = propose(&alice, &[(1, "first"), (5, "below")]);
+    alice.commit(FILE, &text(&[(1, "first"), (5, "below"), (9, "above")]));
+    alice.ok(&["propose", "-m", "On top"]);
+    carol.approve(&winner);
+    day.pass(&winner);
+    alice.sync();
+    let said = alice.run(&["next"]).out;
+    assert!(said.contains(r#"propose "On top" again"#), "{said}");
+    assert!(!said.contains("conflicts"), "{said}");
+}
+
 /// With three members f is 0, so one prevote is "more than f".
 #[test]
 fn one_lying_prevote_gets_a_forged_merge_no_honest_vote() {

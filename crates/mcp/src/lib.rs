@@ -21,7 +21,7 @@ use program::Program;
 use server::Server;
 
 const USAGE: &str = "\
-Offer git quorum to an MCP client, over standard input and output
+Offer git-quorum to an MCP client, over standard input and output
 
 Usage: git-quorum-mcp [-C DIR]
 

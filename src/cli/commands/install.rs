@@ -97,7 +97,7 @@ fn parse_forge(name: &str) -> Result<Forge, String> {
     Forge::named(&name.to_lowercase()).ok_or_else(|| {
         let names: Vec<_> = Forge::ALL.iter().map(|forge| forge.name()).collect();
         format!(
-            "the gate runs on {}; other hosts need a landing account (git quorum watch --land)",
+            "the gate runs on {}; other hosts need a landing account: git quorum watch --land",
             names.join(", ")
         )
     })

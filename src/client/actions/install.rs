@@ -228,7 +228,7 @@ impl From<InstallError> for Error {
             ),
             InstallError::Unfounded => (
                 Code::NoLedger,
-                Some(advice("create and push it in a clone: git quorum init")),
+                Some(advice("create and push it in a clone: git quorum init -h")),
             ),
             InstallError::Repo(_) => (Code::Git, None),
         };

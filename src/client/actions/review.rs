@@ -176,7 +176,7 @@ pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
         .map(|won| tally.first_version(*won));
     let by = winner.map_or("another proposal".to_owned(), |id| id.short());
     let message = format!(
-        "{by} was decided for the same slot, so an approval of {} has no effect.",
+        "{by} was decided first. Approving or checking this version of {} has no effect.",
         tally.first_version(id).short()
     );
     Err(Error::new(Code::Superseded, message).next(NextStep::Status(winner.unwrap_or(id))))

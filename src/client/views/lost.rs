@@ -201,12 +201,31 @@ impl Session {
         let views = lost.map(|(proposal, state)| self.lost_proposal(proposal, state));
         let mut found = Bounded::first(views.collect(), limit);
         for lost in &mut found.shown {
-            lost.conflicting_lines = self.conflicting_lines(lost.id);
+            if !self.builds_on_last_decision(lost) {
+                lost.conflicting_lines = self.conflicting_lines(lost.id);
+            }
         }
         for lost in found.shown.iter_mut().take(MERGES_TRIED) {
             self.find_conflicts(lost, &standing);
         }
         Ok(found)
+    }
+
+    /// Whether the author built on a change that was decided later. Then the proposal has the lines
+    /// of that change too, but there is nothing to resolve.
+    fn builds_on_last_decision(&self, lost: &LostProposal) -> bool {
+        let tally = &self.loaded.tally;
+        if let Some(slot) = tally.next_slot(&lost.subject)
+            && let Some(decided) = tally.ref_change(slot.base).and_then(|change| change.to)
+            && let Some(proposed) = tally.ref_change(lost.id).and_then(|change| change.to)
+        {
+            return self
+                .loaded
+                .objects()
+                .is_ancestor(decided, proposed)
+                .unwrap_or(false);
+        }
+        false
     }
 
     fn conflicting_lines(&self, id: EntryId) -> Option<Bounded<ConflictingLines>> {

@@ -243,7 +243,7 @@ impl Session {
             if let Some(name) = &check.name {
                 let mut failures = proposal.failures.iter();
                 let has_failed = failures.any(|failed| failed.check == *name);
-                let result = if has_failed { "failed" } else { "not passed" };
+                let result = if has_failed { "failed" } else { "pending" };
                 reasons.push(format!("{name} {result}"));
             }
         }

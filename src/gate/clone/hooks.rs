@@ -165,7 +165,7 @@ fn for_a_clone(scene: &Scene<'_>, refusal: Refusal, name: &str, new: Option<Oid>
         }
         (RefusalCode::NoProposal, Some(commit)) => with_help(
             refusal,
-            "keep the commit on a branch and propose it; if it is decided, git quorum sync brings the votes",
+            "keep the commit on a branch and propose it; if it is decided, run git quorum sync",
         )
         // The refused commit is on no branch yet.
         .then(format!(
