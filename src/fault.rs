@@ -1,6 +1,6 @@
 //! Fault points: places between two writes where a test can make the process die, fail or wait.
 //!
-//! Only debug builds contain fault points. Knows nothing of what is written there.
+//! Only debug builds contain fault points. This module does not know what its callers write.
 //!
 //! The variable `GIT_QUORUM_FAULT` selects what happens, in one of these forms:
 //!
@@ -17,7 +17,7 @@
 
 use std::io;
 
-/// Marks a place where only the process itself can fail.
+/// Marks a place where a test can kill or pause the process. To inject an error, use [`check`].
 #[inline(always)]
 pub fn point(name: &'static str) {
     #[cfg(debug_assertions)]

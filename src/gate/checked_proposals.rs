@@ -14,7 +14,8 @@ use crate::id::EntryId;
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct CheckedProposals {
     findings: BTreeMap<EntryId, Result<(), String>>,
-    /// The proposals that failed when the merges of the push had exceeded its budget.
+    /// The proposals whose comparison failed while the push was over budget: it needed more files
+    /// merged than the gate allows for one push. Each also has an error in `findings`.
     over_budget: BTreeSet<EntryId>,
 }
 

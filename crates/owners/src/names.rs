@@ -17,7 +17,7 @@ impl Names {
         let base = plain(text);
         let mut number = 1_usize;
         loop {
-            // Some names belong to devices on Windows. A number makes them valid.
+            // Parsing refuses the device names of Windows, such as `con`. `con-2` is valid.
             if let Ok(name) = numbered(&base, number).parse::<MemberName>()
                 && self.0.insert(name.clone())
             {

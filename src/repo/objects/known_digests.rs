@@ -12,8 +12,8 @@ use crate::repo::{Objects, Repo};
 impl Objects {
     /// Makes this object database use the digests that were remembered, and remember new ones.
     ///
-    /// The digests are looked up by Git's ids, which are SHA-1 in most repositories. So a full
-    /// verification must not call this.
+    /// The digests are looked up by Git's ids, which are SHA-1 in most repositories. A blob with a
+    /// colliding id would get another blob's digest, so a full verification must not call this.
     pub fn remember_digests(&mut self) {
         self.remembers_digests = true;
     }
@@ -35,6 +35,7 @@ impl Repo {
         let new = format!("{blob} {digest}");
         let lines = known.lines().chain([new.as_str()]);
         let text: String = lines.map(|line| format!("{line}\n")).collect();
+        // `sharing` gives the file the permissions that the repository is configured for.
         if let Ok(sharing) = self.sharing() {
             let _ = sharing.write(&path, text.as_bytes());
         }

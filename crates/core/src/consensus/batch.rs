@@ -35,8 +35,8 @@ impl Tally {
         self.first_version(decided) == first || self.parts(decided).binary_search(&first).is_ok()
     }
 
-    /// Returns the proposals that a batch in this slot can carry, as far as the rules and the last
-    /// words of members say, sorted. Does not look at objects.
+    /// Returns the proposals that a batch in this slot can carry, sorted. Approvals that were taken
+    /// back do not count. Does not look at objects.
     pub fn candidates_for_batch(&self, slot: &Slot) -> Vec<EntryId> {
         let Some(node) = self.dag.charter(self.charter_in_force()) else {
             return Vec::new();
@@ -76,9 +76,10 @@ impl Tally {
     /// Returns whether a member must not vote for a proposal of its own accord. `unsound` are the
     /// renewals and batches that do not match their objects, as far as the member can tell.
     ///
-    /// A proposal is doubtful if approvals were taken back, and too few stand. Nothing but a prevote
-    /// quorum ends this doubt. Missing objects are another matter. If more than f others have
-    /// prevoted the proposal, one of them is honest, and has looked.
+    /// A proposal with a prevote quorum is never doubtful. Any other is doubtful if:
+    /// - it is unknown or not backed, or
+    /// - it is in `unsound`, and at most f others have prevoted it. If more have, one of them is
+    ///   honest and has looked at the objects, which this member may only be missing.
     pub fn is_doubtful(
         &self,
         id: EntryId,
@@ -91,6 +92,7 @@ impl Tally {
         if self.is_past_doubt(proposal) {
             return false;
         }
+        // A test can switch off the rule that a proposal must be backed.
         let is_backed = self.is_backed(proposal) || Mutation::StandingApprovals.is_active();
         !is_backed || (unsound.contains(&id) && !self.others_have_looked(proposal, member))
     }
@@ -120,8 +122,8 @@ impl Tally {
         voters.len() > node.charter.threshold().f
     }
 
-    /// Returns whether a member would vote for one of the proposals in a slot. Others must wait
-    /// then, because several accepted proposals split the votes.
+    /// Returns whether a member would vote for one of the proposals in a slot. Other proposals must
+    /// wait then, because several accepted proposals split the votes.
     pub fn is_under_vote(
         &self,
         slot: &Slot,
@@ -149,7 +151,7 @@ impl Tally {
     /// Returns how many members may make a batch in this slot before a member does. Returns `None`
     /// if the member does not vote, or has made a batch there.
     ///
-    /// Those that decided the base come first, because they were here a moment ago.
+    /// Members that precommitted the base come first, because they are likely to be active still.
     pub fn turn_for_batch(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
         if self.batches_by(slot, member).next().is_some() {
             return None;
@@ -164,7 +166,7 @@ impl Tally {
     }
 
     /// Checks what a batch needs beyond other proposals. `slot` and `root` are those of the batch,
-    /// and its base is checked.
+    /// and the caller has already checked its base.
     pub(super) fn check_batch(
         &self,
         batch: &RefProposal,

@@ -39,6 +39,7 @@ pub struct RefProgress {
 impl RefProgress {
     /// Returns whether the ref is at the decision `proposal` or at a later one.
     pub fn has_landed(&self, proposal: &Proposal) -> bool {
+        // A proposal's height is the number of decisions before its slot.
         // Root and height identify a landed decision. Two decisions can only share both if the
         // chain forks at a slot with two decisions, and the chain ends before such a slot.
         proposal.root == self.root && proposal.height < self.landed
@@ -46,8 +47,9 @@ impl RefProgress {
 }
 
 impl Tally {
-    /// Compares a ref's value with the chain of its decisions. Reads only decisions that the ref
-    /// does not hold. Returns `None` if the charter in force does not protect the ref.
+    /// Compares a ref's value with the chain of its decisions. Walks back from the latest
+    /// decision, and stops at one that leads to the value. Returns `None` if the charter in force
+    /// does not protect the ref.
     pub fn ref_progress(&self, name: &RefName, value: Option<Oid>) -> Option<RefProgress> {
         let subject = Subject::Ref(name.clone());
         let root = self.root(self.charter_in_force(), &subject)?;
