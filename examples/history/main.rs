@@ -61,7 +61,8 @@ pub fn replay(folder: &Path, releases: &Releases, steps: usize) -> Result<Histor
             continue;
         }
         team.play(number, step, is_forced(number - 1))?;
-        if number.is_multiple_of(count / 3) {
+        // The history ends with a change of files, however many steps it has.
+        if number.is_multiple_of(count / 3) && number < count {
             team.rotate(1 + number * 3 / count % 3, number * 3 / count + 1)?;
         }
     }

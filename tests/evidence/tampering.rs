@@ -107,7 +107,7 @@ const TABLE: &[Tampering] = &[
         what: "a lane is cut",
         act: |scene| {
             let auditor = scene.newcomer();
-            scene.cut("anna", 3);
+            scene.cut(&scene.last_writer(), 3);
             auditor
         },
         command: "compare origin",
@@ -149,10 +149,12 @@ const TABLE: &[Tampering] = &[
         what: "a member's key signs two entries for one place, for two readers",
         act: |scene| {
             let auditor = scene.newcomer();
-            let lane = scene.lane("anna");
-            scene.cut("anna", 1);
+            let member = scene.last_writer();
+            let lane = scene.lane(&member);
+            scene.cut(&member, 1);
             let world = &scene.replayed.world;
-            let (_, other) = world.forge(&scene.server, "anna", &[], vec![]);
+            let before = world.tip(&scene.server, &member);
+            let (_, other) = world.forge(&scene.server, &member, &[before], vec![]);
             scene.set(&lane, &other.to_string());
             auditor
         },
@@ -445,6 +447,13 @@ impl<'a> Scene<'a> {
         let lanes = format!("{}/lane/", self.ledger_refs());
         let names = self.git(&["for-each-ref", "--format=%(refname:lstrip=4)", &lanes]);
         names.lines().map(str::to_owned).collect()
+    }
+
+    /// Returns a member whose last entry no other lane builds on.
+    fn last_writer(&self) -> String {
+        let tally = self.replayed.world.load(&self.server).tally;
+        let last = tally.dag().childless().next().unwrap();
+        tally.dag().entry(last).member.to_string()
     }
 
     /// Takes the last entries from a lane.
