@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::clock::Clock;
 use super::list::{Bounded, SHOWN};
 use super::session::Session;
+use super::time::rfc3339;
 use super::views::proposal::{ProposalState, ProposalView};
 use crate::charter::MemberName;
 use crate::consensus::State;
@@ -41,7 +42,10 @@ pub struct Owed {
     pub kind: OwedKind,
     /// The change that has waited longest.
     pub change_id: EntryId,
-    /// For how many seconds this clone has seen that change wait.
+    /// When this clone first saw that change wait, in RFC 3339 form.
+    pub since: String,
+    /// How many seconds ago that was. JSON leaves it out, so that it changes only with the ledger.
+    #[serde(skip)]
     pub seconds: u64,
     /// How many other changes wait for the same.
     pub others: usize,
@@ -143,6 +147,7 @@ fn by_member(debts: &FirstSeen, now: u64) -> Vec<Owed> {
                 member: debt.member.clone(),
                 kind: debt.kind,
                 change_id: debt.change_id,
+                since: rfc3339(*since),
                 seconds: now.saturating_sub(*since),
                 others: 0,
             }),
