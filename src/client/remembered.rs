@@ -86,6 +86,8 @@ impl Session {
         if charter.workflow().lines.is_empty() {
             return None;
         }
-        Some(self.repo.git_dir().join("quorum").join("merges"))
+        // Another version of the program may find something else.
+        let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
+        Some(self.repo.git_dir().join("quorum").join(name))
     }
 }

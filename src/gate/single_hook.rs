@@ -179,7 +179,9 @@ fn as_push(repo: &Repo, updates: &[&Update]) -> Result<Push, Refusal> {
         }
         let new = match update.new {
             NewValue::Object(oid) => Some(oid),
-            NewValue::Nothing | NewValue::Symbolic => None,
+            NewValue::Nothing => None,
+            // No decision leads to this value, so no protected ref becomes symbolic.
+            NewValue::Symbolic => Some(repo.object_format().zero()),
         };
         let name = update.name.clone();
         moves.push(PushedRef { name, old, new });

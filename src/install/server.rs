@@ -110,6 +110,11 @@ pub fn install_gate(
 ) -> Result<InstalledServer, InstallError> {
     let root = form.into.as_deref().unwrap_or(repo.git_dir());
     let present = SingleHook::find(root);
+    // A folder that `--into` writes replaces the hooks of the repository later.
+    let gates = [present, SingleHook::find(repo.git_dir())];
+    if form.shadow && gates.iter().flatten().any(|gate| !gate.shadow) {
+        return Err(InstallError::OtherGate);
+    }
     let named = form.forge.or(present.and_then(|gate| gate.forge));
     let forge = named.or_else(|| Forge::of(root));
     if forge.is_none() && !form.shadow {
@@ -132,9 +137,7 @@ pub fn install_gate(
         forge,
         shadow: form.shadow,
     };
-    if let Some(old) = present
-        && (old.path(root) != gate.path(root) || (gate.shadow && !old.shadow))
-    {
+    if present.is_some_and(|old| old.path(root) != gate.path(root)) {
         return Err(InstallError::OtherGate);
     }
     let mut changes = Vec::new();

@@ -85,11 +85,19 @@ impl Repo {
         }
         let index = self.git("ls-files").args(["-v", "-z"]).run()?;
         for record in String::from_utf8_lossy(&index.stdout).split('\0') {
+            let Some((tag, path)) = record.split_once(' ') else {
+                continue;
+            };
+            let file = self.work_dir.join(path);
             // H marks an ordinary file. A sparse checkout also marks files, but these are absent.
-            if let Some((tag, path)) = record.split_once(' ')
-                && tag != "H"
-                && (self.work_dir.join(path).exists() || path.contains(char::REPLACEMENT_CHARACTER))
-            {
+            let is_skipped =
+                tag != "H" && (file.exists() || path.contains(char::REPLACEMENT_CHARACTER));
+            // `git status` does not look into a submodule that is not checked out.
+            let is_filled_submodule = !file.is_symlink()
+                && file
+                    .read_dir()
+                    .is_ok_and(|mut files| files.next().is_some());
+            if is_skipped || is_filled_submodule {
                 paths.insert(path.to_owned());
             }
         }

@@ -95,6 +95,15 @@ fn a_worktree_is_deleted_only_after_the_decision_and_no_work_is_lost() {
     );
     bob.git(&["update-index", "--no-assume-unchanged", "hidden"]);
     bob.git(&["stash", "--all"]);
+    let submodule = format!("160000,{on_branch},lib");
+    bob.git(&["update-index", "--add", "--cacheinfo", &submodule]);
+    bob.git(&["commit", "-qm", "Add a submodule"]);
+    let on_branch = bob.git(&["rev-parse", "HEAD"]);
+    fs::create_dir(bob.dir.join("lib")).unwrap();
+    fs::write(bob.dir.join("lib/notes"), "unsaved").unwrap();
+    let refused = app.no(6, "UNSAVED_WORK", &REMOVE);
+    assert_eq!(refused["data"]["unsaved"]["shown"], json!(["lib"]));
+    fs::remove_file(bob.dir.join("lib/notes")).unwrap();
     bob.no(2, "USAGE", &REMOVE);
     assert!(key.exists());
 

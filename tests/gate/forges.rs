@@ -116,6 +116,26 @@ fn the_forge_can_pack_main_but_not_delete_or_move_it() {
     }
 }
 
+/// Git tells this hook about symbolic refs from version 2.46 on.
+#[test]
+fn the_forge_cannot_make_a_free_protected_name_symbolic() {
+    let mut site = Site::without_gate(protecting(&[MAIN]));
+    site.accepted(&[&site.genesis()]);
+    site.hook("pre-receive", GITEA);
+    site.hook("pre-receive.d/gitea", "#!/bin/sh\n");
+    on_server(&site, 0, "install --server");
+    let zero = site.lab.tally.dag().format().zero();
+    for (name, status) in [(MAIN, 1), ("refs/heads/alias", 0)] {
+        let hook = format!(
+            "echo {zero} ref:refs/heads/topic {name} | hooks/reference-transaction prepared"
+        );
+        site.shell(
+            &site.server(),
+            &format!("status=0; {hook} || status=1; test $status = {status}"),
+        );
+    }
+}
+
 #[test]
 fn a_forge_that_lost_the_ledger_takes_nothing_but_its_genesis() {
     let (mut site, first) = gated_gitea();
@@ -156,6 +176,11 @@ fn the_hook_for_gitlab_can_be_written_elsewhere_and_travel_in_a_tar() {
     site.shell(
         &site.server(),
         "tar -C ../out -cf - custom_hooks | tar -xf -",
+    );
+    on_server(
+        &site,
+        2,
+        "install --server --forge gitlab --shadow --into ../shadow",
     );
     site.refused(&[&format!(":{MAIN}")], &["NO_PROPOSAL"]);
 }
