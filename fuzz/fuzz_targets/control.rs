@@ -12,7 +12,9 @@ use git_quorum::gate::pkt_line::{Packet, read};
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     let mut input = input;
-    let (Ok(Packet::Line(line)), Ok(Packet::Flush)) = (read(&mut input), read(&mut input)) else {
+    // One packet only. Coverage does not lead from a whole packet to a second one, so a search for two
+    // would depend on luck.
+    let Ok(Packet::Line(line)) = read(&mut input) else {
         return;
     };
     match line.as_slice() {
