@@ -97,8 +97,9 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
     Ok(found)
 }
 
-/// Returns refs of remotes that Git fetched after the lanes. Nobody made these values in this
-/// clone. An ancestor of the value that the remote showed was fetched earlier, and is left out.
+/// Returns refs of remotes that Git fetched after the lanes. These values come from the remote, and
+/// not from local work. An ancestor of the value that the remote showed was fetched earlier, and is
+/// left out.
 fn fetched_since(
     loaded: &Loaded,
     known: &[ProtectedValue],

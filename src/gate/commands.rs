@@ -70,7 +70,7 @@ impl Push {
         let mut text = Vec::new();
         input.take(MAX_BYTES).read_to_end(&mut text)?;
         if text.len() as u64 == MAX_BYTES {
-            return Err(PacketError::Form("more lines than the limit"));
+            return Err(PacketError::Form("more bytes than the limit"));
         }
         let Some(body) = text.strip_suffix(b"\n") else {
             return if text.is_empty() {

@@ -28,7 +28,7 @@ impl FileKey {
             return Err(public_key_error(path));
         }
         let KeyFile { bytes, exposed } = read_limited(path)?;
-        let bytes = plain(&bytes);
+        let bytes = normalized(&bytes);
         match Content::of(&bytes) {
             Content::Private => {}
             Content::Public | Content::Certificate => return Err(public_key_error(path)),
@@ -76,7 +76,7 @@ impl fmt::Debug for FileKey {
 /// # Errors
 /// If the file is missing, is not an OpenSSH key file, or its key is not ed25519.
 pub fn read_public(path: &Path) -> Result<[u8; 32], SignerError> {
-    let bytes = plain(&read_limited(path)?.bytes);
+    let bytes = normalized(&read_limited(path)?.bytes);
     match Content::of(&bytes) {
         Content::Private => {
             let key = parse_private(path, &bytes)?;
@@ -156,7 +156,7 @@ fn contains(text: &[u8], wanted: &[u8]) -> bool {
 /// The content of a key file.
 struct KeyFile {
     bytes: Zeroizing<Vec<u8>>,
-    /// The permission bits, if its user lets others read or write the file.
+    /// The permission bits, if other users may read or write the file.
     exposed: Option<u32>,
 }
 
@@ -187,7 +187,7 @@ fn read_limited(path: &Path) -> Result<KeyFile, SignerError> {
 
 /// Returns a key in the form that OpenSSH writes, whichever editor or shell has saved it since.
 /// Returns other bytes as they are.
-fn plain(bytes: &Zeroizing<Vec<u8>>) -> Zeroizing<Vec<u8>> {
+fn normalized(bytes: &Zeroizing<Vec<u8>>) -> Zeroizing<Vec<u8>> {
     let Ok(text) = to_text("", bytes) else {
         return bytes.clone();
     };

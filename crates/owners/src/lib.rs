@@ -15,5 +15,5 @@ mod yaml;
 
 pub use compile::{Draft, DraftCondition, ImportedRole, compile};
 pub use ownership::{
-    Effect, Ownership, Place, Remark, SourceError, check_characters, count_patterns,
+    Effect, ListSize, Ownership, Place, Remark, SourceError, check_characters, count_patterns,
 };

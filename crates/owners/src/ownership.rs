@@ -119,6 +119,19 @@ pub struct SourceError {
     pub what: String,
 }
 
+/// A list of an imported file, and the room that a charter has for it.
+#[derive(Debug, Clone, Copy)]
+pub struct ListSize<'a> {
+    /// Where the list is.
+    pub place: &'a Place,
+    /// What it holds.
+    pub what: &'static str,
+    /// How many items it has.
+    pub count: usize,
+    /// How many a charter can have.
+    pub limit: usize,
+}
+
 impl Ownership {
     /// Adds what another file says. Both apply.
     pub fn add(&mut self, other: Ownership) {
@@ -127,18 +140,22 @@ impl Ownership {
         self.remarks.extend(other.remarks);
     }
 
-    /// Returns the lists that a charter must have room for: where they are, what they hold, how many
-    /// items there are, and how many there can be.
-    pub fn list_sizes(&self) -> impl Iterator<Item = (&Place, &'static str, usize, usize)> {
+    /// Returns the lists that a charter must have room for.
+    pub fn list_sizes(&self) -> impl Iterator<Item = ListSize<'_>> {
         self.refs.iter().flat_map(|rules| {
             [
-                (&rules.place, "refs", rules.refs.len(), limits::PROTECT),
-                (
-                    &rules.place,
-                    "checks",
-                    rules.checks.len(),
-                    limits::CONDITIONS,
-                ),
+                ListSize {
+                    place: &rules.place,
+                    what: "refs",
+                    count: rules.refs.len(),
+                    limit: limits::PROTECT,
+                },
+                ListSize {
+                    place: &rules.place,
+                    what: "checks",
+                    count: rules.checks.len(),
+                    limit: limits::CONDITIONS,
+                },
             ]
         })
     }

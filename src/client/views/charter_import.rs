@@ -136,9 +136,12 @@ pub fn import_charter(
 fn check_size(ownership: &Ownership) -> Result<()> {
     let lines = ownership.pattern_lengths().count();
     check_lines(lines, ownership.pattern_lengths().sum())?;
-    for (place, what, count, limit) in ownership.list_sizes() {
-        if count > limit {
-            let message = format!("{place} has {count} {what}, and a charter has at most {limit}.");
+    for list in ownership.list_sizes() {
+        if list.count > list.limit {
+            let message = format!(
+                "{} has {} {}, and a charter has at most {}.",
+                list.place, list.count, list.what, list.limit
+            );
             let remedy = "leave some out, and import the file again".to_owned();
             return Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)));
         }

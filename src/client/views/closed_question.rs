@@ -21,11 +21,12 @@ impl Session {
     /// Whether an answer to this very question was decided.
     pub(in crate::client) fn has_answer(&self, question: EntryId) -> bool {
         let next = self.loaded.tally.next_slot(&Subject::Question(question));
+        // A decided answer becomes the base. An unknown question counts as answered.
         next.is_none_or(|next| next.base != question)
     }
 
-    /// The proposal by which whoever asked a question withdrew it. `None` if there is none, or if it
-    /// was withdrawn itself.
+    /// The proposal by which whoever asked a question withdrew it. `None` if there is none, or if the
+    /// asker took that proposal back.
     pub(in crate::client) fn question_withdrawal(&self, question: EntryId) -> Option<EntryId> {
         let tally = &self.loaded.tally;
         let slot = tally.next_slot(&Subject::Question(question))?;
