@@ -19,6 +19,7 @@ use crate::store::{
     Exchange, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, is_upgraded, load,
     resettle,
 };
+use crate::wording::with_commas;
 
 /// The setting that names the remote to exchange entries with.
 pub(super) const REMOTE_KEY: &str = "quorum.remote";
@@ -30,6 +31,9 @@ const PAUSES: [Duration; 4] = [
     Duration::from_millis(400),
     Duration::from_millis(1000),
 ];
+
+/// How many ids an error names if digits are ambiguous.
+const CANDIDATES_SHOWN: usize = 4;
 
 /// A repository with a ledger.
 pub struct Session {
@@ -152,7 +156,15 @@ pub fn find_id<T: Copy + PartialEq + std::fmt::Display>(
             Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
         }
         several => {
-            let message = format!("{} {what}s begin with {typed}.", several.len());
+            let first = several.iter().take(CANDIDATES_SHOWN);
+            let starts = with_commas(first.map(|id| format!("{:.12}", id.to_string())));
+            let more = if several.len() > CANDIDATES_SHOWN {
+                ", …"
+            } else {
+                ""
+            };
+            let count = several.len();
+            let message = format!("{count} ids begin with {typed}: {starts}{more}.");
             Err(Error::new(Code::Ambiguous, message).next(NextStep::MoreDigits))
         }
     }
@@ -662,4 +674,19 @@ fn replacement_notes(repo: &Repo) -> Result<Vec<Note>> {
 fn hooks_note(repo: &Repo) -> Option<Note> {
     let why = crate::install::why_not_run(repo).unwrap_or_else(|error| Some(error.to_string()))?;
     Some(Note::HooksGone { why })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ambiguous_digits_name_their_candidates() {
+        let ids = ["85c610276f1c00", "85c6c964e5ef00", "9c264cfee7d100"];
+        let error = find_id("85c6", "proposal", ids.into_iter()).unwrap_err();
+        assert_eq!(
+            error.message,
+            "2 ids begin with 85c6: 85c610276f1c, 85c6c964e5ef."
+        );
+    }
 }

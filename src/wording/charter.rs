@@ -170,19 +170,25 @@ pub fn describe_condition(condition: &Condition) -> String {
     } else {
         ""
     };
+    let scope = describe_scope(condition);
+    format!("{} by {by}{count}{others}, for {scope}", condition.name)
+}
+
+/// Returns the changes that a requirement or check covers.
+pub fn describe_scope(condition: &Condition) -> String {
     let paths = with_commas(&condition.paths);
     let refs = with_commas(&condition.refs);
-    let scope = match (condition.charter, paths.as_str(), refs.as_str()) {
+    match (condition.charter, paths.as_str(), refs.as_str()) {
         (true, ..) => "changes of the charter".to_owned(),
         (_, "", "") => "every change".to_owned(),
         (_, "", refs) => refs.to_owned(),
         (_, paths, "") => paths.to_owned(),
         (_, paths, refs) => format!("{paths} on {refs}"),
-    };
-    format!("{} by {by}{count}{others}, for {scope}", condition.name)
+    }
 }
 
-fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
+/// Joins items with commas.
+pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
     let texts: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
     texts.join(", ")
 }

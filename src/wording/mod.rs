@@ -9,7 +9,7 @@ mod fault;
 mod workflow;
 
 pub use approvals::approval_count;
-pub use charter::{charter_changes, describe_condition, kind_name};
+pub use charter::{charter_changes, describe_condition, describe_scope, kind_name, with_commas};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
 pub use workflow::describe_workflow;

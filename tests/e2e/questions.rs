@@ -193,3 +193,28 @@ fn one_answer_settles_two_questions_with_one_name() {
     bob.ok(&["ask", "storage", "-m", "Is that fast enough?"]);
     assert_eq!(unanswered(alice), json!(1));
 }
+
+#[test]
+fn nobody_is_told_to_answer_a_question_whose_twin_has_a_proposed_answer() {
+    let team = asked();
+    let [alice, bob] = team.seats.as_slice() else {
+        panic!()
+    };
+    let twin = bob.run(&["ask", "storage", "-m", "In which files?"]);
+    assert!(twin.out.ends_with("git quorum questions\n"), "{twin:?}");
+    let answer = id(&alice.ok(&["answer", "storage", "SQLite", "-m", "One file."]));
+    bob.sync();
+    let tasks = bob.ok(&["next"])["tasks"]["shown"].take();
+    let kinds: Vec<_> = tasks
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|task| &task["kind"])
+        .collect();
+    assert_eq!(kinds, ["review"]);
+
+    bob.commit("store.rs", "early");
+    let early = ["propose", "-m", "Store", "--because", "storage"];
+    let hint = bob.no(6, "NOT_DECIDED", &early)["hint"].take();
+    assert_eq!(hint, format!("git quorum status {}", &answer[..12]));
+}

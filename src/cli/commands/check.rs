@@ -25,7 +25,7 @@ use crate::client::actions::check::{
 use crate::client::actions::review::note_on_renewal;
 use crate::client::actions::run::{charter_command, confirm_failure};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
-use crate::consensus::ConditionKind;
+use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{CheckReport, limits};
 
@@ -142,6 +142,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         proposal: writer.session().current_proposal(&args.id)?,
         text,
     };
+    let name = report.name.clone();
     if args.pass || args.fail {
         check_is_tested(
             writer.session(),
@@ -150,7 +151,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         )?;
         report.log = args.log.as_deref().map(digest_of).transpose()?;
         let answer = add_report(&mut writer, report, args.anyway)?;
-        return reply(answer, text_of, never);
+        return reply(answer, |view| text_of(view, &name, args.pass), never);
     }
     if args.anyway {
         check_may_report_anyway(&writer, &report)?;
@@ -161,30 +162,26 @@ pub fn run(args: CheckArgs) -> CommandResult {
     drop(writer);
     let session = shell::open_session(&context)?;
     run_command(&args, &session, &mut report)?;
-    let (passed, name) = (report.passed, report.name.clone());
+    let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
     let answer = add_report(&mut writer, report, args.anyway)?.notes(renewal);
     if passed {
-        return reply(answer, text_of, never);
+        return reply(answer, |view| text_of(view, &name, true), never);
     }
     let Answer {
         view, notes, next, ..
     } = answer;
     reply(
         Answer::no(Code::CheckFailed, view).next(next).notes(notes),
-        text_of,
+        |view| text_of(view, &name, false),
         |answer| failure(answer, &name),
     )
 }
 
 /// What a failed check means for the proposal.
 fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
-    let mut conditions = answer.proposal.conditions.iter();
-    let condition = conditions.find(|condition| {
-        condition.kind == ConditionKind::Check && condition.name.as_ref() == Some(name)
-    });
-    let consequence = match condition {
+    let consequence = match condition_of(answer, name) {
         Some(condition) if condition.satisfied => ", but another member reported that it passed",
         Some(_) => ", and the proposal cannot be accepted without it",
         None => "",
@@ -273,8 +270,22 @@ fn run_command(
     Ok(())
 }
 
-fn text_of(answer: &ProposalAnswer) -> Text {
-    texts::proposal::lines(&answer.proposal)
+fn condition_of<'a>(answer: &'a ProposalAnswer, name: &MemberName) -> Option<&'a ConditionReport> {
+    let mut conditions = answer.proposal.conditions.iter();
+    conditions.find(|condition| {
+        condition.kind == ConditionKind::Check && condition.name.as_ref() == Some(name)
+    })
+}
+
+/// The proposal, and what was signed. A pass that is not the last one needed shows nowhere else.
+fn text_of(answer: &ProposalAnswer, name: &MemberName, passed: bool) -> Text {
+    let mut text = texts::proposal::lines(&answer.proposal);
+    let result = if passed { "passed" } else { "failed" };
+    text.push_str(&format!("\nsigned: {name} {result}"));
+    if let Some(ConditionReport { by, needed, .. }) = condition_of(answer, name) {
+        text.push_str(&format!("; passes: {} of {needed} needed", by.len()));
+    }
+    text
 }
 
 fn create(path: &Path) -> Result<File, Failure> {

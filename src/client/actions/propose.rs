@@ -319,7 +319,11 @@ fn answers_to_cite(
         let chain = session.loaded.tally.chain(&Subject::Question(question));
         let Some(answer) = chain.and_then(|chain| chain.decided.last().copied()) else {
             let message = format!("Question {typed} has no decided answer yet.");
-            return Err(Error::new(Code::NotDecided, message).next(NextStep::Answer(question)));
+            let next = match session.answer_under_way(question) {
+                Some(answer) => NextStep::Status(answer),
+                None => NextStep::Answer(question),
+            };
+            return Err(Error::new(Code::NotDecided, message).next(next));
         };
         answers.insert(answer);
     }

@@ -127,8 +127,16 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
         slug,
         existing: existing.is_some(),
     };
-    let notes = writer.session().notes.clone();
-    Ok(Answer::yes(view).next(NextStep::Answer(id)).notes(notes))
+    let session = writer.session();
+    let mut questions = session.loaded.tally.questions();
+    let has_twin = questions.any(|(other, asked)| other != id && asked.slug == view.slug);
+    // One answer settles all questions with one name, so the asker should read the others first.
+    let next = if has_twin {
+        NextStep::ListQuestions
+    } else {
+        NextStep::Answer(id)
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
 
 /// The member's own question that asks for the same.

@@ -179,7 +179,12 @@ pub(super) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
         "{by} was decided first. Approving or checking this version of {} has no effect.",
         tally.first_version(id).short()
     );
-    Err(Error::new(Code::Superseded, message).next(NextStep::Status(winner.unwrap_or(id))))
+    let goes_on = tally.current_version(id) != id || can_be_renewed(writer, id);
+    let shown = match winner {
+        Some(winner) if !goes_on => winner,
+        _ => tally.first_version(id),
+    };
+    Err(Error::new(Code::Superseded, message).next(NextStep::Status(shown)))
 }
 
 /// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed

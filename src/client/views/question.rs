@@ -244,10 +244,8 @@ impl Session {
         for (id, asked) in tally.questions() {
             // One answer settles all questions with one name.
             let meant = self.find_question(asked.slug.as_str()).unwrap_or(id);
-            let next = tally.next_slot(&Subject::Question(id));
-            let is_untouched =
-                next.is_some_and(|slot| slot.base == id && tally.rival_count(&slot) == 0);
-            let is_due = is_untouched
+            let is_due = self.is_untouched(id)
+                && self.is_untouched(meant)
                 && self.is_open_question(id)
                 && (self.asker(id) == Some(member) || self.is_raised_by_many(&asked.slug, charter));
             if is_due && !due.contains(&meant) {
@@ -255,6 +253,13 @@ impl Session {
             }
         }
         due
+    }
+
+    /// Whether nobody has proposed an answer to this very question.
+    fn is_untouched(&self, question: EntryId) -> bool {
+        let tally = &self.loaded.tally;
+        let next = tally.next_slot(&Subject::Question(question));
+        next.is_some_and(|slot| slot.base == question && tally.rival_count(&slot) == 0)
     }
 
     /// Whether more than `f` voting members have asked a question with this name.

@@ -110,7 +110,7 @@ impl Session {
             }
             // One answer settles all questions with one name.
             let meant = self.find_question(asked.slug.as_str()).unwrap_or(id);
-            if !self.is_being_answered(meant)
+            if self.answer_under_way(meant).is_none()
                 && let Some(index) = dag.find(id)
             {
                 let entry = dag.entry(index);
@@ -121,13 +121,11 @@ impl Session {
         oldest.into_values().map(|(_, id)| id).collect()
     }
 
-    fn is_being_answered(&self, question: EntryId) -> bool {
+    /// Returns a proposed answer to a question that can still be decided.
+    pub(in crate::client) fn answer_under_way(&self, question: EntryId) -> Option<EntryId> {
         let tally = &self.loaded.tally;
-        let Some(slot) = tally.next_slot(&Subject::Question(question)) else {
-            return false;
-        };
-        tally
-            .rivals(&slot)
-            .any(|answer| matches!(tally.state(answer.id), Some(State::Open | State::Approved)))
+        let slot = tally.next_slot(&Subject::Question(question))?;
+        let mut answers = tally.rivals(&slot).map(|answer| answer.id);
+        answers.find(|id| matches!(tally.state(*id), Some(State::Open | State::Approved)))
     }
 }
