@@ -1,5 +1,6 @@
 //! Lets several signers agree on the values of protected Git refs.
 
+pub mod analysis;
 pub mod audit;
 pub mod cli;
 pub mod client;

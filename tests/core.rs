@@ -33,4 +33,5 @@ mod parsed_again;
 mod rooms;
 mod tally;
 mod threat_model;
+mod trial_reviewers;
 mod vectors_stock;

@@ -106,3 +106,34 @@ fn run_readme(folder: &Path) {
         }
     }
 }
+
+/// Runs the story of a charter to copy, in a folder that has its files as this repository does.
+fn run_story(name: &str) {
+    let folder = empty_folder();
+    let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/charters");
+    let prepare = Step {
+        script: format!(
+            "mkdir docs && cp -r '{}' docs && export TMPDIR=$PWD",
+            charters.display()
+        ),
+        answer: Vec::new(),
+    };
+    let mut all = vec![prepare];
+    all.extend(steps(&page(&format!("docs/charters/{name}.md"))));
+    run_steps(folder.path(), &all);
+}
+
+#[test]
+fn tests_come_before_judges() {
+    run_story("tests-first");
+}
+
+#[test]
+fn design_comes_before_code_and_a_person_comes_last() {
+    run_story("design-first");
+}
+
+#[test]
+fn a_release_needs_another_model() {
+    run_story("other-model");
+}

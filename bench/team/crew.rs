@@ -30,6 +30,8 @@ pub struct Crew {
     dir: tempfile::TempDir,
     members: Vec<&'static str>,
     watching: Vec<Child>,
+    /// The time that new entries claim, in seconds since 1970. `None` means now.
+    pub entry_time: Option<u64>,
 }
 
 impl Drop for Crew {
@@ -64,6 +66,7 @@ impl Crew {
             dir: tempfile::tempdir_in(root).unwrap(),
             members: members.to_vec(),
             watching: Vec::new(),
+            entry_time: None,
         };
         let config = "[user]\nname = B\nemail = b@example.org\n[gc]\nauto = 0\n\
                       [init]\ndefaultBranch = main\n[advice]\ndetachedHead = false\n";
@@ -123,6 +126,9 @@ impl Crew {
             .env("GIT_CONFIG_GLOBAL", self.path("gitconfig"))
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_QUORUM_STATE", self.path("state").join(member));
+        if let Some(time) = self.entry_time {
+            command.env("GIT_QUORUM_TIME", time.to_string());
+        }
         command
     }
 

@@ -44,8 +44,9 @@ pub fn proposals() -> Vec<Proposal> {
         .collect()
 }
 
-/// Returns all events, the earliest first. An author's own approval is a part of proposing.
-pub fn events(proposals: &[Proposal]) -> Vec<(&Proposal, Event<'_>)> {
+/// Returns all events with their times in seconds since 1970, the earliest first. An author's own
+/// approval is a part of proposing.
+pub fn events(proposals: &[Proposal]) -> Vec<(u64, &Proposal, Event<'_>)> {
     let mut timed = Vec::new();
     for proposal in proposals {
         timed.push((proposal.time.as_str(), proposal, Event::Proposed));
@@ -60,8 +61,14 @@ pub fn events(proposals: &[Proposal]) -> Vec<(&Proposal, Event<'_>)> {
     timed.sort_by_key(|(time, ..)| *time);
     timed
         .into_iter()
-        .map(|(_, proposal, event)| (proposal, event))
+        .map(|(time, proposal, event)| (seconds(time), proposal, event))
         .collect()
+}
+
+/// Reads a time of the trial's day.
+fn seconds(time: &str) -> u64 {
+    let (first, _) = git_quorum::client::parse_date(&format!("2026-12-21T{time}Z")).unwrap();
+    first
 }
 
 /// The record has no votes. So a decision follows the approval that completes the quorum, and the

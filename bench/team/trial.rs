@@ -21,6 +21,7 @@ pub fn measure(form: Form) {
     for ((name, old), (_, new)) in old.rows().into_iter().zip(new.rows()) {
         println!("  {name:<48} {old:>10} {new:>10}");
     }
+    println!("\naudit --reviewers, of version 1\n{}", old.reviewers);
 }
 
 fn replay(proposals: &[Proposal], rules: &[&str]) -> Cost {
@@ -39,7 +40,8 @@ fn replay(proposals: &[Proposal], rules: &[&str]) -> Cost {
         cost: Cost::default(),
     };
     let start = Instant::now();
-    for (proposal, event) in record::events(proposals) {
+    for (time, proposal, event) in record::events(proposals) {
+        replay.crew.entry_time = Some(time);
         match event {
             Event::Proposed => replay.propose(proposal),
             Event::Reviewed(review) => replay.review(proposal, review),
@@ -77,6 +79,8 @@ struct Cost {
     lines_whole: usize,
     lines_since: usize,
     seconds: usize,
+    /// What `audit --reviewers` prints at the end.
+    reviewers: String,
 }
 
 impl Cost {
@@ -298,6 +302,7 @@ impl<'a> Replay<'a> {
             .iter()
             .flat_map(|entry| list(&entry["statements"]))
             .filter(|statement| statement["kind"] == "propose");
+        self.cost.reviewers = self.crew.quorum(FOUR[0], &["audit", "--reviewers"]);
         self.cost.by_tools = proposals.count() - self.cost.proposals;
         self.cost
     }

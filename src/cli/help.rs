@@ -102,6 +102,10 @@ pub const SETTINGS: &[Row] = &[
         "How long a member waits for others before it goes on to another round, in seconds, or as 500ms. By default as long as the charter says (patience_seconds, 10 if not set). Best the same for all members.",
     ),
     (
+        "quorum.spotChecks, quorum.spotSeed",
+        "The percentage of decided changes that `next` offers for a spot check, and the seed of that lot.",
+    ),
+    (
         "quorum.team.keys, quorum.team.NAME.folder",
         "Where `team new` put the keys, and the folder of a member.",
     ),

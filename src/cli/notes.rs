@@ -81,7 +81,8 @@ pub fn describe(note: &Note) -> String {
         }
         Note::TooLateToStop(proposal) => format!(
             "This comes too late to stop the decision: a quorum has voted for {} already. To undo \
-             the change, propose a commit that reverts it.",
+             the change, propose a commit that reverts it. If you are in doubt, ask the members: \
+             git quorum ask NAME -m QUESTION",
             proposal.short()
         ),
         Note::Renewed { asked, onto, .. } => format!(

@@ -5,6 +5,7 @@
 //! `INSTA_UPDATE=always cargo test --test program answers::` updates the snapshots. Read the
 //! difference before you commit it.
 
+mod choreography;
 mod errors;
 mod evidence;
 mod help;

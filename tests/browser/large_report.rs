@@ -42,6 +42,8 @@ pub fn report(count: usize, hostile: &str) -> Report {
         set_back_from: None,
     };
     Report {
+        reviewers: None,
+        flow: Vec::new(),
         ledger: id(0),
         pinned: true,
         from: Some(hostile.to_owned()),

@@ -21,7 +21,9 @@ mod diff;
 mod doctor;
 mod export;
 mod faults;
+mod flow;
 mod hook;
+mod incentives;
 mod init;
 mod install;
 mod join;
@@ -38,6 +40,7 @@ mod reject;
 mod review;
 mod schema;
 mod show;
+mod spot_checks;
 mod status;
 mod switch_ledger;
 mod sync;
@@ -86,6 +89,7 @@ command_table! {
     Checkout(checkout::CheckoutArgs) "checkout" in Look;
     Log(log::LogArgs) "log" in Look;
     Why(why::WhyArgs) "why" in Look;
+    Flow(flow::FlowArgs) "flow" in Look;
 
     Ask(ask::AskArgs) "ask" in Questions;
     Answer(answer::AnswerArgs) "answer" in Questions;
@@ -96,6 +100,8 @@ command_table! {
     Checkpoint(checkpoint::CheckpointArgs) "checkpoint" in Trust;
     Faults(faults::FaultsArgs) "faults" in Trust;
     CheckProof(check_proof::CheckProofArgs) "check-proof" in Trust;
+    SpotChecks(spot_checks::SpotChecksArgs) "spot-checks" in Trust;
+    Incentives(incentives::IncentivesArgs) "incentives" in Trust;
 
     Audit(audit::AuditArgs) "audit" in Evidence;
     Export(export::ExportArgs) "export" in Evidence;

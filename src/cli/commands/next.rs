@@ -269,6 +269,7 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
         TaskKind::ProposeAgain => format!("propose {title} again"),
         TaskKind::Vote => format!("vote for {title}"),
         TaskKind::Land => format!("land {title}"),
+        TaskKind::SpotCheck => format!("spot-check the decided {title} by {}", task.proposer),
         TaskKind::Comment => format!("read a comment on {title}"),
         TaskKind::Question => format!("read the question {title} by {}", task.proposer),
     };

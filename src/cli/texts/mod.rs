@@ -3,6 +3,7 @@
 pub mod dossier;
 pub mod entry;
 pub mod fault;
+pub mod flow;
 pub mod proposal;
 pub mod question;
 pub mod shown;

@@ -15,6 +15,7 @@ use crate::client::charter_warnings::all_charter_warnings;
 use crate::client::error::{Error, Result};
 use crate::client::missing_refs::missing_refs;
 use crate::client::session::Session;
+use crate::client::views::flow::refuse_dead_steps;
 use crate::client::writer::Writer;
 use crate::client::{Code, Note};
 use crate::consensus::{State, own_tips};
@@ -119,6 +120,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
         let message = "The charter in force is the same already.";
         return Err(Error::new(Code::NothingToPropose, message));
     }
+    refuse_dead_steps(&charter)?;
     Ok(charter)
 }
 

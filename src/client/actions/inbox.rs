@@ -241,7 +241,7 @@ impl Waiter<'_> {
     fn land_if_due(&mut self, participant: &mut Participant) -> Result<()> {
         let session = participant.session();
         let open = session.open_proposals(usize::MAX)?.shown;
-        let tasks = session.agenda(&self.member, &open, &[], usize::MAX).tasks;
+        let tasks = session.agenda(&self.member, &open, &[], usize::MAX)?.tasks;
         self.not_landed = None;
         if tasks.shown.iter().any(|task| task.kind == TaskKind::Land) {
             match land(participant, None) {
@@ -257,7 +257,7 @@ impl Waiter<'_> {
         let open = session.open_proposals(usize::MAX)?.shown;
         let lost = session.lost_proposals(&self.member, usize::MAX)?.shown;
         record_owed(session, &*self.context.clock, &open);
-        let all = session.agenda(&self.member, &open, &lost, usize::MAX);
+        let all = session.agenda(&self.member, &open, &lost, usize::MAX)?;
 
         let mut seen = SeenTasks::default();
         let mut tasks = Bounded::default();
@@ -343,6 +343,7 @@ fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Diges
         }
         TaskKind::Revise => format!("revise for {}", task.reason),
         TaskKind::ProposeAgain => "propose again".to_owned(),
+        TaskKind::SpotCheck => "spot check".to_owned(),
         TaskKind::Comment => format!("read {}", task.comment?),
     };
     Some(Digest::of(

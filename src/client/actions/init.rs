@@ -14,6 +14,7 @@ use crate::client::identity::{agent_signer, check_key_file};
 use crate::client::missing_refs::missing_refs;
 use crate::client::remote::PushReply;
 use crate::client::session::choose_remote;
+use crate::client::views::flow::refuse_dead_steps;
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
 use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
@@ -202,6 +203,7 @@ impl<'a> Founder<'a> {
         request: &Init,
         succeeds: Option<Succession>,
     ) -> Result<(EntryId, Oid)> {
+        refuse_dead_steps(&request.charter)?;
         let payload = GenesisPayload {
             succeeds,
             charter: request.charter.clone(),

@@ -81,7 +81,9 @@ fn speaks_against(session: &Session, proposal: &ProposalView, member: &MemberNam
         .iter()
         .any(|result| result.member == *member && !result.passed);
     let is_given_up = proposal.proposer == *member && tally.is_withdrawn(proposal.id);
-    matches!(opinion, Some(Verdict::Reject | Verdict::Abstain)) || has_failed || is_given_up
+    let mut conditions = proposal.conditions.iter();
+    let has_taken_back = conditions.any(|condition| condition.taken_back.contains(member));
+    opinion == Some(Verdict::Reject) || has_taken_back || has_failed || is_given_up
 }
 
 /// Whether the proposal is decided, or a quorum has prevoted it. Then no change of mind stops it.

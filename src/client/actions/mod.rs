@@ -21,6 +21,7 @@ mod remember;
 mod renew;
 pub mod review;
 pub mod run;
+pub mod spot_checks;
 pub mod succeed;
 pub mod sync;
 pub mod team;

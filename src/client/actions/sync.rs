@@ -93,7 +93,7 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     let (lost, agenda) = match participant.member() {
         Some(member) => {
             let lost = session.lost_proposals(member, SHOWN)?;
-            let agenda = session.agenda(member, &proposals.shown, &lost.shown, usize::MAX);
+            let agenda = session.agenda(member, &proposals.shown, &lost.shown, usize::MAX)?;
             (lost, agenda.tasks.shown)
         }
         None => Default::default(),

@@ -103,10 +103,19 @@ pub(in crate::client) fn step_after_look(
     session: &Session,
     id: EntryId,
 ) -> Result<Option<NextStep>> {
-    let usual = next_for(&session.view(id)?, session.member()?.as_ref())
-        .filter(|step| session.can_take(step));
+    let (member, name) = (session.member()?, session.change_id(id).short());
+    if let Some(member) = &member
+        && let drawn = session.due_spot_checks(member)?
+        && drawn.iter().any(|due| due.proposal == id)
+    {
+        // A late approval would count among those who let the change in.
+        return Ok(Some(NextStep::Do(format!(
+            "if you find a fault: git quorum reject {name} -m WHY; \
+             if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
+        ))));
+    }
+    let usual = next_for(&session.view(id)?, member.as_ref()).filter(|step| session.can_take(step));
     if matches!(usual, Some(NextStep::Review(_))) {
-        let name = session.change_id(id).short();
         return Ok(Some(NextStep::Do(format!(
             "judge it: git quorum approve {name} -m WHY, or git quorum reject {name} -m WHY"
         ))));

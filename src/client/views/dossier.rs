@@ -207,7 +207,7 @@ fn checked_as(tally: &Tally, id: EntryId) -> EntryId {
 /// The entries that judge a proposal in any version, by the time that they claim. Entries of one
 /// time come after their ancestors. Those of a member stay in the order in which the member made
 /// them, even if its clock was set back.
-fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
+pub(super) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
     let dag = tally.dag();
     let judged = tally.versions(id).chain(tally.deciding_batch(id));
     let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();

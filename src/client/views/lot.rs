@@ -21,6 +21,12 @@ pub(super) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryI
         .collect()
 }
 
+/// Returns whether the number of a decision is among the lowest `percent` of all possible numbers.
+pub(super) fn is_drawn(decision: EntryId, percent: u8, seed: &str) -> bool {
+    let [first, second, ..] = *lot_number(seed, decision).bytes();
+    u32::from(u16::from_be_bytes([first, second])) * 100 < u32::from(percent) << 16
+}
+
 fn lot_number(seed: &str, id: EntryId) -> Digest {
     Digest::of(format!("git-quorum sample v1\n{seed}\n{id}\n").as_bytes())
 }
@@ -42,5 +48,16 @@ mod tests {
         let again = draw(&rest, 5, "7");
         assert!(drawn[1..].iter().all(|id| again.contains(id)));
         assert_eq!(draw(&ids, 99, "7"), ids);
+    }
+
+    #[test]
+    fn a_share_is_drawn_as_a_sample_of_its_size_is() {
+        let ids: Vec<_> = (0..=255).map(|n| EntryId::new([n; 32])).collect();
+        for (percent, likely) in [(0, 0..=0), (25, 44..=84), (100, 256..=256)] {
+            let mut drawn = ids.clone();
+            drawn.retain(|id| is_drawn(*id, percent, "7"));
+            assert!(likely.contains(&drawn.len()), "{}", drawn.len());
+            assert_eq!(draw(&ids, drawn.len(), "7"), drawn);
+        }
     }
 }

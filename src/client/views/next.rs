@@ -82,6 +82,8 @@ pub enum TaskKind {
     Comment,
     /// Read a question that has no answer.
     Question,
+    /// Look at a decided change that was drawn by lot, and that the member has not reviewed.
+    SpotCheck,
 }
 
 /// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
@@ -93,7 +95,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     };
     let open = session.open_proposals(usize::MAX)?.shown;
     let lost = session.lost_proposals(&member, usize::MAX)?.shown;
-    let agenda = session.agenda(&member, &open, &lost, limit);
+    let agenda = session.agenda(&member, &open, &lost, limit)?;
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     Ok(Answer::yes(agenda).next(next).notes(session.notes.clone()))
 }
@@ -115,7 +117,7 @@ impl Session {
         open: &[ProposalView],
         lost: &[LostProposal],
         limit: usize,
-    ) -> Agenda {
+    ) -> Result<Agenda> {
         let mut to_review = Vec::new();
         let mut to_vote = Vec::new();
         for proposal in open {
@@ -174,12 +176,25 @@ impl Session {
                 .flat_map(|open| self.comment_tasks(open, member)),
         );
         tasks.extend(self.question_tasks(member));
+        // One at a time, so that spot checks never crowd out changes that wait.
+        if let Some(drawn) = self.due_spot_checks(member)?.first() {
+            tasks.push(Task {
+                kind: TaskKind::SpotCheck,
+                proposal: drawn.proposal,
+                change_id: drawn.change_id,
+                title: drawn.title.clone(),
+                proposer: drawn.proposer.clone(),
+                reason: String::new(),
+                step: NextStep::ReadPatch(drawn.change_id),
+                comment: None,
+            });
+        }
         tasks.retain(|task| self.can_take(&task.step));
-        Agenda {
+        Ok(Agenda {
             member: member.clone(),
             tasks: Bounded::first(tasks, limit),
             waiting,
-        }
+        })
     }
 
     /// The last proposal that this one revises and that the member has reviewed.

@@ -76,6 +76,14 @@ impl Objects {
             title: title.unwrap_or_default().to_owned(),
         })
     }
+
+    /// Returns the commits that a commit claims to revert, in the words of `git revert`.
+    pub fn reverted_by(&self, commit: Oid) -> Result<Vec<Oid>, RepoError> {
+        let text = CommitText::read(self, commit)?;
+        let claims = text.message.split("This reverts commit ").skip(1);
+        let ids = claims.filter_map(|rest| rest.split(|c: char| !c.is_ascii_hexdigit()).next());
+        Ok(ids.filter_map(|id| id.parse().ok()).collect())
+    }
 }
 
 /// A commit, split into its headers and its message.

@@ -8,6 +8,7 @@ pub(super) mod blobs;
 pub(super) mod bundle;
 pub(super) mod carry;
 pub mod change;
+mod changed_lines;
 mod commits;
 pub(super) mod compare;
 mod database;

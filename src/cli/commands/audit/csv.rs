@@ -1,5 +1,6 @@
-//! The decisions as a table with commas (RFC 4180), one row for each.
+//! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
 
+use crate::analysis::reviewers::Reviewer;
 use crate::cli::texts::dossier::signers;
 use crate::client::views::audit::report::{DecisionRow, Question, Report};
 use crate::client::views::dossier::Signer;
@@ -51,6 +52,40 @@ pub fn table(report: &Report) -> String {
     let head = COLUMNS.map(|name| Cell::Text(name.to_owned()));
     let rows = report.decisions.iter().map(|row| line(&cells(row)));
     std::iter::once(line(&head)).chain(rows).collect()
+}
+
+/// The measures of the reviewers, with a head.
+pub fn reviewers(reviewers: &[Reviewer]) -> String {
+    let mut table = String::new();
+    for reviewer in reviewers {
+        let (names, cells): (Vec<_>, Vec<_>) = measures(reviewer).into_iter().unzip();
+        if table.is_empty() {
+            table += &line(&Vec::from_iter(names.iter().map(text)));
+        }
+        table += &line(&cells);
+    }
+    table
+}
+
+fn measures(reviewer: &Reviewer) -> [(&'static str, Cell); 15] {
+    let seconds = reviewer.seconds.map(|seconds| Cell::Number(seconds.into()));
+    [
+        ("member", text(&reviewer.member)),
+        ("approvals", number(reviewer.approvals)),
+        ("rejections", number(reviewer.rejections)),
+        ("seconds", seconds.unwrap_or(text(&""))),
+        ("lines", reviewer.lines.map_or(text(&""), number)),
+        ("characters", reviewer.characters.map_or(text(&""), number)),
+        ("same_text", number(reviewer.same_text)),
+        ("with_evidence", number(reviewer.with_evidence)),
+        ("found", number(reviewer.found)),
+        ("missed", number(reviewer.missed)),
+        ("own_faulty", number(reviewer.own_faulty)),
+        ("reverted", number(reviewer.reverted)),
+        ("rejected_later", number(reviewer.rejected_later)),
+        ("late_reviews", number(reviewer.late_reviews)),
+        ("signs", Cell::Text(reviewer.signs.join("; "))),
+    ]
 }
 
 fn line(cells: &[Cell]) -> String {

@@ -1,5 +1,6 @@
 //! Writes the audit report as Markdown, for issues, wikis and pull requests.
 
+use super::reviewers;
 use super::text::{approved_by, count_words, delay_words};
 use crate::cli::clean::clean;
 use crate::cli::commands::verify;
@@ -61,6 +62,12 @@ pub fn page(report: &Report) -> String {
         ]
     });
     page.table(["Approver", "Author", "Approved", "Without a word"], matrix);
+    if let Some(all) = &report.reviewers {
+        page.heading("Reviewers");
+        page.table(reviewers::HEAD, all.iter().map(reviewers::cells));
+        page.items(all.iter().flat_map(reviewers::signs));
+        page.line(reviewers::LEGEND);
+    }
     page.heading("Charters");
     let charters = report.charters.iter().map(|period| {
         let members: Vec<_> = period.members.iter().map(|m| m.name.to_string()).collect();

@@ -4,6 +4,7 @@
 mod csv;
 mod html;
 mod markdown;
+mod reviewers;
 mod text;
 
 pub use html::page as html_page;
@@ -13,10 +14,11 @@ use serde::Serialize;
 
 use crate::cli::clean::clean_json;
 use crate::cli::reply::{never, reply};
+use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::views::audit::report::Report;
-use crate::client::views::audit::{Audit, audit};
+use crate::client::views::audit::{Audit, audit, audit_reviewers};
 use crate::client::views::export::{Document, Evidence};
 use crate::client::{Code, Error};
 
@@ -73,6 +75,10 @@ pub struct AuditArgs {
     /// What the lot depends on. The same seed draws the same decisions.
     #[arg(long, value_name = "S", requires = "sample")]
     seed: Option<String>,
+    /// Measure each member as a reviewer: how soon it approves, with what words, and what it missed.
+    /// Text and csv then show only this.
+    #[arg(long)]
+    reviewers: bool,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -88,6 +94,10 @@ pub const EXAMPLES: Examples = &[
         "git quorum audit --sample 25 --seed 4711",
         "25 decisions that nobody chose, each with its reviews and votes.",
     ),
+    (
+        "git quorum audit --reviewers",
+        "Who reviews with care, and who approves unread.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<Report>();
@@ -102,13 +112,26 @@ pub fn run(args: AuditArgs) -> CommandResult {
     };
     let context = shell::context();
     let repo = shell::open_repo()?;
-    let answer = audit(repo, &context, &request)?;
+    let answer = if args.reviewers {
+        audit_reviewers(repo, &context, &request)?
+    } else {
+        audit(repo, &context, &request)?
+    };
     let document = document(args.format, &answer.view)?;
-    let reply = reply(answer, text::report_text, never)?;
+    let reply = reply(answer, terminal_text, never)?;
     Ok(match document {
         Some(document) => reply.with_document(document),
         None => reply,
     })
+}
+
+fn terminal_text(report: &Report) -> Text {
+    let Some(all) = &report.reviewers else {
+        return text::report_text(report);
+    };
+    let mut lines = text::findings(report);
+    lines.push(reviewers::text(all));
+    Text::lines(lines)
 }
 
 /// The report as files for people who do not have git-quorum.
@@ -138,7 +161,10 @@ fn document(format: Format, report: &Report) -> Result<Option<String>, Error> {
     Ok(match format {
         Format::Text => None,
         Format::Json => Some(json_text(report)?),
-        Format::Csv => Some(csv::table(report)),
+        Format::Csv => Some(match &report.reviewers {
+            Some(reviewers) => csv::reviewers(reviewers),
+            None => csv::table(report),
+        }),
         Format::Md => Some(markdown::page(report)),
         Format::Html => Some(html::page(report)),
     })

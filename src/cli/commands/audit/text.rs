@@ -17,12 +17,18 @@ use crate::quote;
 /// How many ids a line names.
 const IDS_SHOWN: usize = 6;
 
-pub fn report_text(report: &Report) -> Text {
+/// Returns the lines that every text of the report begins with: what was read, and what is wrong.
+pub fn findings(report: &Report) -> Vec<Text> {
     let mut lines = population(report);
     lines.extend(report.violations.iter().map(|found| {
         Text::of(Role::Bad, "VIOLATION ").with(Role::Plain, quote::line(&found.text))
     }));
     lines.extend(report.faults.iter().take(SHOWN).map(texts::fault::line));
+    lines
+}
+
+pub fn report_text(report: &Report) -> Text {
+    let mut lines = findings(report);
     section(&mut lines, "Exceptions", &report.exceptions, exception);
     section(&mut lines, "Not decided", &report.undecided, undecided);
     section(&mut lines, "Who approved whom", &report.matrix, approvals);

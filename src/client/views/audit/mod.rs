@@ -1,7 +1,6 @@
 //! The report for auditors: every decision that this clone knows, what is unusual about them, and
 //! what the report cannot show. Checks every signature again and trusts no cache.
 
-mod lot;
 mod period;
 mod questions;
 pub mod report;
@@ -10,8 +9,12 @@ mod rows;
 use std::collections::HashMap;
 
 use super::fault::FaultView;
+use super::lot::draw;
 use super::proposal::ProposalState;
+use super::review_records::review_records;
 use super::verify::{Verify, audited_values, view_violation};
+use crate::analysis::flow::Flow;
+use crate::analysis::reviewers::reviewers;
 use crate::audit::{Policy, Verification, decisions_about};
 use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
@@ -24,7 +27,6 @@ use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::wording::charter_changes;
-use lot::draw;
 use period::{History, Moment, Period};
 use questions::{approval_matrix, delays, exceptions};
 use report::Question::AgentsOnly;
@@ -70,11 +72,39 @@ const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its foun
 const NO_PERSON: &str = "The charter calls no member a person, so all decisions are by agents only. \
      If members are people, change their kinds: git quorum charter edit --title TEXT";
 
+/// The caveat of the measures of reviewers.
+pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look, and no proof. \
+     A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
+
 /// Makes the report. A violation is a part of the report, not a negative answer.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    check_whole(&repo)?;
-    let session = Session::open_afresh(repo, context, None)?;
+    let session = open_whole(repo, context)?;
     let report = report_of(&session, request)?;
+    answer(session, report)
+}
+
+/// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
+/// proposed in the period.
+pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
+    let session = open_whole(repo, context)?;
+    let mut report = report_of(&session, request)?;
+    let history = History::new(&session.loaded.tally);
+    let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
+    let records = review_records(&session, |change, name| {
+        report.name.as_ref().is_none_or(|asked| asked == name)
+            && belongs_to(&period, history.of_entry(change))
+    });
+    report.reviewers = Some(reviewers(&records));
+    report.not_shown.push(REVIEWERS_NOT_SHOWN);
+    answer(session, report)
+}
+
+fn open_whole(repo: Repo, context: &Context) -> Result<Session> {
+    check_whole(&repo)?;
+    Session::open_afresh(repo, context, None)
+}
+
+fn answer(session: Session, report: Report) -> Result<Answer<Report>> {
     let next = if report.violations.is_empty() {
         None
     } else {
@@ -167,7 +197,9 @@ pub(super) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         undecided,
         delays: delays(&rows),
         matrix: approval_matrix(&rows),
+        reviewers: None,
         charters: charters(tally, &history),
+        flow: Flow::of(session.charter()?.1).steps().to_vec(),
         sample,
         decisions: rows,
         not_shown,

@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::analysis::flow::FlowStep;
+use crate::analysis::reviewers::Reviewer;
 use crate::audit::RefAudit;
 use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
 use crate::client::views::dossier::{Dossier, Signer};
@@ -45,8 +47,13 @@ pub struct Report {
     pub delays: Option<Delays>,
     /// Who approved whose proposals, among the listed decisions.
     pub matrix: Vec<ApprovalPair>,
+    /// What each member did as a reviewer. Absent unless it was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reviewers: Option<Vec<Reviewer>>,
     /// All charters that were in force, the first one first.
     pub charters: Vec<CharterPeriod>,
+    /// The steps of a change under the charter in force.
+    pub flow: Vec<FlowStep>,
     /// Decisions drawn by lot. `None` if none were asked for.
     pub sample: Option<Sample>,
     /// The decisions of the period, in the order in which they were made. The parts of a batch
@@ -113,7 +120,7 @@ pub struct UnexplainedMove {
     pub decided: Option<Oid>,
     /// The value that the ref had instead.
     pub found: Option<Oid>,
-    /// The decision that starts there.
+    /// The next decision, which starts at `found`.
     pub before: EntryId,
 }
 

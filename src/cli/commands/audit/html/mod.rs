@@ -6,8 +6,10 @@ mod approvals;
 mod charters;
 mod decisions;
 mod exceptions;
+mod flow;
 mod parts;
 mod result;
+mod reviewers;
 mod timeline;
 
 use base64::Engine as _;
@@ -50,7 +52,9 @@ pub fn page(report: &Report) -> String {
                     (exceptions::exceptions(report, &index))
                     (timeline::timeline(report, &index, axis))
                     (approvals::approvals(&report.matrix))
+                    @if let Some(all) = &report.reviewers { (reviewers::reviewers(all)) }
                     (charters::charters(report, &index, axis))
+                    (flow::flow(&report.flow))
                     (exceptions::sample(report, &index))
                     (decisions::decisions(report, &index))
                     (exceptions::undecided(&report.undecided))
@@ -100,7 +104,9 @@ fn contents(report: &Report) -> Markup {
                 li { a href="#exceptions" { "Exceptions" } }
                 @if !is_empty { li { a href="#timeline" { "Timeline" } } }
                 li { a href="#approvals" { "Who approved whom" } }
+                @if report.reviewers.is_some() { li { a href="#reviewers" { "Reviewers" } } }
                 li { a href="#charters" { "Charters" } }
+                li { a href="#flow" { "Flow" } }
                 @if report.sample.is_some() { li { a href="#sample" { "Sample" } } }
                 li { a href="#decisions" { "Decisions" } }
                 li { a href="#undecided" { "Not decided" } }

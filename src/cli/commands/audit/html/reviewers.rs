@@ -1,0 +1,37 @@
+//! The measures of the reviewers.
+
+use maud::{Markup, html};
+
+use super::parts::scrolling;
+use crate::analysis::reviewers::Reviewer;
+use crate::cli::commands::audit::reviewers::{HEAD, LEGEND, cells, signs};
+
+pub fn reviewers(all: &[Reviewer]) -> Markup {
+    let [first, others @ ..] = HEAD;
+    html! {
+        section aria-labelledby="reviewers" {
+            h2 id="reviewers" { "Reviewers" }
+            (scrolling("Reviewers", html! {
+                table {
+                    thead { tr {
+                        th scope="col" { (first) }
+                        @for name in others { th scope="col" class="number" { (name) } }
+                    } }
+                    tbody { @for reviewer in all { (row(reviewer)) } }
+                }
+            }))
+            @for sign in all.iter().flat_map(signs) { p class="marked" { (sign) } }
+            p { (LEGEND) }
+        }
+    }
+}
+
+fn row(reviewer: &Reviewer) -> Markup {
+    let [member, measures @ ..] = cells(reviewer);
+    html! {
+        tr class=[(!reviewer.signs.is_empty()).then_some("marked")] {
+            th scope="row" { (member) }
+            @for measure in measures { td class="number" { (measure) } }
+        }
+    }
+}

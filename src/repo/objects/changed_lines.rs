@@ -1,0 +1,57 @@
+//! Counts the lines of a change, as a measure of how much a reviewer had to read.
+
+use std::collections::HashMap;
+
+use super::change::TreeFile;
+use super::database::{ObjectKind, Objects};
+use crate::id::Oid;
+use crate::repo::RepoError;
+
+impl Objects {
+    /// Returns how many lines a change adds and removes. A line that only moves within its file does
+    /// not count, and neither does a binary file. The time is in proportion to the size of the files.
+    ///
+    /// # Errors
+    /// If an object cannot be read, or the change exceeds a limit.
+    pub fn changed_lines(&self, from: Option<Oid>, to: Option<Oid>) -> Result<usize, RepoError> {
+        let mut count = 0;
+        for file in self.changed_files(from, to)? {
+            count += differing_lines(&self.text_of(file.old)?, &self.text_of(file.new)?);
+        }
+        Ok(count)
+    }
+
+    /// Returns the bytes of a file of text, and none for anything else.
+    fn text_of(&self, file: Option<TreeFile>) -> Result<Vec<u8>, RepoError> {
+        let Some(file) = file.filter(|file| file.is_regular()) else {
+            return Ok(Vec::new());
+        };
+        let bytes = self.expect(file.oid, ObjectKind::Blob)?;
+        Ok(if bytes.contains(&0) {
+            Vec::new()
+        } else {
+            bytes
+        })
+    }
+}
+
+fn differing_lines(old: &[u8], new: &[u8]) -> usize {
+    let mut surplus: HashMap<&[u8], isize> = HashMap::new();
+    for (text, sign) in [(old, -1), (new, 1)] {
+        for line in text.split_inclusive(|byte| *byte == b'\n') {
+            *surplus.entry(line).or_default() += sign;
+        }
+    }
+    surplus.into_values().map(isize::unsigned_abs).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edited_line_counts_twice_and_a_moved_one_not_at_all() {
+        assert_eq!(differing_lines(b"a\nb\nc\n", b"c\na\nB\n"), 2);
+        assert_eq!(differing_lines(b"", b"a\na\na"), 3);
+    }
+}
