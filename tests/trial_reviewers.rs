@@ -38,7 +38,7 @@ fn record<'a>(proposal: &'a Proposal, members: &'a [MemberName]) -> ChangeRecord
             seconds: seconds(&review.time) - seconds(&proposal.time),
             text: &review.text,
             has_evidence: false,
-            is_late: false,
+            is_spot_check: false,
         })
         .collect();
     let is_rejected = reviews.iter().any(|one| one.verdict == Verdict::Reject);

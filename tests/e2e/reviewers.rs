@@ -123,7 +123,7 @@ fn a_drawn_change_is_offered_to_the_member_that_did_not_review_it() {
     assert_eq!(tasks(dave), json!([]));
 
     let report = dave.ok(&["audit", "--reviewers"]);
-    assert_eq!(measure(&report, "late_reviews"), json!([0, 0, 0, 2]));
+    assert_eq!(measure(&report, "spot_checks"), json!([0, 0, 0, 2]));
     assert_eq!(measure(&report, "rejected_later"), json!([0, 1, 1, 0]));
     let game = &dave.ok(&["incentives", "--measured"])["game"];
     // One of two changes was bad, and none of its two reviews found that.
@@ -133,6 +133,10 @@ fn a_drawn_change_is_offered_to_the_member_that_did_not_review_it() {
         &game["spot_checks"],
     ];
     assert_eq!(measured, [0.5, 0.25, 1.0]);
+
+    bob.ok(&["approve", &good, "-m", "A slow review is no spot check."]);
+    let report = bob.ok(&["audit", "--reviewers"]);
+    assert_eq!(measure(&report, "spot_checks"), json!([0, 0, 0, 2]));
 
     dave.git(&["config", "quorum.spotChecks", "many"]);
     dave.no(1, "BAD_CONFIG", &["next"]);

@@ -51,9 +51,9 @@ fn measure(changes: &[ChangeRecord<'_>], member: &MemberName, team: usize) -> Re
         }),
         reverted: answered(changes, member, Fate::Reverted, Verdict::Approve),
         rejected_later: answered(changes, member, Fate::RejectedLater, Verdict::Approve),
-        late_reviews: count(changes, |change| {
+        spot_checks: count(changes, |change| {
             let mut reviews = change.reviews.iter();
-            reviews.any(|review| review.is_late && review.member == member)
+            reviews.any(|review| review.is_spot_check && review.member == member)
         }),
         favourites: favourites(changes, member, team),
         signs: Vec::new(),
@@ -84,8 +84,8 @@ pub fn counts(changes: &[ChangeRecord<'_>]) -> Counts {
         decided: count(changes, |change| {
             !matches!(change.fate, Fate::Undecided | Fate::Faulty)
         }),
-        reviewed_late: count(changes, |change| {
-            change.reviews.iter().any(|review| review.is_late)
+        spot_checked: count(changes, |change| {
+            change.reviews.iter().any(|review| review.is_spot_check)
         }),
     }
 }

@@ -57,8 +57,9 @@ pub struct ReviewRecord<'a> {
     pub text: &'a str,
     /// Whether it names evidence.
     pub has_evidence: bool,
-    /// Whether it knows the decision of the change, as a spot check does.
-    pub is_late: bool,
+    /// Whether it knows the decision of the change, and rejects or abstains. A late approval is only a
+    /// slow review.
+    pub is_spot_check: bool,
 }
 
 /// What one member did with the changes of others. Each change counts once.
@@ -66,7 +67,7 @@ pub struct ReviewRecord<'a> {
 pub struct Reviewer {
     /// The member.
     pub member: MemberName,
-    /// How many changes it approved before their decision.
+    /// How many changes it approved.
     pub approvals: usize,
     /// How many changes it rejected before their decision.
     pub rejections: usize,
@@ -90,8 +91,8 @@ pub struct Reviewer {
     pub reverted: usize,
     /// How many other changes that it approved were rejected after their decision.
     pub rejected_later: usize,
-    /// How many changes it reviewed after their decision, as in a spot check.
-    pub late_reviews: usize,
+    /// How many changes it looked at after their decision, and then rejected or abstained.
+    pub spot_checks: usize,
     /// The authors whose changes it approves more often than chance explains.
     pub favourites: Vec<Favourite>,
     /// What stands out, in words. These are reasons to look, and no proof.
@@ -126,15 +127,15 @@ pub struct Counts {
     pub rejections_of_bad: usize,
     /// How many changes were decided.
     pub decided: usize,
-    /// How many of them were reviewed after their decision.
-    pub reviewed_late: usize,
+    /// How many of them got a spot check.
+    pub spot_checked: usize,
 }
 
 impl<'a> ChangeRecord<'a> {
-    /// Returns the reviews of a member that do not know the decision.
+    /// Returns the reviews of a member that are no spot checks.
     fn timely(&self, member: &MemberName) -> impl Iterator<Item = &ReviewRecord<'a>> {
         let reviews = self.reviews.iter();
-        reviews.filter(move |review| review.member == member && !review.is_late)
+        reviews.filter(move |review| review.member == member && !review.is_spot_check)
     }
 
     /// Returns a member's first timely review with this answer.

@@ -16,7 +16,7 @@ impl Team {
             seconds: 60,
             text: "Fine.",
             has_evidence: true,
-            is_late: false,
+            is_spot_check: false,
         });
         ChangeRecord {
             author: &self.0[author],
@@ -45,12 +45,12 @@ fn a_member_that_takes_its_approval_back_has_found_the_fault() {
 }
 
 #[test]
-fn a_spot_check_is_no_approval_and_takes_no_time() {
+fn a_spot_check_is_no_timely_rejection() {
     let team = Team::new();
-    let mut change = team.change(0, Fate::Decided, &[(1, Approve)]);
-    change.reviews[0].is_late = true;
+    let mut change = team.change(0, Fate::RejectedLater, &[(1, Reject)]);
+    change.reviews[0].is_spot_check = true;
     let bob = &reviewers(&[change])[1];
-    assert_eq!((bob.approvals, bob.seconds, bob.late_reviews), (0, None, 1));
+    assert_eq!((bob.rejections, bob.spot_checks), (0, 1));
 }
 
 #[test]

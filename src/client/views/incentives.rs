@@ -100,7 +100,7 @@ fn solve(
         Some(counts) => (
             estimate(counts.bad, counts.changes),
             estimate(counts.rejections_of_bad, counts.reviews_of_bad),
-            counts.reviewed_late as f64 / counts.decided.max(1) as f64,
+            counts.spot_checked as f64 / counts.decided.max(1) as f64,
         ),
         None => (BAD, FINDS, 0.0),
     };

@@ -69,9 +69,10 @@ impl<'a> History<'a> {
                         seconds: i64::try_from(seconds).unwrap_or(i64::MAX),
                         text: &review.text,
                         has_evidence: !review.evidence.is_empty(),
-                        is_late: precommits
-                            .as_ref()
-                            .is_some_and(|votes| votes.are_known_to(dag, index)),
+                        is_spot_check: review.verdict != Verdict::Approve
+                            && precommits
+                                .as_ref()
+                                .is_some_and(|votes| votes.are_known_to(dag, index)),
                     });
                 }
             }
@@ -111,7 +112,7 @@ impl<'a> History<'a> {
 
     fn fate_of_decided(&self, id: EntryId, reviews: &[ReviewRecord<'_>]) -> Fate {
         let is_rejected = reviews.iter().any(|review| {
-            review.is_late && self.tally.opinion(review.member, id) == Some(Verdict::Reject)
+            review.is_spot_check && self.tally.opinion(review.member, id) == Some(Verdict::Reject)
         });
         if self.reverted.contains(&id) {
             Fate::Reverted

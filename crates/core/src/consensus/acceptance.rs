@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::casts::Casts;
 use super::tally::{Proposal, Tally};
-use super::weakened::version_in_force;
+use super::weakened::version_unless_mutated;
 use super::words::Support;
 use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::id::EntryId;
@@ -148,7 +148,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns whether checks must pass on a batch itself, and not on its parts.
     pub(super) fn checks_batches(&self) -> bool {
-        version_in_force(self.electorate).checks_batches
+        version_unless_mutated(self.electorate).checks_batches
     }
 
     /// Returns the checks that a batch or one of its parts touches, by name.
@@ -262,7 +262,7 @@ impl<'a> Conditions<'a> {
         at: Option<Place>,
     ) -> bool {
         condition.not_author
-            && version_in_force(self.electorate).knows_earlier_authors
+            && version_unless_mutated(self.electorate).knows_earlier_authors
             && self
                 .tally
                 .is_earlier_author(&member.domain, self.proposal, at)

@@ -5,7 +5,7 @@
 use super::discount::Discount;
 use super::slot::Slot;
 use super::tally::{Proposal, Tally};
-use super::weakened::in_force;
+use super::weakened::unless_mutated;
 use crate::charter::{Charter, ProposedCharter};
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, CheckReport, Content, Place, RefProposal, Statement};
@@ -51,9 +51,9 @@ impl Tally {
             Content::Ref(change) => {
                 self.check_chain(&slot, root, at)?;
                 self.check_cited_answers(change, at)?;
-                in_force(check_answer_is_cited(electorate, change))?;
-                in_force(self.check_renewal(change, (&slot, root), at))?;
-                in_force(self.check_batch(change, (&slot, root), at))?;
+                unless_mutated(check_answer_is_cited(electorate, change))?;
+                unless_mutated(self.check_renewal(change, (&slot, root), at))?;
+                unless_mutated(self.check_batch(change, (&slot, root), at))?;
             }
             Content::Answer(_) => self.check_chain(&slot, root, at)?,
             Content::Charter(change) => check_charter_proposal(electorate, change)?,

@@ -6,7 +6,7 @@ use super::case::Case;
 use super::discount::Discount;
 use super::hand_over::Inheritance;
 use super::tally::{Proposal, Tally};
-use super::weakened::{in_force, lock_in_force};
+use super::weakened::{lock_unless_mutated, unless_mutated};
 use crate::id::EntryId;
 use crate::ledger::{Phase, Place, Precommit, Prevote, Round, VoteStatement};
 
@@ -20,9 +20,9 @@ impl Tally {
         };
         let case = self.open_case(vote, at)?;
         check_order(&case)?;
-        in_force(check_entered(&case))?;
-        in_force(check_support(&case))?;
-        lock_in_force(&case, check_lock(&case))?;
+        unless_mutated(check_entered(&case))?;
+        unless_mutated(check_support(&case))?;
+        lock_unless_mutated(&case, check_lock(&case))?;
         check_hand_over(&case)
     }
 
@@ -40,8 +40,8 @@ impl Tally {
         };
         let case = self.open_case(vote, at)?;
         check_order(&case)?;
-        in_force(check_entered(&case))?;
-        in_force(check_prevote_quorum(&case))
+        unless_mutated(check_entered(&case))?;
+        unless_mutated(check_prevote_quorum(&case))
     }
 
     /// Checks that the signature of a precommit is its author's, over the agreement statement.
@@ -55,13 +55,13 @@ impl Tally {
         let author = charter.and_then(|node| node.charter.member(&entry.member));
         let statement = agreement_statement(self, entry.charter, vote.proposal, vote.round);
         let (Some(author), Some(body)) = (author, statement) else {
-            return in_force(Err(Discount::BadAgreementSignature));
+            return unless_mutated(Err(Discount::BadAgreementSignature));
         };
         let signed = pre_authentication_encoding(&body);
         if author.key.verifies(&signed, &vote.signature) {
             Ok(())
         } else {
-            in_force(Err(Discount::BadAgreementSignature))
+            unless_mutated(Err(Discount::BadAgreementSignature))
         }
     }
 
@@ -81,7 +81,7 @@ impl Tally {
             return Err(Discount::NotAVoter);
         }
         if !slot.subject.is_charter() && self.is_frozen(member, charter, at) {
-            in_force(Err(Discount::Frozen))?;
+            unless_mutated(Err(Discount::Frozen))?;
         }
         let inheritance = self.inheritance(charter, slot, at);
         if matches!(inheritance, Inheritance::Decided(decided) if decided != proposal.id) {
@@ -128,7 +128,7 @@ fn check_order(case: &Case<'_>) -> Result<(), Discount> {
     for (voted, votes) in case.ballot.into_iter().flatten() {
         if *voted > case.round && votes.has_voted(&case.tally.dag, case.member, case.at) {
             let (voted, round) = (*voted, case.round);
-            in_force(Err(Discount::RoundWentBack { voted, round }))?;
+            unless_mutated(Err(Discount::RoundWentBack { voted, round }))?;
         }
     }
     let Some(votes) = case.votes_in(case.round) else {
@@ -136,7 +136,7 @@ fn check_order(case: &Case<'_>) -> Result<(), Discount> {
     };
 
     if case.has_voted_for(votes.phase(case.phase), |other| other != case.proposal.id) {
-        return in_force(Err(Discount::SecondVote));
+        return unless_mutated(Err(Discount::SecondVote));
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use crate::ledger::{Place, Round};
 use crate::mutation::Mutation;
 
 /// Returns the verdict of a rule, unless a test has taken the rule away.
-pub(super) fn in_force(verdict: Result<(), Discount>) -> Result<(), Discount> {
+pub(super) fn unless_mutated(verdict: Result<(), Discount>) -> Result<(), Discount> {
     let Err(discount) = &verdict else {
         return Ok(());
     };
@@ -35,7 +35,7 @@ pub(super) fn in_force(verdict: Result<(), Discount>) -> Result<(), Discount> {
 }
 
 /// Returns what a charter's format version allows, without what a test has taken away.
-pub(super) fn version_in_force(charter: &Charter) -> Version {
+pub(super) fn version_unless_mutated(charter: &Charter) -> Version {
     let mut version = charter.version();
     version.checks_batches &= !Mutation::ChecksOnBatches.is_active();
     version.knows_earlier_authors &= !Mutation::EarlierAuthors.is_active();
@@ -43,13 +43,13 @@ pub(super) fn version_in_force(charter: &Charter) -> Version {
 }
 
 /// Returns the verdict on a lock, unless a test lets fewer or other prevotes release it.
-pub(super) fn lock_in_force(
+pub(super) fn lock_unless_mutated(
     case: &Case<'_>,
     verdict: Result<(), Discount>,
 ) -> Result<(), Discount> {
     match verdict {
         Err(Discount::Locked { round, .. }) if has_weak_release(case, round) => Ok(()),
-        verdict => in_force(verdict),
+        verdict => unless_mutated(verdict),
     }
 }
 

@@ -83,7 +83,7 @@ fn measures(reviewer: &Reviewer) -> [(&'static str, Cell); 15] {
         ("own_faulty", number(reviewer.own_faulty)),
         ("reverted", number(reviewer.reverted)),
         ("rejected_later", number(reviewer.rejected_later)),
-        ("late_reviews", number(reviewer.late_reviews)),
+        ("spot_checks", number(reviewer.spot_checks)),
         ("signs", Cell::Text(reviewer.signs.join("; "))),
     ]
 }

@@ -8,15 +8,14 @@ use crate::client::views::audit::REVIEWERS_NOT_SHOWN;
 /// The names of the columns.
 pub const HEAD: [&str; 12] = [
     "member", "approved", "after", "lines", "text", "evidence", "rejected", "found", "missed",
-    "faulty", "undone", "late",
+    "faulty", "undone", "spot",
 ];
 
 /// What the columns mean.
 pub const LEGEND: &str = "\
 after, lines, text: medians of the time to an approval, of the changed lines, and of its characters.
 found, missed, faulty: it rejected, approved or proposed a change that was given up after a rejection.
-undone: it approved a change that was reverted, or rejected after its decision.
-late: its reviews after a decision, such as spot checks.";
+undone: it approved a change that was reverted, or rejected after its decision. spot: spot checks.";
 
 /// Returns the cells of a reviewer's row.
 pub fn cells(reviewer: &Reviewer) -> [String; HEAD.len()] {
@@ -32,7 +31,7 @@ pub fn cells(reviewer: &Reviewer) -> [String; HEAD.len()] {
         reviewer.missed.to_string(),
         reviewer.own_faulty.to_string(),
         (reviewer.reverted + reviewer.rejected_later).to_string(),
-        reviewer.late_reviews.to_string(),
+        reviewer.spot_checks.to_string(),
     ]
 }
 
