@@ -4,6 +4,8 @@
 //! Knows nothing of why somebody asks.
 
 use std::collections::HashMap;
+use std::fs;
+use std::path::Path;
 
 use super::database::{ObjectKind, Objects};
 use super::tree::{self, GITLINK};
@@ -46,6 +48,15 @@ struct Hunk {
     /// The first new line. If there is no new line, the line after which old ones are gone.
     new_start: usize,
     new_count: usize,
+}
+
+impl Hunk {
+    /// The lines of a file that has no earlier version.
+    const WHOLE_FILE: Self = Self {
+        old_count: 0,
+        new_start: 1,
+        new_count: usize::MAX,
+    };
 }
 
 /// The lines of a checked-out file, compared with the same file of a commit.
@@ -150,9 +161,21 @@ impl Repo {
 
     /// Compares the lines of a checked-out file with those of a commit. Returns `None` if the file
     /// is not checked out here.
+    ///
+    /// Reads no index. With one path and a commit, `git diff` can take time in proportion to the
+    /// square of the number of files.
     pub fn lines_here(&self, commit: Oid, path: &str) -> Result<Option<LineMap>, RepoError> {
-        if self.is_bare() || !self.work_dir().join(path).is_file() {
+        let file = self.work_dir().join(path);
+        if self.is_bare() || !file.is_file() {
             return Ok(None);
+        }
+        let objects = self.objects()?;
+        let Some(blob) = objects.find_file(commit, path)? else {
+            return Ok(Some(LineMap(vec![Hunk::WHOLE_FILE])));
+        };
+        let committed = objects.expect(blob, ObjectKind::Blob)?;
+        if has_content(&file, &committed) {
+            return Ok(Some(LineMap::default()));
         }
         let options = [
             "--unified=0",
@@ -163,15 +186,23 @@ impl Repo {
             "--no-renames",
             "--text",
         ];
-        let command = plain(self.git("diff"))
+        let mut command = plain(self.git("diff"))
             .config("diff.autoRefreshIndex", "false")
             .args(options);
-        let output = command
-            .args([commit.to_string(), "--".to_owned(), path.to_owned()])
-            .run()?;
+        // Only the index tells git not to convert the line ends of a file that was committed with CRLF.
+        if committed.windows(2).any(|pair| pair == b"\r\n") {
+            command = command.arg("--ignore-cr-at-eol");
+        }
+        let output = command.args([&blob.to_string(), "--", path]).run()?;
         let lines = output.stdout.split(|byte| *byte == b'\n');
         Ok(Some(LineMap(lines.filter_map(parse_hunk).collect())))
     }
+}
+
+/// Returns whether a file can be read and has exactly these bytes.
+fn has_content(file: &Path, content: &[u8]) -> bool {
+    let has_size = fs::metadata(file).is_ok_and(|found| found.len() == content.len() as u64);
+    has_size && fs::read(file).is_ok_and(|found| found == content)
 }
 
 /// Makes a command take paths as they are, and write nothing.
@@ -317,6 +348,35 @@ mod tests {
             [1, 2, 3].map(|line| map.in_commit(line)),
             [None, Some(1), Some(2)]
         );
+    }
+
+    #[test]
+    fn a_checked_out_file_is_compared_without_the_index_and_after_conversions() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("r");
+        let odd = ":(top) *";
+        let files = [("lf", "a\nb\n"), ("crlf", "a\r\nb\r\n"), (odd, "a\nb\n")];
+        let commit = sandbox.commit_text(&repo, &[], &files);
+        repo.set_config("filter.lower.clean", "tr A-Z a-z").unwrap();
+        let attributes = "* text=auto\nlf filter=lower\n";
+        fs::write(repo.work_dir().join(".gitattributes"), attributes).unwrap();
+        fs::write(repo.git_dir().join("index"), "Git cannot read this.").unwrap();
+        let (same, shifted) = ([Some(1), Some(2)], [None, Some(1)]);
+        for (path, text, expected) in [
+            ("lf", "a\nb\n", same),
+            ("lf", "a\nc\n", [Some(1), None]),
+            ("lf", "A\r\nB\r\n", same),
+            ("lf", "new\r\na\r\nb\r\n", shifted),
+            ("crlf", "a\r\nb\r\n", same),
+            ("crlf", "new\r\na\r\nb\r\n", shifted),
+            (odd, "new\na\nb\n", shifted),
+            ("untracked", "a\nb\n", [None, None]),
+        ] {
+            fs::write(repo.work_dir().join(path), text).unwrap();
+            let map = repo.lines_here(commit, path).unwrap().unwrap();
+            let found = [1, 2].map(|line| map.in_commit(line));
+            assert_eq!(found, expected, "{path} {text:?}");
+        }
     }
 
     #[test]
