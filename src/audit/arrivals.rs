@@ -8,7 +8,7 @@ use crate::charter::RefName;
 use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::{Ancestry, Objects, RepoError};
+use crate::repo::{Ancestry, CommitGraph, Objects, RepoError};
 
 /// How many decisions the reading thread may be ahead of the search.
 const STEPS_AHEAD: usize = 1024;
@@ -219,30 +219,30 @@ impl Search<'_> {
     }
 }
 
-/// Returns how many commits each decision about a ref let in. Leaves out decisions that let none in.
+/// Returns how many commits each decision let into its ref. Leaves out decisions that let none in.
 /// Counts the commits of a batch for its parts. Only the merges between them count for the batch.
 ///
-/// Reads each commit of their history once. Leaves out commits that cannot be read.
-pub fn commits_let_in(
-    tally: &Tally,
-    objects: &Objects,
-    name: &RefName,
-) -> BTreeMap<EntryId, usize> {
-    let (mut counts, mut seen) = (BTreeMap::new(), HashSet::new());
-    for id in decisions_about(tally, &Subject::Ref(name.clone())) {
-        let Some(change) = tally.ref_change(id) else {
-            continue;
-        };
-        if let Some(from) = change.from {
-            objects.walk_new(from, &mut seen);
-        }
-        for brought in tally.parts(id).iter().chain([&id]) {
-            let Some(to) = tally.ref_change(*brought).and_then(|change| change.to) else {
+/// Reads each commit once, however many refs have it. Leaves out commits that cannot be read.
+pub fn commits_let_in(tally: &Tally, objects: &Objects) -> BTreeMap<EntryId, usize> {
+    let (mut counts, mut graph) = (BTreeMap::new(), CommitGraph::default());
+    let refs = tally.subjects().filter(|it| it.ref_name().is_some());
+    for subject in refs {
+        graph.start_series();
+        for id in decisions_about(tally, subject) {
+            let Some(change) = tally.ref_change(id) else {
                 continue;
             };
-            let count = objects.walk_new(to, &mut seen).commits.len();
-            if count > 0 {
-                counts.insert(*brought, count);
+            if let Some(from) = change.from {
+                graph.count_new(objects, from);
+            }
+            for brought in tally.parts(id).iter().chain([&id]) {
+                let Some(to) = tally.ref_change(*brought).and_then(|change| change.to) else {
+                    continue;
+                };
+                let count = graph.count_new(objects, to);
+                if count > 0 {
+                    counts.insert(*brought, count);
+                }
             }
         }
     }

@@ -34,6 +34,7 @@ pub use objects::carry::Carried;
 pub use objects::change::{ChangedFile, TreeFile};
 pub use objects::compare::Printed;
 pub use objects::export::whole::Lacking;
+pub use objects::graph::CommitGraph;
 pub use objects::history::{CommitHead, Walked};
 pub use objects::merge::{Ident, MergeOutcome, TrialMerge};
 pub use objects::{Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};

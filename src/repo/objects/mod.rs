@@ -12,6 +12,7 @@ mod commits;
 pub(super) mod compare;
 mod database;
 pub(super) mod export;
+pub(super) mod graph;
 pub(super) mod history;
 mod history_bundle;
 mod known_digests;

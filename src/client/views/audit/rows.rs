@@ -93,15 +93,14 @@ impl<'a> RowMaker<'a> {
         with_certificates: bool,
     ) -> Self {
         let tally = &session.loaded.tally;
-        let (mut places, mut commits) = (HashMap::new(), BTreeMap::new());
+        let mut places = HashMap::new();
         for subject in tally.subjects() {
-            let Some(name) = subject.ref_name() else {
+            if subject.ref_name().is_none() {
                 continue;
-            };
+            }
             let chain = tally.chain(subject).map(|chain| chain.decided);
             let numbered = chain.into_iter().flatten().enumerate();
             places.extend(numbered.map(|(place, id)| (id, place)));
-            commits.extend(commits_let_in(tally, session.loaded.objects(), name));
         }
         Self {
             tally,
@@ -112,7 +111,7 @@ impl<'a> RowMaker<'a> {
             },
             refs: &verified.refs,
             places,
-            commits,
+            commits: commits_let_in(tally, session.loaded.objects()),
             unexplained: unexplained.iter().map(|moved| moved.before).collect(),
             with_certificates,
         }
