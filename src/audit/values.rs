@@ -2,7 +2,7 @@
 //! and those that Git fetched. Reads refs; judges nothing.
 
 use super::backing::Place;
-use crate::charter::RefName;
+use crate::charter::{RefName, RefPattern};
 use crate::consensus::Subject;
 use crate::id::Oid;
 use crate::repo::RepoError;
@@ -74,8 +74,12 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
     let Some(in_force) = tally.dag().charter(tally.charter_in_force()) else {
         return Ok(Vec::new());
     };
+    // A repository can have very many ordinary branches.
+    let protected = in_force.charter.protected().iter();
+    let mut places: Vec<_> = protected.map(name_or_folder).collect();
+    places.push(loaded.refs.prefix());
     let mut found = Vec::new();
-    for (full_name, oid) in loaded.objects().repo().list(&["refs/"])? {
+    for (full_name, oid) in loaded.objects().repo().list(&places)? {
         let (place, name) = match loaded.refs.read_incoming(&full_name) {
             Some(fetched) => match kept.present(&fetched.remote) {
                 Some(remote) => (Place::Remote(remote.to_owned()), fetched.name),
@@ -149,4 +153,28 @@ fn absent_values(loaded: &Loaded, place: &Place, known: &[ProtectedValue]) -> Ve
         }
     }
     absent
+}
+
+/// Returns the one ref that a pattern covers, or else the folder that has all its refs.
+fn name_or_folder(pattern: &RefPattern) -> &str {
+    match pattern.as_str().strip_suffix('*') {
+        Some(start) => start.trim_end_matches(|letter| letter != '/'),
+        None => pattern.as_str(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_folder_of_a_pattern_is_listed() {
+        for (pattern, listed) in [
+            ("refs/heads/main", "refs/heads/main"),
+            ("refs/heads/release/*", "refs/heads/release/"),
+            ("refs/tags/v*", "refs/tags/"),
+        ] {
+            assert_eq!(name_or_folder(&pattern.parse().unwrap()), listed);
+        }
+    }
 }
