@@ -212,6 +212,30 @@ fn the_queue_shows_what_waits_and_which_changes_touch_the_same_files() {
     assert_eq!(conflict["paths"]["shown"], json!(["shared"]));
 }
 
+#[test]
+fn the_queue_names_eight_conflicts_of_a_change_and_counts_the_others() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    for number in 0..12 {
+        alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+        let title = format!("version {number}");
+        alice.commit("shared", &title);
+        alice.ok(&["propose", "--local", "-m", &title]);
+    }
+    let queue = alice.ok(&["queue", "--all"]);
+    let changes = queue["refs"][0]["changes"].as_array().unwrap();
+    assert_eq!(changes.len(), 12);
+    for (place, change) in changes.iter().enumerate() {
+        let conflicts = change["conflicts"].as_array().unwrap();
+        let named: Vec<_> = conflicts.iter().map(|found| &found["with"]).collect();
+        let first = changes[..place.min(8)].iter();
+        assert_eq!(named, Vec::from_iter(first.map(|it| &it["proposal"]["id"])));
+        assert_eq!(change["more_conflicts"], place.saturating_sub(8));
+    }
+    let text = alice.run(&["queue", "--all"]).out;
+    assert!(text.contains("… and with 3 more"), "{text}");
+}
+
 /// Git's merge stops where one side renames a folder and the other one adds a file to it. Both changes
 /// were approved, and they share no path.
 #[test]

@@ -75,6 +75,9 @@ fn change_text(change: &QueuedChange) -> Text {
         }
         None => text.push_str("\n    its files are not in this clone: git quorum sync"),
     }
+    if change.more_conflicts > 0 {
+        text.push_str(&format!("\n    … and with {} more", change.more_conflicts));
+    }
     text
 }
 

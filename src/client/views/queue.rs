@@ -19,6 +19,9 @@ use crate::store::{ChangedPaths, fitting_parts};
 /// How many files of a conflict are named.
 const PATHS_SHOWN: usize = 8;
 
+/// How many conflicts a change names. All changes of one file conflict with each other.
+const CONFLICTS_SHOWN: usize = 8;
+
 /// The changes in line for all protected refs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Queue {
@@ -47,9 +50,11 @@ pub struct RefQueue {
 pub struct QueuedChange {
     /// The proposal.
     pub proposal: ProposalView,
-    /// Changes before this one that touch the same files. If one of them is decided, the author
-    /// must propose this change again. `None` if the commits are not in this clone.
+    /// The first eight changes before this one that touch the same files. If one of them is decided,
+    /// the author must propose this change again. `None` if the commits are not in this clone.
     pub conflicts: Option<Vec<Conflict>>,
+    /// How many more changes before this one touch the same files.
+    pub more_conflicts: usize,
 }
 
 /// An earlier change that touches the same files.
@@ -128,7 +133,8 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
         };
         changes.push(QueuedChange {
             proposal,
-            conflicts,
+            more_conflicts: conflicts.as_ref().map_or(0, |found| found.more),
+            conflicts: conflicts.map(|found| found.shown),
         });
     }
     Ok(changes)
@@ -148,17 +154,18 @@ fn conflicts(
     session: &Session,
     paths: &ChangedPaths,
     before: &[(EntryId, ChangedPaths)],
-) -> Vec<Conflict> {
-    let mut conflicts = Vec::new();
-    for (with, others) in before {
-        let meeting = paths.meeting(others);
-        if !meeting.is_empty() {
-            conflicts.push(Conflict {
-                with: *with,
-                change_id: session.change_id(*with),
-                paths: Bounded::first(meeting, PATHS_SHOWN),
-            });
+) -> Bounded<Conflict> {
+    let mut conflicts = Bounded::default();
+    for (with, others) in before.iter().filter(|(_, others)| paths.meets_any(others)) {
+        if conflicts.shown.len() == CONFLICTS_SHOWN {
+            conflicts.more += 1;
+            continue;
         }
+        conflicts.shown.push(Conflict {
+            with: *with,
+            change_id: session.change_id(*with),
+            paths: Bounded::first(paths.meeting(others), PATHS_SHOWN),
+        });
     }
     conflicts
 }
