@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::objection::{FailedCheck, failed_checks};
 use super::open_steps::OpenSteps;
-use super::rivals::KnownPaths;
+use super::rivals::KnownRivals;
 use crate::charter::{MemberName, RefName};
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
@@ -173,7 +173,7 @@ impl Session {
     pub fn view(&self, id: EntryId) -> Result<ProposalView> {
         let in_ledger = self.report(id)?.state;
         let state = self.proposal_state(id, in_ledger, &self.ref_standing([id])?);
-        self.view_in_state(id, state, &mut KnownPaths::default())
+        self.view_in_state(id, state, &mut KnownRivals::default())
     }
 
     /// The tally's report of a proposal.
@@ -182,13 +182,13 @@ impl Session {
         report.ok_or_else(|| Error::internal(format!("Proposal {id} has no report.")))
     }
 
-    /// The same as [`Session::view`], for a state that was looked up before. `paths` are those of
-    /// proposals that were viewed before.
+    /// The same as [`Session::view`], for a state that was looked up before. `known` has the rivals
+    /// of proposals that were viewed before.
     fn view_in_state(
         &self,
         id: EntryId,
         state: ProposalState,
-        paths: &mut KnownPaths,
+        known: &mut KnownRivals,
     ) -> Result<ProposalView> {
         let mut report = self.report(id)?;
         let mut open_steps = OpenSteps::default();
@@ -208,7 +208,7 @@ impl Session {
             .ok_or_else(|| Error::internal(format!("Proposal {id} is not known.")))?;
         let content = tally.content(proposal);
         let change = content.as_ref_change();
-        let rivals = self.conflicting_rivals(proposal, paths);
+        let rivals = self.conflicting_rivals(proposal, known);
         let rejections = report
             .opinions
             .iter()
@@ -413,10 +413,10 @@ impl Session {
             .filter(|(id, state)| self.needs_action(*id, *state))
             .collect();
         let Bounded { shown, more } = Bounded::first(open, limit);
-        let mut paths = KnownPaths::default();
+        let mut known = KnownRivals::default();
         let shown = shown
             .into_iter()
-            .map(|(id, state)| self.view_in_state(id, state, &mut paths))
+            .map(|(id, state)| self.view_in_state(id, state, &mut known))
             .collect::<Result<_>>()?;
         Ok(Bounded { shown, more })
     }

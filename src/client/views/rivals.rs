@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::consensus::Proposal;
+use crate::consensus::{Proposal, Slot};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::store::ChangedPaths;
@@ -12,26 +12,39 @@ use crate::store::ChangedPaths;
 /// How many rivals a proposal names.
 const RIVALS_SHOWN: usize = 8;
 
-/// The paths of proposals that were compared before. `None` if the commits are not here.
+/// The proposals of the slots that were looked at before, without withdrawn ones. All pairs of a
+/// slot are compared, so the ledger and the objects are read once for each proposal.
 #[derive(Default)]
-pub(super) struct KnownPaths(BTreeMap<EntryId, Option<ChangedPaths>>);
+pub(super) struct KnownRivals(BTreeMap<Slot, BTreeMap<EntryId, Rival>>);
 
-impl KnownPaths {
-    fn read(&mut self, session: &Session, id: EntryId, change: &RefProposal) {
-        self.0.entry(id).or_insert_with(|| {
-            let objects = session.loaded.objects();
-            let (_, charter) = session.charter().ok()?;
-            let paths = ChangedPaths::between(objects, change.from, change.to).ok()?;
-            Some(paths.without_edits_merged_by(charter.workflow()))
-        });
-    }
+/// What a comparison needs to know of a proposal.
+struct Rival {
+    first_version: EntryId,
+    /// The proposals that it carries, if it is a batch.
+    parts: Vec<EntryId>,
+    claim: Claim,
+}
 
-    /// Whether two changes touch the same files. Unknown files are no conflict.
-    fn meet(&self, one: EntryId, other: EntryId) -> bool {
-        match (self.0.get(&one), self.0.get(&other)) {
-            (Some(Some(one)), Some(Some(other))) => one.meets_any(other),
-            _ => false,
-        }
+/// What a proposal leaves to no other proposal of its slot.
+enum Claim {
+    /// It is a charter, an answer, or a change that cannot be carried to a later decision.
+    Everything,
+    Files(ChangedPaths),
+    /// Its commits are not here. Unknown files are no conflict.
+    UnknownFiles,
+}
+
+impl Rival {
+    fn conflicts_with(&self, other: &Self) -> bool {
+        let overlaps = match (&self.claim, &other.claim) {
+            (Claim::Everything, _) | (_, Claim::Everything) => true,
+            (Claim::Files(ours), Claim::Files(theirs)) => ours.meets_any(theirs),
+            (Claim::UnknownFiles, _) | (_, Claim::UnknownFiles) => false,
+        };
+        overlaps
+            && self.first_version != other.first_version
+            && !self.parts.contains(&other.first_version)
+            && !other.parts.contains(&self.first_version)
     }
 }
 
@@ -40,50 +53,44 @@ impl Session {
     pub(super) fn conflicting_rivals(
         &self,
         proposal: &Proposal,
-        paths: &mut KnownPaths,
+        known: &mut KnownRivals,
     ) -> Bounded<EntryId> {
-        let rivals = self.loaded.tally.rivals(&proposal.slot);
-        let mut conflicting = Vec::new();
-        for rival in rivals {
-            if self.conflict(proposal, rival, paths) {
-                conflicting.push(rival.id);
-            }
+        let tally = &self.loaded.tally;
+        if tally.rival_count(&proposal.slot) < 2 {
+            return Bounded::default();
         }
-        Bounded::first(conflicting, RIVALS_SHOWN)
-    }
-
-    fn conflict(&self, one: &Proposal, other: &Proposal, paths: &mut KnownPaths) -> bool {
-        let tally = &self.loaded.tally;
-        !tally.is_withdrawn(other.id)
-            && self.overlap(one, other, paths)
-            && tally.first_version(one.id) != tally.first_version(other.id)
-            && !self.carries(one, other)
-            && !self.carries(other, one)
-    }
-
-    fn overlap(&self, one: &Proposal, other: &Proposal, paths: &mut KnownPaths) -> bool {
-        let tally = &self.loaded.tally;
-        let changes = (
-            tally.content(one).as_ref_change(),
-            tally.content(other).as_ref_change(),
-        );
-        let (Some(ours), Some(theirs)) = changes else {
-            // Two charters, or two answers to one question.
-            return true;
+        let rivals = known.0.entry(proposal.slot.clone()).or_insert_with(|| {
+            let all = tally.rivals(&proposal.slot);
+            let standing = all.filter(|rival| !tally.is_withdrawn(rival.id));
+            standing.map(|it| (it.id, self.as_rival(it))).collect()
+        });
+        let own = match rivals.get(&proposal.id) {
+            Some(own) => own,
+            None => &self.as_rival(proposal),
         };
-        if !self.can_follow(ours) || !self.can_follow(theirs) {
-            return true;
-        }
-        paths.read(self, one.id, ours);
-        paths.read(self, other.id, theirs);
-        paths.meet(one.id, other.id)
+        let conflicting = rivals.iter().filter(|(_, rival)| own.conflicts_with(rival));
+        Bounded::first(conflicting.map(|(id, _)| *id).collect(), RIVALS_SHOWN)
     }
 
-    fn carries(&self, batch: &Proposal, part: &Proposal) -> bool {
+    fn as_rival(&self, proposal: &Proposal) -> Rival {
         let tally = &self.loaded.tally;
-        tally
-            .parts(batch.id)
-            .contains(&tally.first_version(part.id))
+        let claim = match tally.content(proposal).as_ref_change() {
+            Some(change) if self.can_follow(change) => self.claimed_files(change),
+            _ => Claim::Everything,
+        };
+        Rival {
+            first_version: tally.first_version(proposal.id),
+            parts: tally.parts(proposal.id).to_vec(),
+            claim,
+        }
+    }
+
+    fn claimed_files(&self, change: &RefProposal) -> Claim {
+        let paths = ChangedPaths::between(self.loaded.objects(), change.from, change.to);
+        let (Ok(paths), Ok((_, charter))) = (paths, self.charter()) else {
+            return Claim::UnknownFiles;
+        };
+        Claim::Files(paths.without_edits_merged_by(charter.workflow()))
     }
 
     /// Whether a change can be carried to a later decision, if it touches other files.
