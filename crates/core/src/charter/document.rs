@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::check::RawCharter;
 use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
+use super::pattern_set::covers_any;
 use super::{
     CharterError, CharterRules, Condition, DomainLoad, FORMAT_VERSION, Member, MemberName, RefName,
     RefPattern, Removal, Threshold, Version, Workflow,
@@ -201,11 +202,7 @@ impl Charter {
                 .map(|path| SplitPath::new(path, self.version))
                 .collect();
             for condition in by_path {
-                if condition
-                    .paths
-                    .iter()
-                    .any(|pattern| pattern.covers_any(&split))
-                {
+                if covers_any(&condition.paths, &split) {
                     touched.insert(condition.name.clone());
                 }
             }

@@ -8,9 +8,13 @@ mod domains;
 mod key;
 mod member;
 mod name;
+mod name_matcher;
 mod paths;
+mod pattern_set;
 mod refs;
 mod rules;
+#[cfg(test)]
+mod steps;
 mod succession;
 #[cfg(test)]
 mod tests;

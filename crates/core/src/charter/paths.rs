@@ -23,11 +23,11 @@ pub struct PathPattern {
 
 /// The components of a path, ready to be compared with many patterns.
 pub(super) struct SplitPath<'a> {
-    components: Vec<&'a [u8]>,
+    pub(super) components: Vec<&'a [u8]>,
     /// The folded components. `None` if the format version does not fold paths.
-    folded: Option<Vec<Vec<u8>>>,
+    pub(super) folded: Option<Vec<Vec<u8>>>,
     /// Whether folding changes nothing but the case of ASCII letters.
-    is_plain: bool,
+    pub(super) is_plain: bool,
 }
 
 impl<'a> SplitPath<'a> {
@@ -56,7 +56,7 @@ fn is_plain(path: &[u8]) -> bool {
 
 /// A part of a pattern.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum Part {
+pub(super) enum Part {
     /// Any number of components, or none.
     AnyDepth,
     /// One component. `*` stands for any bytes, and `?` for any one byte.
@@ -95,26 +95,21 @@ impl PathPattern {
         parts_match(&self.parts, &components(path))
     }
 
-    /// Returns whether the pattern covers one of the paths, as it is or folded.
-    pub(super) fn covers_any(&self, paths: &[SplitPath<'_>]) -> bool {
-        let folded_parts: Vec<_> = self.parts.iter().map(Part::folded).collect();
-        let is_plain = is_plain(self.text.as_bytes());
-        for path in paths {
-            if parts_match(&self.parts, &path.components) {
-                return true;
-            }
-            if let Some(folded) = &path.folded
-                && !(is_plain && path.is_plain)
-                && parts_match(&folded_parts, folded)
-            {
-                return true;
-            }
-        }
-        false
+    pub(super) fn parts(&self) -> &[Part] {
+        &self.parts
+    }
+
+    pub(super) fn folded_parts(&self) -> Vec<Part> {
+        self.parts.iter().map(Part::folded).collect()
+    }
+
+    /// Returns whether folding changes nothing but the case of ASCII letters.
+    pub(super) fn is_plain(&self) -> bool {
+        is_plain(self.text.as_bytes())
     }
 }
 
-fn parts_match(parts: &[Part], components: &[impl AsRef<[u8]>]) -> bool {
+pub(super) fn parts_match(parts: &[Part], components: &[impl AsRef<[u8]>]) -> bool {
     wildcard(
         parts,
         components,
@@ -164,6 +159,8 @@ pub fn wildcard<P, T>(
     // The place after the last wildcard, and the first item of the text that it does not match.
     let mut retry: Option<(usize, usize)> = None;
     while let Some(item) = text.get(next) {
+        #[cfg(test)]
+        super::steps::count(1);
         match pattern.get(at) {
             Some(any) if is_any(any) => {
                 at += 1;

@@ -178,3 +178,34 @@ fn a_member_with_a_new_key_is_told_from_one_that_left() {
         assert_eq!(became(&left, "d"), None, "{left:?}");
     }
 }
+
+#[test]
+fn patterns_with_many_stars_cost_less_than_a_step_for_each_byte_of_a_name() {
+    let stars = "*a".repeat(8);
+    let requirement = Condition {
+        by: Holders::Member(name("a")),
+        charter: false,
+        count: 1,
+        name: name("stars"),
+        not_author: false,
+        paths: (10..74)
+            .map(|number| format!("{stars}*b{number}").parse().unwrap())
+            .collect(),
+        refs: Vec::new(),
+    };
+    let rules = CharterRules {
+        requirements: vec![requirement],
+        ..CharterRules::with_quorum(3)
+    };
+    let main = "refs/heads/main";
+    let charter = Charter::new(four(), vec![main.parse().unwrap()], vec![], rules).unwrap();
+    // The names have all bytes of the patterns, so only their order shows that none matches.
+    let long = format!("{:a<200}", "b0123456789");
+    let paths = (0..100).map(|number| format!("{long}/{long}{number}").into_bytes());
+    steps::take();
+    let touched = charter.touched(&main.parse().unwrap(), || Ok::<_, ()>(paths.collect()));
+    assert_eq!(touched, Ok(vec![]));
+    let pairs_of_pattern_and_byte = 64 * 100 * 400;
+    let taken = steps::take();
+    assert!(taken < pairs_of_pattern_and_byte / 5, "{taken}");
+}
