@@ -12,6 +12,7 @@ use super::process::environment::Environment;
 use super::process::git::{self, GitCommand, parse_oid};
 use super::process::watch::Watcher;
 use super::refs::lookup::{name_of_revision, refs_meant_by};
+use super::remotes::last_listing::PollMemory;
 use super::settings::cache::SettingsCache;
 use super::text::clean_text;
 use crate::id::{ObjectFormat, Oid};
@@ -34,6 +35,8 @@ pub struct Repo {
     pub(super) watcher: Watcher,
     /// A temporary folder for new objects (`scratch.rs`). `None` if they go into the repository.
     pub(super) scratch: Option<Arc<TempDir>>,
+    /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
+    pub(super) polls: Option<PollMemory>,
 }
 
 impl Repo {
@@ -88,6 +91,7 @@ impl Repo {
             settings: SettingsCache::default(),
             watcher: Watcher::default(),
             scratch: None,
+            polls: None,
         }
     }
 

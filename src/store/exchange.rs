@@ -152,13 +152,23 @@ fn fetched_values(
     present.map(|(name, oid)| (name.clone(), *oid)).collect()
 }
 
-/// Lists the refs of the ledger and protected refs, and reports refs that Git can take for them.
-fn list_remote(
+/// Returns the refs of a remote that an exchange looks at. Fetches nothing.
+pub fn shown_refs(
+    repo: &Repo,
+    loaded: &Loaded,
+    remote: &str,
+) -> Result<BTreeMap<String, Oid>, TransportError> {
+    let protect = protected_patterns(&loaded.tally);
+    poll(repo, &loaded.refs, &protect, remote)
+}
+
+/// Lists the refs of the ledger, protected refs, and refs whose names end like theirs.
+fn poll(
     repo: &Repo,
     refs: &LedgerRefs,
     protect: &[RefPattern],
     remote: &str,
-) -> Result<Exchange, ExchangeError> {
+) -> Result<BTreeMap<String, Oid>, TransportError> {
     // Git's patterns match the end of a name, so they also find `refs/heads/refs/heads/main`. It
     // can take `refs/remotes/refs/heads/main/HEAD` for main too.
     let mut patterns = vec![format!("{}*", refs.prefix())];
@@ -167,10 +177,20 @@ fn list_remote(
         patterns.push(format!("{protected}/HEAD"));
     }
     let patterns: Vec<_> = patterns.iter().map(String::as_str).collect();
+    repo.poll_remote(remote, &patterns)
+}
+
+/// Lists the refs of the ledger and protected refs, and reports refs that Git can take for them.
+fn list_remote(
+    repo: &Repo,
+    refs: &LedgerRefs,
+    protect: &[RefPattern],
+    remote: &str,
+) -> Result<Exchange, ExchangeError> {
     let is_wanted =
         |name: &str| refs.read(name).is_some() || protect.iter().any(|p| p.matches(name));
     let mut found = Exchange::default();
-    for (name, oid) in repo.ls_remote(remote, &patterns)? {
+    for (name, oid) in poll(repo, refs, protect, remote)? {
         if is_wanted(&name) {
             found.remote_refs.insert(name, oid);
             continue;

@@ -46,7 +46,7 @@ pub use budget::Budget;
 pub use cache::Trust;
 pub use carrier::{Carrier, FileConflict};
 pub use changed_paths::ChangedPaths;
-pub use exchange::{Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name};
+pub use exchange::{Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name, shown_refs};
 pub use incoming::load_with_incoming;
 pub use kept::{KeptRemote, KeptRemotes, Resettled, resettle};
 pub use lane_events::{LaneEvent, LaneRegression, lane_regressions};

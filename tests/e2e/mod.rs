@@ -22,6 +22,7 @@ mod lost;
 mod mcp;
 mod merged_lines;
 mod names;
+mod polls;
 mod questions;
 mod queue;
 mod quoting;

@@ -101,6 +101,7 @@ pub fn tell(team: &Team, observers_url: &str) {
     let landed = land_by_hand(team);
     refuse_forged_lanes(team);
     let moved = land_by_itself(team);
+    wait_with_one_listing(team);
     verify_from_a_fresh_clone(team, observers_url, [&landed, &moved]);
     assert_eq!(
         team.world
@@ -108,6 +109,19 @@ pub fn tell(team: &Team, observers_url: &str) {
         ""
     );
     team.assert_honest();
+}
+
+/// An idle member asks for all refs once. Later polls name the refs that they want.
+fn wait_with_one_listing(team: &Team) {
+    let alice = &team.seats[0];
+    alice.sync();
+    let seen = alice.ok(&["next", "--wait", "--timeout", "0"])["seen"].clone();
+    let trace = team.world.path("polls");
+    let traced = alice.with("GIT_TRACE", trace.to_str().unwrap());
+    let since = seen.as_str().unwrap();
+    traced.ok(&["next", "--wait", "--timeout", "2", "--since", since]);
+    let commands = std::fs::read_to_string(trace).unwrap();
+    assert_eq!(commands.matches("git ls-remote").count(), 1, "{commands}");
 }
 
 fn refuse_what_nobody_decided(team: &Team) {

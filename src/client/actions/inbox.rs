@@ -25,6 +25,7 @@ use crate::client::{
 use crate::consensus::{State, Subject};
 use crate::id::{Digest, Oid};
 use crate::repo::Repo;
+use crate::store::shown_refs;
 
 /// The longest pause between two listings of the remote's refs.
 const POLL: Duration = Duration::from_secs(4);
@@ -87,7 +88,7 @@ pub fn await_tasks(
 ) -> Result<Answer<Inbox>> {
     let mut session = Session::open(repo.clone(), context)?;
     let mut waiter = Waiter {
-        repo,
+        repo: &repo.polling(),
         context,
         options,
         request,
@@ -176,13 +177,9 @@ impl Waiter<'_> {
 
     fn list_refs(&self, session: &Session) -> Result<Listing> {
         let prefix = session.loaded.refs.prefix();
-        let (_, charter) = session.charter()?;
-        let mut names = vec![format!("{prefix}*")];
-        names.extend(charter.protected().iter().map(ToString::to_string));
-        let patterns: Vec<_> = names.iter().map(String::as_str).collect();
         let remote = match &self.remote {
             Some(remote) if !is_watching(self.repo, &self.member, Duty::Exchanges) => {
-                Some(self.repo.ls_remote(remote, &patterns)?)
+                Some(shown_refs(self.repo, &session.loaded, remote)?)
             }
             _ => None,
         };

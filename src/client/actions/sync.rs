@@ -196,8 +196,9 @@ pub fn wait(
         .and_then(|timeout| i64::try_from(timeout.as_millis()).ok())
         .and_then(|timeout| context.clock.now().checked_add(timeout));
     let mut pace = Pace::default();
+    let polling = repo.polling();
     loop {
-        let session = Session::open(repo.clone(), context)?;
+        let session = Session::open(polling.clone(), context)?;
         let mut participant = Participant::open(session, context, options)?;
         let asked = participant.session().proposal(&request.proposal)?;
         finish_and_renew(&mut participant)?;

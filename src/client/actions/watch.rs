@@ -189,7 +189,7 @@ pub fn watch_and_check(
     }
     let mut watcher = Watcher {
         checker,
-        repo,
+        repo: &repo.polling(),
         context,
         options,
         request,

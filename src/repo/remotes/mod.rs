@@ -4,6 +4,8 @@
 
 pub(super) mod configured;
 pub(super) mod error;
+pub(super) mod last_listing;
+mod poll;
 pub(super) mod push;
 pub(super) mod push_report;
 mod transport;

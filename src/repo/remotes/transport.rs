@@ -236,7 +236,7 @@ fn plain_push(command: GitCommand) -> GitCommand {
         .config("push.gpgSign", "false")
 }
 
-fn fetch_options(command: GitCommand) -> GitCommand {
+pub(super) fn fetch_options(command: GitCommand) -> GitCommand {
     without_colours(command)
         .config("fetch.prune", "false")
         .config("fetch.writeCommitGraph", "false")
@@ -263,7 +263,7 @@ fn without_colours(mut command: GitCommand) -> GitCommand {
 }
 
 /// Refuses the name or address of a remote that git could take for an option.
-fn checked(remote: &str) -> Result<&str, RepoError> {
+pub(super) fn checked(remote: &str) -> Result<&str, RepoError> {
     if remote.is_empty() || remote.starts_with('-') || remote.contains(char::is_control) {
         return Err(RepoError::Name {
             what: "the remote",

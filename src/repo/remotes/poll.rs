@@ -1,0 +1,246 @@
+//! Asks a remote again and again for some of its refs, without a transfer of all others.
+//!
+//! `git ls-remote` receives every ref and filters afterwards. `git fetch` sends the start of each
+//! refspec as a `ref-prefix` (gitprotocol-v2), but prints no list of refs. So a *probe* is a fetch
+//! that excludes all refs, and its packet trace shows what the remote listed.
+//!
+//! A probe only confirms the last listing. After any other result, `git ls-remote` runs.
+
+use std::collections::BTreeMap;
+
+use super::last_listing::{LastListing, PollMemory};
+use super::transport::{checked, fetch_options};
+use crate::id::Oid;
+use crate::repo::{Repo, TransportError};
+
+/// What a probe found.
+enum Probe {
+    /// The remote listed these refs.
+    Listed(BTreeMap<String, Oid>),
+    /// The remote answered, but not in protocol version 2.
+    OtherProtocol,
+    Failed,
+}
+
+impl Repo {
+    /// Returns the same repository, except that [`Repo::poll_remote`] remembers its last listing.
+    #[must_use]
+    pub fn polling(&self) -> Repo {
+        Repo {
+            polls: Some(PollMemory::default()),
+            ..self.clone()
+        }
+    }
+
+    /// Lists refs as [`Repo::ls_remote`] does. Each pattern is a full name, or the start of one
+    /// with a `*` behind it.
+    ///
+    /// After [`Repo::polling`], returns the last listing again while the refs that the patterns
+    /// name are unchanged. A ref that only ends like a pattern shows with the next change then.
+    pub fn poll_remote(
+        &self,
+        remote: &str,
+        patterns: &[&str],
+    ) -> Result<BTreeMap<String, Oid>, TransportError> {
+        let Some(memory) = &self.polls else {
+            return self.ls_remote(remote, patterns);
+        };
+        let mut polls = memory.lock();
+        if let Some(last) = &polls.last
+            && !polls.lacks_prefixes
+            && last.remote == remote
+            && last.patterns == patterns
+        {
+            match self.probe(checked(remote)?, patterns) {
+                Probe::Listed(now) if named(&now, patterns).eq(named(&last.refs, patterns)) => {
+                    return Ok(last.refs.clone());
+                }
+                Probe::OtherProtocol => polls.lacks_prefixes = true,
+                Probe::Listed(_) | Probe::Failed => {}
+            }
+        }
+        // While a remote fails, each poll tries only one connection.
+        polls.last = None;
+        let refs = self.ls_remote(remote, patterns)?;
+        polls.last = Some(LastListing {
+            remote: remote.to_owned(),
+            patterns: patterns.iter().map(ToString::to_string).collect(),
+            refs: refs.clone(),
+        });
+        Ok(refs)
+    }
+
+    /// Asks for the refs that begin like the patterns. Fetches no object and moves no ref.
+    fn probe(&self, remote: &str, patterns: &[&str]) -> Probe {
+        // A refspec without a star would fail if its ref is absent.
+        let refspecs = prefixes(patterns)
+            .into_iter()
+            .map(|prefix| format!("{prefix}*:refs/git-quorum-poll/{prefix}*"));
+        let command = fetch_options(self.git("fetch"))
+            .env("GIT_TRACE_PACKET", "2")
+            .args(["--dry-run", "--", remote])
+            .args(refspecs)
+            .arg("^refs/*");
+        match command.run() {
+            Ok(output) => read_trace(&String::from_utf8_lossy(&output.stderr)),
+            Err(_) => Probe::Failed,
+        }
+    }
+}
+
+/// Returns what the patterns begin with. Leaves out a prefix that another one covers.
+fn prefixes<'a>(patterns: &[&'a str]) -> Vec<&'a str> {
+    let mut prefixes: Vec<_> = patterns
+        .iter()
+        .filter_map(|pattern| pattern.split('*').next())
+        .collect();
+    prefixes.sort_unstable();
+    prefixes.dedup_by(|later, earlier| later.starts_with(*earlier));
+    prefixes
+}
+
+/// Returns the refs that the patterns name from their first byte on.
+fn named<'a>(
+    refs: &'a BTreeMap<String, Oid>,
+    patterns: &[&str],
+) -> impl Iterator<Item = (&'a String, &'a Oid)> {
+    refs.iter().filter(|(name, _)| {
+        patterns
+            .iter()
+            .any(|pattern| match pattern.strip_suffix('*') {
+                Some(start) => name.starts_with(start),
+                None => name == pattern,
+            })
+    })
+}
+
+/// Finds the listed refs among the packets that `git fetch` received.
+fn read_trace(trace: &str) -> Probe {
+    let mut packets = trace
+        .lines()
+        .filter_map(|line| Some(line.split_once(" fetch< ")?.1));
+    if !packets.any(|packet| packet == "version 2") {
+        return Probe::OtherProtocol;
+    }
+    Probe::Listed(packets.filter_map(parse_ref).collect())
+}
+
+/// Parses `OID NAME`, which attributes can follow. Returns `None` for every other packet.
+fn parse_ref(packet: &str) -> Option<(String, Oid)> {
+    let mut words = packet.split(' ');
+    let oid = words.next()?.parse().ok()?;
+    Some((unescaped(words.next()?)?, oid))
+}
+
+/// Decodes the bytes outside ASCII, which a trace has in octal. Returns `None` if the name is not
+/// UTF-8. No name of a ref contains a backslash.
+fn unescaped(name: &str) -> Option<String> {
+    let mut pieces = name.split('\\');
+    let mut bytes = pieces.next()?.as_bytes().to_vec();
+    for piece in pieces {
+        // Where C has signed characters, Git prints them as negative numbers of 32 bits.
+        let digits = piece.strip_prefix("37777777").unwrap_or(piece);
+        let (number, rest) = digits.split_at_checked(3)?;
+        let [byte, _] = u16::from_str_radix(number, 8).ok()?.to_le_bytes();
+        bytes.push(byte);
+        bytes.extend(rest.bytes());
+    }
+    String::from_utf8(bytes).ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    const PATTERNS: [&str; 3] = ["refs/heads/main", "refs/heads/größe", "refs/tags/v*"];
+
+    /// A repository that polls `origin`, and records the git commands that it starts.
+    struct Poller {
+        sandbox: Sandbox,
+        here: Repo,
+        there: Repo,
+    }
+
+    impl Poller {
+        fn new() -> Self {
+            let sandbox = Sandbox::new();
+            let (plain, there) = (sandbox.bare("here"), sandbox.bare("there"));
+            plain.set_config("remote.origin.url", "../there").unwrap();
+            let trace = sandbox.path().join("trace");
+            let env = sandbox.env_with(&[("GIT_TRACE", trace.to_str().unwrap())]);
+            let here = Repo::open_with(plain.git_dir(), env).unwrap().polling();
+            let commit = sandbox.commit_text(&there, &[], &[("f", "1")]);
+            sandbox.git(there.git_dir(), &["branch", "main", &commit.to_string()]);
+            Self {
+                sandbox,
+                here,
+                there,
+            }
+        }
+
+        /// Polls once. Returns the number of probes and of whole listings.
+        fn poll(&self) -> [usize; 2] {
+            let expected = self.here.ls_remote("origin", &PATTERNS).ok();
+            let path = self.sandbox.path().join("trace");
+            std::fs::remove_file(&path).unwrap();
+            assert_eq!(self.here.poll_remote("origin", &PATTERNS).ok(), expected);
+            let trace = std::fs::read_to_string(path).unwrap();
+            ["git fetch", "git ls-remote"].map(|command| trace.matches(command).count())
+        }
+
+        fn change(&self, args: &[&str]) {
+            self.sandbox.git(self.there.git_dir(), args);
+        }
+    }
+
+    #[test]
+    fn only_a_change_of_a_named_ref_causes_another_listing() {
+        let poller = Poller::new();
+        assert_eq!(poller.poll(), [0, 1]);
+        let other = poller.sandbox.commit_text(&poller.there, &[], &[]);
+        let changes: [&[&str]; 5] = [
+            &["branch", "größe", "main"],
+            &["tag", "--annotate", "--message=x", "v1/é7", "main"],
+            &["update-ref", "refs/heads/main", &other.to_string()],
+            &["update-ref", "-d", "refs/heads/größe"],
+            &["update-ref", "-d", "refs/heads/main"],
+        ];
+        for (number, change) in changes.into_iter().enumerate() {
+            poller.change(&["branch", &format!("main-{number}"), "main"]);
+            assert_eq!(poller.poll(), [1, 0], "before {change:?}");
+            poller.change(change);
+            assert_eq!(poller.poll(), [1, 1], "{change:?}");
+        }
+        assert!(poller.here.list(&[]).unwrap().is_empty());
+        assert!(!poller.here.objects().unwrap().contains(other).unwrap());
+    }
+
+    #[test]
+    fn a_remote_without_protocol_version_2_gets_one_probe() {
+        let poller = Poller::new();
+        let old_server = "GIT_PROTOCOL= git upload-pack";
+        let key = "remote.origin.uploadpack";
+        poller.here.set_config(key, old_server).unwrap();
+        assert_eq!([(); 3].map(|()| poller.poll()), [[0, 1], [1, 1], [0, 1]]);
+    }
+
+    #[test]
+    fn a_remote_that_fails_is_reported_and_gets_probes_again_later() {
+        let poller = Poller::new();
+        poller.poll();
+        let aside = poller.sandbox.path().join("aside");
+        std::fs::rename(poller.there.git_dir(), &aside).unwrap();
+        assert_eq!([poller.poll(), poller.poll()], [[1, 1], [0, 1]]);
+        std::fs::rename(&aside, poller.there.git_dir()).unwrap();
+        assert_eq!([poller.poll(), poller.poll()], [[0, 1], [1, 0]]);
+    }
+
+    #[test]
+    fn bytes_outside_ascii_are_decoded_with_and_without_a_sign() {
+        for escaped in [r"a\303\2517", r"a\37777777703\377777776517"] {
+            assert_eq!(unescaped(escaped).unwrap(), "aé7");
+        }
+        assert_eq!(unescaped(r"a\303"), None);
+    }
+}
