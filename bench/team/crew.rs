@@ -1,5 +1,7 @@
 //! A team on one machine: a server with the gate, and a clone for each member.
+#![allow(dead_code, reason = "each benchmark uses a part of it")]
 
+use std::io::{Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::time::{Duration, Instant};
@@ -124,6 +126,25 @@ impl Crew {
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_QUORUM_STATE", self.path("state").join(member));
         command
+    }
+
+    /// Starts a command of a member in its clone. Its standard output is a pipe.
+    pub fn start(&self, member: &str, args: &[&str]) -> Child {
+        let mut command = self.command(&program(), &self.path(member), member);
+        command.args(args).stdout(Stdio::piped()).spawn().unwrap()
+    }
+
+    /// Stores commits in the clone of a member. `stream` is input for `git fast-import`. Returns
+    /// what it prints.
+    pub fn import(&self, member: &str, stream: &str) -> String {
+        let mut input = tempfile::tempfile_in(self.dir.path()).unwrap();
+        input.write_all(stream.as_bytes()).unwrap();
+        input.rewind().unwrap();
+        let mut command = self.command("git", &self.path(member), "git");
+        command.args(["fast-import", "--quiet", "--force"]);
+        let output = command.stdin(input).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
     /// Runs git, which may fail.

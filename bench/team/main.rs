@@ -9,13 +9,16 @@
     missing_docs
 )]
 
+mod carry;
 mod crew;
+mod idle;
 mod month;
 mod one_file;
 mod reading;
 mod record;
 #[path = "../timing.rs"]
 mod timing;
+mod traffic;
 mod trial;
 
 use std::time::{Duration, Instant};
@@ -28,12 +31,14 @@ const MEMBERS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 const REVIEWERS: usize = 3;
 
 type Part = (&'static str, fn(Form));
-const PARTS: [Part; 6] = [
+const PARTS: [Part; 8] = [
     ("team", compare_charters),
     ("queue", count_decisions),
     ("trial", trial::measure),
     ("one-file", one_file::measure),
     ("reading", reading::measure),
+    ("carry", carry::measure),
+    ("idle", idle::measure),
     ("month", month::measure),
 ];
 

@@ -65,7 +65,7 @@ fn propose_and_approve(crew: &Crew, changes: usize) {
 }
 
 /// Returns the file, with a heading and a switch for each feature.
-fn settings(features: usize, on: Range<usize>) -> String {
+pub fn settings(features: usize, on: Range<usize>) -> String {
     let sections: Vec<_> = (0..features)
         .map(|number| format!("[feature-{number}]\non = {}\n", on.contains(&number)))
         .collect();
