@@ -2,7 +2,6 @@
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    for target in ["lanes", "proof", "snapshot"] {
-        println!("cargo:rustc-link-arg-bin={target}=-Wl,--allow-multiple-definition");
-    }
+    // Cargo cannot pass an argument to single examples. The other targets define nothing twice.
+    println!("cargo:rustc-link-arg-examples=-Wl,--allow-multiple-definition");
 }

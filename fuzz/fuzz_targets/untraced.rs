@@ -1,6 +1,6 @@
 //! Replaces the fuzzer's functions that trace comparisons. Some targets have inputs without words
 //! or numbers that the program compares. Tracing does not help there, and would take a third of the
-//! time. `build.rs` links this file for them.
+//! time. `build.rs` lets the linker accept these second definitions.
 
 macro_rules! untraced {
     ($($name:ident: $number:ty),* $(,)?) => {
