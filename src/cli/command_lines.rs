@@ -140,11 +140,11 @@ fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
 #[test]
 fn the_program_accepts_every_command_that_its_texts_name() {
     let mut files = Vec::new();
-    for folder in ["src", "crates"] {
-        sources(
-            &Path::new(env!("CARGO_MANIFEST_DIR")).join(folder),
-            &mut files,
-        );
+    let top = Path::new(env!("CARGO_MANIFEST_DIR"));
+    sources(&top.join("src"), &mut files);
+    // The packaged crate does not contain the other crates.
+    if top.join("crates").exists() {
+        sources(&top.join("crates"), &mut files);
     }
     let mut count = 0;
     let mut bad = Vec::new();
