@@ -8,6 +8,8 @@
 //! The script runs again if `PATH` or one of the variables below changes. After the installation
 //! of a program, run `touch build.rs`.
 
+use std::ffi::OsStr;
+use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -35,6 +37,7 @@ const NEEDS: &[Need] = &[
     need("has_zsh", "comfort", || program("zsh")),
     need("has_managers", "managers", || set("GIT_QUORUM_MANAGERS")),
     need("has_mount", "mount", may_mount),
+    need("has_exact_names", "names", keeps_names_exact),
     need("has_newer_git", "newer-git", || set("GIT_QUORUM_NEWER_GIT")),
     need("has_older_git", "older-git", git_is_older),
     need("has_openssl", "evidence", || {
@@ -61,7 +64,7 @@ const NEEDS: &[Need] = &[
     need("has_sshd", "transports", || program("sshd")),
     // Only CI has the time that some tests take.
     need("has_time", "long", || false),
-    // The published crate has no files of an older release.
+    // The packaged crate has no files of an older release.
     need("has_released", "released", || {
         Path::new("tests/released/64ee9b3").is_dir()
     }),
@@ -125,6 +128,35 @@ fn git_is_older() -> bool {
         (Some(Ok(major)), Some(Ok(minor))) => (major, minor) < (2, 54),
         _ => false,
     }
+}
+
+/// Whether the file system of temporary folders keeps names apart that differ in case or Unicode
+/// form, and accepts names that are not UTF-8. The usual file systems of macOS and Windows do not.
+fn keeps_names_exact() -> bool {
+    // The tests make the same choice.
+    let memory = Path::new("/dev/shm");
+    let parent = if memory.is_dir() {
+        memory.to_owned()
+    } else {
+        std::env::temp_dir()
+    };
+    let folder = parent.join(format!("git-quorum-names-{}", std::process::id()));
+    if std::fs::create_dir(&folder).is_err() {
+        return false;
+    }
+    let names = [
+        OsStr::new("a"),
+        OsStr::new("A"),
+        OsStr::new("\u{e4}"),
+        OsStr::new("a\u{308}"),
+        #[cfg(unix)]
+        std::os::unix::ffi::OsStrExt::from_bytes(b"\xff"),
+    ];
+    let is_exact = names
+        .into_iter()
+        .all(|name| File::create_new(folder.join(name)).is_ok());
+    let _ = std::fs::remove_dir_all(&folder);
+    is_exact
 }
 
 /// Whether this process has the capability that mounting needs, CAP_SYS_ADMIN (bit 21).

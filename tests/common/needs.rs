@@ -2,6 +2,9 @@
 //!
 //! `build.rs` looks for them, and `cargo test` lists the tests of a missing thing as ignored. If
 //! such a test runs all the same, it fails here and names what is missing.
+//!
+//! A test needs `has_exact_names` if it keeps files or refs whose names differ only in case or
+//! Unicode form, or are not UTF-8. It also does if it relies on `core.ignoreCase` being off.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
 /// Returns a thing that the test needs. Fails the test if the thing is missing.

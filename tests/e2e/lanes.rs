@@ -52,6 +52,10 @@ fn entry_of_dave(team: &Team) -> String {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[cfg_attr(
+    not(has_exact_names),
+    ignore = "the file system folds or refuses names"
+)]
 fn a_malformed_lane_does_not_stop_the_other_members() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);

@@ -72,6 +72,10 @@ fn names_that_fold_to_a_guarded_name_are_refused() {
 }
 
 #[test]
+#[cfg_attr(
+    not(has_exact_names),
+    ignore = "the file system folds or refuses names"
+)]
 fn invalid_utf_8_is_ignored_when_names_are_compared() {
     let (mut site, first) = Site::new();
     for name in [

@@ -781,6 +781,10 @@ fn a_second_decision_for_one_slot_is_refused_and_the_liars_are_named() {
 }
 
 #[test]
+#[cfg_attr(
+    not(has_exact_names),
+    ignore = "the file system folds or refuses names"
+)]
 fn the_gate_leaves_ordinary_branches_alone() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

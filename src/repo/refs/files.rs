@@ -179,6 +179,10 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(
+        not(has_exact_names),
+        ignore = "the file system folds or refuses names"
+    )]
     fn the_files_say_what_git_says() {
         let sandbox = Sandbox::new();
         let repo = mixed(&sandbox);
@@ -199,6 +203,10 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(
+        not(has_exact_names),
+        ignore = "the file system folds or refuses names"
+    )]
     fn git_is_asked_about_everything_unusual() {
         let sandbox = Sandbox::new();
         let repo = mixed(&sandbox);
@@ -234,6 +242,10 @@ mod tests {
 
     /// `git pack-refs` moves refs from their files into one. A reader must never miss one meanwhile.
     #[test]
+    #[cfg_attr(
+        not(has_exact_names),
+        ignore = "the file system folds or refuses names"
+    )]
     fn no_ref_is_missed_while_git_packs_refs() {
         let sandbox = Sandbox::new();
         let repo = mixed(&sandbox);
