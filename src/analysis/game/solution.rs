@@ -41,16 +41,16 @@ pub struct Equilibria {
 }
 
 impl Game {
-    /// Tries every profile. Returns `None` unless the game has 1 to [`MOST_PLAYERS`] members.
+    /// Tries every profile. Returns `None` unless the game has 2 to [`MOST_PLAYERS`] members.
     pub fn solve(&self) -> Option<Solution> {
         let n = self.players.len();
-        if !(1..=MOST_PLAYERS).contains(&n) {
+        if !(2..=MOST_PLAYERS).contains(&n) {
             return None;
         }
         let payoffs = Payoffs::of(self, self.quorum);
         let mut safe_quorums = Threshold::of(n).q..=n;
         Some(Solution {
-            lands: (0..=MOST_CARELESS.min(n))
+            lands: (0..=MOST_CARELESS)
                 .map(|careless| rounded(payoffs.worst_chance_with(careless)))
                 .collect(),
             honesty_pays: payoffs.is_equilibrium(Profile::HONEST, self.spot_checks),

@@ -128,8 +128,8 @@ fn the_member_that_finds_least_is_the_careless_one() {
 }
 
 #[test]
-fn ten_members_are_the_limit() {
+fn a_game_has_two_to_ten_members() {
     assert_eq!(equilibria(&game(10, 7, 0.0)), [(10, 1)]);
     assert!(game(11, 8, 0.0).solve().is_none());
-    assert!(game(0, 0, 0.0).solve().is_none());
+    assert!(game(1, 1, 0.0).solve().is_none());
 }

@@ -79,7 +79,7 @@ pub fn incentives(
 
 /// Solves the game of a team of this size with the usual rules. Its members are `m1`, `m2`, and so on.
 pub fn incentives_of_size(members: usize, given: &GivenNumbers) -> Result<Answer<Incentives>> {
-    if !(1..=MOST_PLAYERS).contains(&members) {
+    if !(2..=MOST_PLAYERS).contains(&members) {
         return Err(wrong_size(members));
     }
     let names = (1..=members).map(|number| parse_name(&format!("m{number}")));
@@ -160,7 +160,7 @@ fn players(names: &[MemberName], finds: f64, given: &GivenNumbers) -> Result<Vec
 
 fn wrong_size(members: usize) -> Error {
     let message = format!(
-        "The game tries every way in which members can behave, so it takes 1 to {MOST_PLAYERS} \
+        "The game tries every way in which members can behave, so it takes 2 to {MOST_PLAYERS} \
          voting members, and not {members}."
     );
     let next =
