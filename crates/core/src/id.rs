@@ -24,8 +24,8 @@ fn decode<const N: usize>(text: &str) -> Option<[u8; N]> {
 
 /// Writes up to 32 bytes as hexadecimal digits. Allocates nothing: an entry consists mostly of ids.
 fn write_hex(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-    let mut digits = [0; 64];
-    let digits = digits.get_mut(..2 * bytes.len()).ok_or(fmt::Error)?;
+    let mut buffer = [0; 64];
+    let digits = buffer.get_mut(..2 * bytes.len()).ok_or(fmt::Error)?;
     hex::encode_to_slice(bytes, digits).map_err(|_| fmt::Error)?;
     f.write_str(std::str::from_utf8(digits).map_err(|_| fmt::Error)?)
 }
