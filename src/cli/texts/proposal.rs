@@ -11,7 +11,7 @@ use crate::client::views::objection::FailedCheck;
 use crate::client::views::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
 use crate::id::{EntryId, Oid};
-use crate::wording::approval_count;
+use crate::wording::{approval_count, with_commas};
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
 pub fn lines(proposal: &ProposalView) -> Text {
@@ -195,8 +195,7 @@ pub fn ids(ids: &Bounded<EntryId>) -> String {
 
 /// Names in a row.
 pub fn names(names: &BTreeSet<MemberName>) -> String {
-    let names: Vec<_> = names.iter().map(ToString::to_string).collect();
-    names.join(", ")
+    with_commas(names)
 }
 
 #[cfg(test)]

@@ -88,7 +88,9 @@ fn flow_of(charter: &Charter, request: &ShowFlow) -> Result<Answer<FlowView>> {
             findings: flow.findings(),
         }),
     };
-    if view.check.is_some() && dead_step(&flow).is_some() {
+    if let Some(check) = &view.check
+        && dead_step(&check.findings).is_some()
+    {
         return Ok(Answer::no(Code::BadCharter, view).next(NextStep::Do(REMEDY.to_owned())));
     }
     Ok(Answer::yes(view))
@@ -105,16 +107,18 @@ fn part_of(charter: &Charter, flow: &Flow<'_>, typed: &str) -> Result<Part> {
     Ok(flow.part_of(&name))
 }
 
-fn dead_step(flow: &Flow<'_>) -> Option<Finding> {
-    let mut findings = flow.findings().into_iter();
-    findings.find(|finding| finding.kind == FindingKind::Dead)
+fn dead_step(findings: &[Finding]) -> Option<&Finding> {
+    findings
+        .iter()
+        .find(|finding| finding.kind == FindingKind::Dead)
 }
 
 /// Refuses a charter with a step that nobody can take.
 ///
 /// Such a charter is valid, and ends its ledger: even the change that would mend it needs that step.
 pub(in crate::client) fn refuse_dead_steps(charter: &Charter) -> Result<()> {
-    let Some(dead) = dead_step(&Flow::of(charter)) else {
+    let findings = Flow::of(charter).findings();
+    let Some(dead) = dead_step(&findings) else {
         return Ok(());
     };
     let message = format!(
