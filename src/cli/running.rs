@@ -4,7 +4,7 @@ use std::ffi::{OsStr, OsString};
 use std::io::Write as _;
 use std::time::Duration;
 
-use crate::client::actions::run::RunOptions;
+use crate::client::runtime::jobs::RunOptions;
 use crate::quote;
 
 /// How many seconds a command may run by default.

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::ledger::limits;
 
-/// Where a [`Writer`](super::Writer) gets the time from.
+/// Where a [`Writer`](crate::client::Writer) gets the time from.
 pub trait Clock: Send + Sync {
     /// Milliseconds since 1970. A wrong clock may return a negative number.
     fn now(&self) -> i64;

@@ -3,7 +3,7 @@ use std::path::Path;
 use super::routes::example_path;
 use super::*;
 use crate::charter::{PathPattern, PublicKey};
-use crate::client::charter_file::CharterFile;
+use crate::client::charter::file::CharterFile;
 
 /// Returns a charter of four voters with the role `all`, and these further lines. Ann and Bob have
 /// the role `pair`, and so has Eve, who does not vote and shares Ann's fault domain.

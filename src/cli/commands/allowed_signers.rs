@@ -4,7 +4,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::charter::{AllowedSigners, allowed_signers};
+use crate::client::charter::show::{AllowedSigners, allowed_signers};
 
 /// Print an allowed-signers file, with which stock Git verifies entries.
 ///

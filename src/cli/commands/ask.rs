@@ -7,7 +7,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
-use crate::client::actions::question::{AskPlan, Asked, ask, plan_question};
+use crate::client::questions::ask::{AskPlan, Asked, ask, plan_question};
 use crate::client::{Writer, parse_name};
 use crate::ledger::Ask;
 

@@ -6,7 +6,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::attest::{Attest, Attested, attest};
+use crate::client::evidence::attest::{Attest, Attested, attest};
 use crate::quote;
 
 /// Attest that a protected ref holds what was decided.

@@ -6,7 +6,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::certificate::{Certified, write_certificate};
+use crate::client::evidence::certificate::{Certified, write_certificate};
 use crate::quote;
 
 /// Write the certificate of a decision: one file that anybody can check without the ledger.

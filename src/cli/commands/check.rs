@@ -17,13 +17,13 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
-use crate::client::actions::ProposalAnswer;
-use crate::client::actions::check::{
+use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
 };
-use crate::client::actions::review::note_on_renewal;
-use crate::client::actions::run::{charter_command, confirm_failure};
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::review::note_on_renewal;
+use crate::client::runtime::jobs::{charter_command, confirm_failure};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;

@@ -6,7 +6,9 @@ use crate::cli::reply::reply;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
-use crate::client::views::certificate::{CheckCertificate, CheckedCertificate, check_certificate};
+use crate::client::evidence::certificate::{
+    CheckCertificate, CheckedCertificate, check_certificate,
+};
 
 /// Check the certificate of a decision.
 ///

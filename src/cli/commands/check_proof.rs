@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::SHOWN;
-use crate::client::views::proof::{CheckProof, CheckedProof, check_proof};
+use crate::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
 
 /// Check a proof that a member broke the rules.
 ///

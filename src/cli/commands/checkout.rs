@@ -4,7 +4,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::run::{Switched, checkout};
+use crate::client::runtime::jobs::{Switched, checkout};
 
 /// Check a proposal out in your working tree.
 ///

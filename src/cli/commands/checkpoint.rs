@@ -6,7 +6,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::checkpoint::{Checkpointed, write_checkpoint};
+use crate::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
 use crate::quote;
 
 /// Write down what this clone has seen of the ledger.

@@ -9,8 +9,8 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_text, text_input};
 use crate::client::Writer;
-use crate::client::actions::ProposalAnswer;
-use crate::client::actions::comment::comment;
+use crate::client::changes::comment::comment;
+use crate::client::changes::response::ProposalAnswer;
 use crate::ledger::Comment;
 
 /// Say something about a proposal without a verdict, and push.

@@ -10,7 +10,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
-use crate::client::views::compare::{CheckpointView, Compare, Comparison, compare};
+use crate::client::evidence::compare::{CheckpointView, Compare, Comparison, compare};
 use crate::quote;
 use crate::wording::broken_slot;
 

@@ -4,7 +4,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::diff::{ProposalDiff, diff};
+use crate::client::changes::diff::{ProposalDiff, diff};
 use crate::quote;
 
 /// How much of a patch is shown without `--full`, in bytes.

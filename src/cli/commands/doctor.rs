@@ -4,7 +4,7 @@ use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::doctor::doctor;
+use crate::client::setup::doctor::doctor;
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 

@@ -7,7 +7,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::export::{Export, Exported, export};
+use crate::client::evidence::export::{Export, Exported, export};
 use crate::quote;
 
 /// Write a folder of evidence for somebody who does not have git-quorum.

@@ -6,7 +6,9 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::incentives::{GivenNumbers, Incentives, incentives, incentives_of_size};
+use crate::client::charter::incentives::{
+    GivenNumbers, Incentives, incentives, incentives_of_size,
+};
 use crate::wording::with_commas;
 
 /// The largest cost, harm or penalty.

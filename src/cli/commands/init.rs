@@ -9,11 +9,11 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
-use crate::client::actions::init::{Founded, Init, init};
-use crate::client::actions::succeed::found_successor;
-use crate::client::charter_file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
-use crate::client::charter_first_check::{note_on_lines, with_tests};
-use crate::client::charter_workflow::parse_paths;
+use crate::client::charter::file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
+use crate::client::charter::first_check::{note_on_lines, with_tests};
+use crate::client::charter::workflow::parse_paths;
+use crate::client::setup::init::{Founded, Init, init};
+use crate::client::setup::switch_ledger::found_successor;
 use crate::client::{Code, Result, parse_name, public_key};
 use crate::quote;
 

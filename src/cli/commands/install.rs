@@ -8,7 +8,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
-use crate::client::actions::install::{Install, Installed, install, install_gate};
+use crate::client::setup::install::{Install, Installed, install, install_gate};
 use crate::id::EntryId;
 use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, Manner, ServerOptions};
 use crate::quote;

@@ -9,7 +9,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply};
-use crate::client::actions::join::{Join, Joined, join};
+use crate::client::setup::join::{Join, Joined, join};
 use crate::client::{Code, WriteOptions, parse_name, public_key};
 
 /// Take part in a ledger, or follow it.

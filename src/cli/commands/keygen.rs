@@ -8,8 +8,8 @@ use crate::cli::hints::Hint;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::keygen::{NewKey, keygen};
 use crate::client::parse_name;
+use crate::client::setup::keygen::{NewKey, keygen};
 use crate::quote;
 use crate::repo::Repo;
 

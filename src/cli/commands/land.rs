@@ -6,7 +6,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::client::Participant;
-use crate::client::actions::land::{LandAnswer, Landed, Stuck, land};
+use crate::client::changes::land::{LandAnswer, Landed, Stuck, land};
 use crate::id::EntryId;
 
 /// Move protected refs to their decisions.

@@ -11,8 +11,8 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, hints, shell};
-use crate::client::actions::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
-use crate::client::views::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
+use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
+use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
 use crate::client::{Answer, Bounded, NextStep, WriteOptions};
 use crate::quote;
 

@@ -9,8 +9,8 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::next::TASKS_SHOWN;
-use crate::client::{Answer, Bounded, NextStep, views};
+use crate::client::changes::next::{TASKS_SHOWN, next};
+use crate::client::{Answer, Bounded, NextStep};
 
 const GUIDE: &str = include_str!("prime.txt");
 
@@ -54,7 +54,7 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     let session = shell::open_session_to_read(&shell::context())?;
     let (_, charter) = session.charter()?;
     let (agenda, step) = if args.member.is_some() || session.member()?.is_some() {
-        let found = views::next::next(&session, args.member.as_deref(), TASKS_SHOWN)?;
+        let found = next(&session, args.member.as_deref(), TASKS_SHOWN)?;
         (Some(found.view), NextStep::AwaitTasks(None))
     } else {
         (None, NextStep::Join)

@@ -7,8 +7,8 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, texts};
 use crate::client::Writer;
-use crate::client::actions::propose::{Propose, Proposed, Target, propose};
-use crate::client::owed::record_owed;
+use crate::client::changes::pending::record_owed;
+use crate::client::changes::propose::{Propose, Proposed, Target, propose};
 use crate::quote;
 
 /// How many changed files the answer names.

@@ -6,7 +6,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
-use crate::client::views::question::{QuestionList, QuestionView, questions};
+use crate::client::questions::list::{QuestionList, QuestionView, questions};
 
 /// Show what was asked and answered.
 #[derive(Debug, clap::Args)]

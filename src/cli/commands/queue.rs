@@ -5,8 +5,8 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
-use crate::client::views::proposal::{ProposalState, ProposalView};
-use crate::client::views::queue::{Conflict, Queue, QueuedChange, queue};
+use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::quote;
 
 /// Show which changes are in line for each protected ref, and which of them conflict.

@@ -3,7 +3,7 @@
 use super::review::{JudgementArgs, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::ProposalAnswer;
+use crate::client::changes::response::ProposalAnswer;
 use crate::ledger::Verdict;
 
 /// Reject a proposal and push. Short for `git quorum review ID --reject`.

@@ -9,9 +9,9 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
-use crate::client::actions::ProposalAnswer;
-use crate::client::actions::review::{note_on_renewal, review, review_anyway};
-use crate::client::actions::run::shell_command;
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::review::{note_on_renewal, review, review_anyway};
+use crate::client::runtime::jobs::shell_command;
 use crate::client::{Code, Error, Writer};
 use crate::ledger::{Review, Verdict};
 

@@ -6,8 +6,8 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::texts::shown::{changed_files, shown_text};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::NextStep;
-use crate::client::views::show::{Shown, show};
-use crate::client::views::since::{Since, since, since_up_to};
+use crate::client::changes::show::{Shown, show};
+use crate::client::changes::since::{Since, since, since_up_to};
 
 /// Show what a proposal changes and what members said about it, or show an entry.
 ///

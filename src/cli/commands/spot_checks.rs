@@ -5,8 +5,8 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::spot_checks::set_spot_checks;
-use crate::client::views::spot_checks::{SpotChecks, spot_checks};
+use crate::client::evidence::spot_checks::{SpotChecks, spot_checks};
+use crate::client::setup::spot_checks::set_spot_checks;
 
 /// Look again at a share of the decided changes, drawn by lot.
 ///

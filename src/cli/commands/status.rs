@@ -7,10 +7,10 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::owed::{Owed, OwedKind, record_owed};
-use crate::client::views::status::{
+use crate::client::changes::overview::{
     Overview, ProposalStatus, SubjectView, overview, proposal_status,
 };
+use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::{Answer, Bounded, SHOWN};
 
 /// Show protected refs and open proposals, or how far one proposal is.

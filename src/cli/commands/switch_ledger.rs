@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::proposal::names;
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::actions::succeed::{ContinuedRef, Succeed, Successor, succeed};
+use crate::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
 
 /// Go on with a new ledger, when too few members are left to decide anything.
 ///

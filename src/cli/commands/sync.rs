@@ -6,8 +6,8 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
-use crate::client::actions::sync::{Synced, WaitingView, sync};
-use crate::client::owed::record_owed;
+use crate::client::changes::pending::record_owed;
+use crate::client::runtime::sync::{Synced, WaitingView, sync};
 
 /// Fetch lanes, cast every vote that is due, and push.
 ///

@@ -7,7 +7,7 @@ use crate::cli::running::{QuotedOutput, TIMEOUT, trial_options};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::run::{Trial, Tried, try_proposal};
+use crate::client::runtime::jobs::{Trial, Tried, try_proposal};
 use crate::client::{Answer, Result, Session};
 use crate::id::EntryId;
 use crate::quote;

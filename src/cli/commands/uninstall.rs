@@ -5,7 +5,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::install::{Uninstall, uninstall};
+use crate::client::setup::install::{Uninstall, uninstall};
 use crate::install::Uninstalled;
 use crate::quote;
 

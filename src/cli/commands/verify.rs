@@ -7,7 +7,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
-use crate::client::views::verify::{AuditedDecision, Verified, Verify, verify};
+use crate::client::evidence::verify::{AuditedDecision, Verified, Verify, verify};
 use crate::id::EntryId;
 use crate::quote;
 

@@ -8,7 +8,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::actions::sync::{Wait, Waited, wait};
+use crate::client::runtime::sync::{Wait, Waited, wait};
 
 /// Wait until a proposal is settled.
 ///

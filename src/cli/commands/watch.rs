@@ -12,8 +12,8 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Reply, notes};
-use crate::client::actions::run::Checker;
-use crate::client::actions::watch::{Event, EventKind, News, Watch, Watched, watch_and_check};
+use crate::client::runtime::jobs::Checker;
+use crate::client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch_and_check};
 use crate::{interrupt, quote};
 
 /// Exchange entries and vote again and again, and print what happens.

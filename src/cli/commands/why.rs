@@ -5,7 +5,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::Session;
-use crate::client::views::why::{LineRange, Origin, OriginState, Why, WhyView, why};
+use crate::client::evidence::why::{LineRange, Origin, OriginState, Why, WhyView, why};
 use crate::id::EntryId;
 use crate::quote;
 

@@ -7,9 +7,9 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::client::Writer;
-use crate::client::actions::ProposalAnswer;
-use crate::client::actions::question::withdraw_question;
-use crate::client::actions::review::withdraw;
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::review::withdraw;
+use crate::client::questions::ask::withdraw_question;
 
 /// Withdraw a proposal or a question of yours.
 ///

@@ -3,8 +3,10 @@
 use super::entry::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
-use crate::client::views::dossier::{CheckFact, DecisionFact, Dossier, ReviewFact, Signer};
-use crate::client::views::merged::MergeFact;
+use crate::client::changes::merged::MergeFact;
+use crate::client::evidence::decision_record::{
+    CheckFact, DecisionFact, Dossier, ReviewFact, Signer,
+};
 use crate::consensus::ConditionKind;
 use crate::ledger::Verdict;
 use crate::quote;

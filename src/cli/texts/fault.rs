@@ -2,7 +2,7 @@
 
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
-use crate::client::views::fault::FaultView;
+use crate::client::evidence::fault::FaultView;
 use crate::consensus::VoteRef;
 use crate::wording::{fault_kind, fault_rule};
 

@@ -1,6 +1,6 @@
 //! Questions and their answers as text.
 
-use crate::client::views::question::CitedAnswer;
+use crate::client::questions::list::CitedAnswer;
 use crate::id::EntryId;
 
 pub fn ids(ids: &[EntryId]) -> String {

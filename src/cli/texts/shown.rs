@@ -4,8 +4,8 @@
 use super::{entry, proposal, question};
 use crate::cli::style::Text;
 use crate::client::Bounded;
-use crate::client::views::proposal::ProposalView;
-use crate::client::views::show::{AboutProposal, JudgementView, Shown};
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::show::{AboutProposal, JudgementView, Shown};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Statement, Verdict};
 use crate::quote;

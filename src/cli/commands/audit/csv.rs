@@ -2,8 +2,8 @@
 
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::texts::dossier::signers;
-use crate::client::views::audit::report::{DecisionRow, Question, Report};
-use crate::client::views::dossier::Signer;
+use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::decision_record::Signer;
 use crate::ledger::Verdict;
 use crate::quote;
 use crate::wording::kind_name;

@@ -5,7 +5,7 @@ use super::text::{approved_by, count_words, delay_words};
 use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
-use crate::client::views::audit::report::{DecisionRow, Report};
+use crate::client::evidence::audit::report::{DecisionRow, Report};
 
 /// The characters that have a meaning in Markdown or HTML.
 const SPECIAL: [char; 14] = [

@@ -17,9 +17,9 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::audit::report::Report;
-use crate::client::views::audit::{Audit, audit, audit_reviewers};
-use crate::client::views::export::{Document, Evidence};
+use crate::client::evidence::audit::report::Report;
+use crate::client::evidence::audit::{Audit, audit, audit_reviewers};
+use crate::client::evidence::export::{Document, Evidence};
 use crate::client::{Code, Error};
 
 /// The format of the report.

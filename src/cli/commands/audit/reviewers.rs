@@ -3,7 +3,7 @@
 use super::text::duration;
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::style::{Role, Text};
-use crate::client::views::audit::REVIEWERS_NOT_SHOWN;
+use crate::client::evidence::audit::REVIEWERS_NOT_SHOWN;
 
 /// The names of the columns.
 pub const HEAD: [&str; 12] = [

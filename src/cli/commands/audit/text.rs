@@ -6,7 +6,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::cli::texts::dossier::signers;
 use crate::client::SHOWN;
-use crate::client::views::audit::report::{
+use crate::client::evidence::audit::report::{
     ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
     Undecided,
 };

@@ -4,9 +4,9 @@ use super::change::{EditArgs, key_of, kind_of, propose};
 use crate::charter::Member;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_edit::CharterEdit;
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose to add a member.

@@ -4,7 +4,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::charter::{CharterDiff, charter_diff};
+use crate::client::charter::show::{CharterDiff, charter_diff};
 
 /// Say in words what one charter changes against another.
 #[derive(Debug, clap::Args)]

@@ -5,7 +5,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::views::charter::{CharterHistory, charter_history};
+use crate::client::charter::show::{CharterHistory, charter_history};
 
 /// List all charters that were in force, and what each changed.
 #[derive(Debug, clap::Args)]

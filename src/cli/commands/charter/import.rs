@@ -7,7 +7,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
-use crate::client::views::charter_import::{Import, ImportedCharter, Source, import_charter};
+use crate::client::charter::import::{Import, ImportedCharter, Source, import_charter};
 use crate::quote;
 
 /// Draft a charter from CODEOWNERS, OWNERS files or rulesets.

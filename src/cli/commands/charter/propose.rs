@@ -10,11 +10,11 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::client::Writer;
-use crate::client::actions::charter::{
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::file::CharterFile;
+use crate::client::charter::propose::{
     CharterPlan, NextCharter, ProposeCharter, plan_charter, propose_charter,
 };
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_file::CharterFile;
 
 /// Propose the next charter. Members that the file leaves out are removed.
 #[derive(Debug, clap::Args)]

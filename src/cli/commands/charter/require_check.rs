@@ -3,9 +3,9 @@
 use super::change::{ConditionArgs, EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_edit::CharterEdit;
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::propose::CharterPlan;
 
 /// Propose to ask for a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]

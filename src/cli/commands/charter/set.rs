@@ -3,10 +3,10 @@
 use super::change::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_edit::CharterEdit;
-use crate::client::charter_workflow::{parse_names, parse_paths};
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::propose::CharterPlan;
+use crate::client::charter::workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
 #[derive(Debug, clap::Args)]

@@ -4,8 +4,8 @@ use crate::charter::Member;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter_file::to_toml;
-use crate::client::views::charter::{CharterView, show_charter};
+use crate::client::charter::file::to_toml;
+use crate::client::charter::show::{CharterView, show_charter};
 use crate::wording::{describe_condition, describe_workflow, kind_name};
 
 /// Show the charter in force, or another one.

@@ -3,10 +3,10 @@
 use super::change::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_edit::CharterEdit;
-use crate::client::charter_file::parse_pattern;
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::propose::CharterPlan;
 
 /// Propose to end the protection of a ref.
 #[derive(Debug, clap::Args)]

@@ -3,9 +3,9 @@
 use super::change::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::charter_edit::CharterEdit;
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose to remove a requirement or a check.

@@ -6,9 +6,9 @@ use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::Writer;
-use crate::client::actions::charter::CharterPlan;
-use crate::client::actions::propose::Proposed;
-use crate::client::actions::upgrade::{ProposeUpgrade, plan_upgrade, propose_upgrade};
+use crate::client::changes::propose::Proposed;
+use crate::client::charter::propose::CharterPlan;
+use crate::client::charter::upgrade::{ProposeUpgrade, plan_upgrade, propose_upgrade};
 
 /// Propose to move the ledger to the latest format version.
 ///

@@ -1,7 +1,7 @@
 //! The choreography as a flowchart of Mermaid, which forges draw in Markdown.
 
 use crate::cli::texts::flow::{deed, terms};
-use crate::client::views::flow::FlowView;
+use crate::client::charter::flow::FlowView;
 
 /// Returns the chart. The steps of the member that was asked about have a thick frame.
 pub fn diagram(view: &FlowView) -> String {

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::charter_file::CharterFile;
-use crate::client::views::flow::{FlowView, ShowFlow, flow, flow_of_file};
+use crate::client::charter::file::CharterFile;
+use crate::client::charter::flow::{FlowView, ShowFlow, flow, flow_of_file};
 use crate::client::{Code, Error};
 
 /// How many kinds of change, and orders of each, are listed.

@@ -3,7 +3,7 @@
 use crate::analysis::flow::{FlowStep, Neighbour, Part, Routes, Silence};
 use crate::cli::style::{Role, Text};
 use crate::cli::texts::flow::{deed, details, terms};
-use crate::client::views::flow::{FlowCheck, FlowView};
+use crate::client::charter::flow::{FlowCheck, FlowView};
 use crate::quote;
 use crate::wording::with_commas;
 

@@ -9,8 +9,8 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::views::entry::EntryView;
-use crate::client::views::log::{Log, LogView, log};
+use crate::client::evidence::entry::EntryView;
+use crate::client::evidence::log::{Log, LogView, log};
 use graph::Node;
 
 /// The width of the graph and its texts, in columns.

@@ -7,8 +7,8 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::team::{NewTeam, Team, new_team};
-use crate::client::charter_workflow::{parse_names, parse_paths};
+use crate::client::charter::workflow::{parse_names, parse_paths};
+use crate::client::setup::team::{NewTeam, Team, new_team};
 use crate::quote;
 
 /// Make keys, a ledger, and a worktree for each member.

@@ -4,8 +4,8 @@ use crate::cli::reply::reply;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
-use crate::client::actions::team::{Departure, RemoveFromTeam, remove_from_team};
 use crate::client::parse_name;
+use crate::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
 use crate::quote;
 
 /// End a membership by a decision, then delete the worktree and the key.

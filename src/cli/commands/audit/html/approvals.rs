@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Markup, html};
 
 use super::parts::scrolling;
-use crate::client::views::audit::report::ApprovalPair;
+use crate::client::evidence::audit::report::ApprovalPair;
 
 /// Who approved whose proposals, and how often without a word.
 pub fn approvals(pairs: &[ApprovalPair]) -> Markup {

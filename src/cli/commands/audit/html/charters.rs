@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use super::parts::{Index, minute, said, scrolling};
 use super::timeline::Axis;
 use crate::charter::MemberName;
-use crate::client::views::audit::report::{CharterMember, CharterPeriod, Report};
+use crate::client::evidence::audit::report::{CharterMember, CharterPeriod, Report};
 use crate::wording::kind_name;
 
 /// A member, and the consecutive charters that list it with the same properties.

@@ -4,7 +4,7 @@
 use maud::{Markup, html};
 
 use super::parts::{Index, minute, said, scrolling, titled};
-use crate::client::views::audit::report::{Exception, Report, Undecided};
+use crate::client::evidence::audit::report::{Exception, Report, Undecided};
 
 /// How many decisions a row names. The others have its mark in the list of decisions.
 const NAMED: usize = 6;

@@ -16,7 +16,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
-use crate::client::views::audit::report::{LaneEnd, Report};
+use crate::client::evidence::audit::report::{LaneEnd, Report};
 use crate::id::Digest;
 use parts::{Index, said, scrolling};
 use timeline::Axis;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 
-use crate::client::views::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 use super::parts::{Index, said, value};
 use crate::cli::commands::audit::text::counts_by_subject;
 use crate::cli::commands::verify;
-use crate::client::views::audit::report::{Population, Report};
+use crate::client::evidence::audit::report::{Population, Report};
 
 /// A property of the ledger or its refs, which the page shows as OK or FINDING.
 struct Aspect {

@@ -10,7 +10,7 @@ use maud::{Markup, html};
 
 use super::parts::{Index, day};
 use crate::cli::commands::audit::text::delay_words;
-use crate::client::views::audit::report::{DecisionRow, Question, Report};
+use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::{parse_date, rfc3339};
 use crate::consensus::Subject;
 use crate::quote;

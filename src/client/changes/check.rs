@@ -1,0 +1,224 @@
+//! Reporting the result of a check, and running a check on the files of a proposal.
+
+use std::path::Path;
+
+use serde_json::json;
+
+use super::last_word::check_may_still_count;
+use super::proposal_step::after_objection;
+use super::response::ProposalAnswer;
+use super::review::{check_not_superseded, check_objects};
+use super::withdrawn::check_not_withdrawn;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::{CheckReport, Statement};
+use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, RepoError, StartError};
+
+/// How a command ended.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CheckOutcome {
+    /// Whether the command ended with status 0 in time.
+    pub passed: bool,
+    /// How the command ended, in a few words.
+    pub text: String,
+    /// The SHA-256 of everything that the command printed.
+    pub log: Digest,
+}
+
+/// Adds the report, casts the votes that it makes due, and pushes.
+///
+/// Reporting a pass needs all objects of the proposal, which must be what the proposal says. A
+/// report is refused when the author has withdrawn the proposal ([`Code::Withdrawn`]).
+pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+    check_not_withdrawn(writer, report.proposal)?;
+    check_anyway(writer, report)
+}
+
+/// The same as [`check()`], also for a proposal that its author has withdrawn.
+pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
+    let id = report.proposal;
+    check_not_superseded(writer, id)?;
+    if report.passed {
+        check_may_still_count(writer, id, Some(&report.name))?;
+        check_objects(writer, id)?;
+    }
+    let passed = report.passed;
+    writer.append(vec![Statement::Check(report)], None)?;
+    writer.finish(&[])?;
+    let answer = ProposalAnswer::of(writer, id)?;
+    if passed || !answer.view.proposal.state.is_open() {
+        return Ok(answer);
+    }
+    // Whoever reports a failure must not read that an approval is the next step.
+    let next = after_objection(&answer.view.proposal, Some(writer.member()));
+    Ok(answer.next(next))
+}
+
+/// Fails if a report is about another version than the one that was `tested`.
+///
+/// Why: a renewal or batch has other files, and the check is all that looks at them.
+pub fn check_is_tested(session: &Session, tested: EntryId, report: &CheckReport) -> Result<()> {
+    let proposal = report.proposal;
+    if tested == proposal {
+        return Ok(());
+    }
+    let message = format!(
+        "{} was carried over to {}, which has other files. A report must name the version that was \
+         tested, so nothing was signed.",
+        tested.short(),
+        proposal.short()
+    );
+    let next = if session.view(proposal)?.state.is_open() {
+        NextStep::Check {
+            proposal,
+            name: report.name.clone(),
+        }
+    } else {
+        NextStep::Status(tested)
+    };
+    Err(Error::new(Code::Superseded, message).next(next))
+}
+
+/// Fails if [`check()`] would refuse a report by the member on this check. So nobody runs a long
+/// check in vain.
+pub fn check_may_report(writer: &Writer, report: &CheckReport) -> Result<()> {
+    check_not_withdrawn(writer, report.proposal)?;
+    check_may_report_anyway(writer, report)
+}
+
+/// The same for [`check_anyway`].
+pub fn check_may_report_anyway(writer: &Writer, report: &CheckReport) -> Result<()> {
+    check_not_superseded(writer, report.proposal)?;
+    check_may_still_count(writer, report.proposal, Some(&report.name))?;
+    check_objects(writer, report.proposal)?;
+    writer.check_counts(Statement::Check(report.clone()))
+}
+
+/// Runs a command on the files of a proposal, away from every repository. `output` receives what
+/// the command prints.
+///
+/// # Errors
+/// If the files cannot be written, or the command cannot be started. Also if this clone lacks files
+/// of submodules or of Git LFS ([`Code::FilesMissing`]). Then nothing was checked.
+pub fn run_check(
+    session: &Session,
+    proposal: EntryId,
+    request: &IsolatedCommand,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<CheckOutcome> {
+    let prepared = prepare_check(session, proposal, &request.scratch)?;
+    session.check_bound(proposal)?;
+    check_whole(session, proposal, &prepared)?;
+    run_prepared(&prepared, request, output)
+}
+
+/// Writes the files of a proposal for [`run_prepared`], into a new folder in `parent`. Submodules
+/// and files of Git LFS are there too, as far as this clone has them.
+///
+/// # Errors
+/// If the files cannot be written, or are more than one check may write ([`RepoError::TooLarge`]).
+pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Result<Prepared> {
+    let commit = proposed_commit(session, proposal)?;
+    let prepared = session.loaded.objects().prepare(commit, parent);
+    prepared.map_err(|error| {
+        let is_too_large = matches!(error, RepoError::TooLarge { .. });
+        let error = Error::from(error);
+        if !is_too_large {
+            return error;
+        }
+        let next = "run the check in a working tree of your own, and report how it ended with \
+                    --pass or --fail";
+        error.next(NextStep::Do(next.to_owned()))
+    })
+}
+
+pub(crate) fn proposed_commit(session: &Session, proposal: EntryId) -> Result<Oid> {
+    let change = session.loaded.tally.ref_change(proposal);
+    change.and_then(|change| change.to).ok_or_else(|| {
+        let message = "The proposal has no files: it changes the charter, or deletes a ref.";
+        Error::new(Code::BadInput, message).next(NextStep::Show(proposal))
+    })
+}
+
+/// Refuses to check files of which some are not here.
+///
+/// Why: a test that finds no input often passes, and the members would take that for a result.
+pub fn check_whole(session: &Session, proposal: EntryId, prepared: &Prepared) -> Result<()> {
+    refuse_lacking(session, proposal, &prepared.lacking)
+}
+
+pub(crate) fn refuse_lacking(
+    session: &Session,
+    proposal: EntryId,
+    lacking: &Lacking,
+) -> Result<()> {
+    if lacking.is_empty() {
+        return Ok(());
+    }
+    let commit = proposed_commit(session, proposal)?;
+    let message = format!(
+        "This clone lacks {lacking}, so the command was not run. Without them, a test could pass \
+         because it finds no input. Nothing was signed."
+    );
+    let next = NextStep::Do(fetch_advice(lacking, commit));
+    let details = json!({"submodules": lacking.submodules, "lfs": lacking.large_files});
+    Err(Error::new(Code::FilesMissing, message)
+        .next(next)
+        .details(details))
+}
+
+/// How to bring the missing files into this clone.
+fn fetch_advice(lacking: &Lacking, commit: Oid) -> String {
+    let mut steps = Vec::new();
+    if !lacking.submodules.is_empty() {
+        steps.push(format!(
+            "git checkout --detach {commit}; git submodule update --init --recursive"
+        ));
+    }
+    if !lacking.large_files.is_empty() {
+        steps.push(format!("git lfs fetch REMOTE {commit}"));
+    }
+    let steps = steps.join("; ");
+    format!("bring them: {steps}\nor check the rest, and let the report say so: --incomplete")
+}
+
+/// Runs a command on files that [`prepare_check`] wrote. `output` receives what the command prints.
+pub fn run_prepared(
+    prepared: &Prepared,
+    request: &IsolatedCommand,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<CheckOutcome> {
+    outcome_of(request, prepared.run(request, output))
+}
+
+/// Says how a command ended, or why it did not start.
+pub(crate) fn outcome_of(
+    request: &IsolatedCommand,
+    result: std::result::Result<Ran, StartError>,
+) -> Result<CheckOutcome> {
+    let ran = result.map_err(|error| {
+        let message = format!("{error}. Nothing was checked, and nothing was signed.");
+        let next = "correct the command after --; it runs in the top folder of the proposed files";
+        Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
+    })?;
+    let text = match ran.ending {
+        Ending::Status(0) => "The command succeeded.".to_owned(),
+        Ending::Status(status) => format!("The command ended with status {status}."),
+        Ending::Killed => "The command was killed by a signal.".to_owned(),
+        Ending::TooLate => {
+            format!(
+                "The command took longer than {} s.",
+                request.time_limit.as_secs()
+            )
+        }
+    };
+    Ok(CheckOutcome {
+        passed: ran.ending == Ending::Status(0),
+        text,
+        log: ran.output,
+    })
+}

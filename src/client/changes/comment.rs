@@ -1,0 +1,39 @@
+//! Commenting on a proposal. Unlike a review, a comment has no verdict.
+
+use super::response::ProposalAnswer;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::ledger::{Comment, Statement};
+
+/// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
+///
+/// # Errors
+/// [`Code::WouldNotCount`] if the format version of the ledger has no comments, and
+/// [`Code::BadInput`] if the text is blank.
+pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalAnswer>> {
+    let (session, id) = (writer.session(), comment.proposal);
+    let (_, charter) = session.charter()?;
+    if !charter.version().has_comments {
+        let message = format!(
+            "This ledger has format version {}, which has no comments. Say it in a review, or \
+             propose an upgrade.",
+            charter.version().number
+        );
+        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade));
+    }
+    if comment.text.trim().is_empty() {
+        let next = NextStep::Do("give the text with -m".to_owned());
+        return Err(Error::new(Code::BadInput, "The comment is blank.").next(next));
+    }
+    let earlier = session.loaded.tally.comments(id);
+    let is_repeat = earlier
+        .last()
+        .is_some_and(|(entry, last)| entry.member == *writer.member() && last.text == comment.text);
+    if !is_repeat {
+        writer.append(vec![Statement::Comment(comment)], None)?;
+    }
+    writer.finish(&[])?;
+    ProposalAnswer::of(writer, id)
+}

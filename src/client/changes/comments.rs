@@ -1,0 +1,123 @@
+//! Comments and questions, and which of them are meant for a member.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::proposal::ProposalView;
+use crate::charter::MemberName;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::consensus::{State, Subject};
+use crate::id::EntryId;
+use crate::ledger::{Entry, Statement};
+
+/// A comment in short.
+pub(crate) struct ShortComment<'a> {
+    pub entry: &'a Entry,
+    /// The start of its text.
+    pub start: String,
+}
+
+impl Session {
+    /// Returns the comments on all versions of a change.
+    pub(crate) fn comments_on(&self, id: EntryId) -> Vec<ShortComment<'_>> {
+        let tally = &self.loaded.tally;
+        tally
+            .versions(id)
+            .flat_map(|version| tally.comments(version))
+            .map(|(entry, comment)| ShortComment {
+                entry,
+                start: start_of(comment.text.trim_start(), REASON),
+            })
+            .collect()
+    }
+
+    /// Returns the comments that a member has not replied to: the last one of each other member.
+    ///
+    /// The author gets all comments. Whoever has reviewed or commented gets those of the author.
+    pub(crate) fn comments_for(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+    ) -> Vec<ShortComment<'_>> {
+        let dag = self.loaded.tally.dag();
+        let mut comments = self.comments_on(proposal.id);
+        comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
+        let mut last: BTreeMap<_, _> = comments
+            .into_iter()
+            .map(|comment| (comment.entry.member.clone(), comment))
+            .collect();
+        let own_comment = last.remove(member).map(|comment| comment.entry.id);
+        let own_entries: Vec<_> = own_comment
+            .into_iter()
+            .chain(self.last_review(proposal.id, member))
+            .filter_map(|entry| dag.find(entry))
+            .collect();
+        let mut unanswered = Vec::new();
+        for (by, comment) in last {
+            let is_addressed = *member == proposal.proposer
+                || (by == proposal.proposer && !own_entries.is_empty());
+            if is_addressed
+                && let Some(said) = dag.find(comment.entry.id)
+                && !own_entries.iter().any(|own| dag.reaches(said, *own))
+            {
+                unanswered.push(comment);
+            }
+        }
+        unanswered
+    }
+
+    /// Returns the entry with a member's last review of a change.
+    pub(crate) fn last_review(&self, id: EntryId, member: &MemberName) -> Option<EntryId> {
+        let opinions = self.loaded.tally.opinions(id);
+        let own = opinions.iter().find(|opinion| opinion.member == *member)?;
+        Some(own.entry)
+    }
+
+    /// Returns the start of the text of a member's last review of a change.
+    pub(crate) fn review_reason(&self, id: EntryId, member: &MemberName) -> Option<String> {
+        let dag = self.loaded.tally.dag();
+        let entry = dag.entry(dag.find(self.last_review(id, member)?)?);
+        entry
+            .statements
+            .iter()
+            .find_map(|statement| match statement {
+                Statement::Review(review)
+                    if self.change_id(review.proposal) == self.change_id(id) =>
+                {
+                    Some(start_of(&review.text, REASON))
+                }
+                _ => None,
+            })
+    }
+
+    /// Returns each member's oldest question for which no answer is decided or under way.
+    ///
+    /// Why one for each member: a faulty member could ask a thousand questions.
+    pub(crate) fn oldest_questions(&self) -> BTreeSet<EntryId> {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let mut oldest = BTreeMap::new();
+        for (id, asked) in tally.questions() {
+            if !self.is_open_question(id) {
+                continue;
+            }
+            // One answer settles all questions with one name.
+            let meant = self.find_question(asked.slug.as_str()).unwrap_or(id);
+            if self.answer_under_way(meant).is_none()
+                && let Some(index) = dag.find(id)
+            {
+                let entry = dag.entry(index);
+                let known = oldest.entry(&entry.member).or_insert((entry.seq, meant));
+                *known = (entry.seq, meant).min(*known);
+            }
+        }
+        oldest.into_values().map(|(_, id)| id).collect()
+    }
+
+    /// Returns a proposed answer to a question that can still be decided.
+    pub(crate) fn answer_under_way(&self, question: EntryId) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let slot = tally.next_slot(&Subject::Question(question))?;
+        let mut answers = tally.rivals(&slot).map(|answer| answer.id);
+        answers.find(|id| matches!(tally.state(*id), Some(State::Open | State::Approved)))
+    }
+}

@@ -1,0 +1,323 @@
+//! Moving protected refs to their decisions. Needs no signature.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::session::participant::Participant;
+use crate::client::session::remote::{PUSH_TRIES, PushReply};
+use crate::client::{Code, NextStep};
+use crate::consensus::landing::{furthest, path};
+use crate::id::{EntryId, Oid};
+use crate::repo::{Expect, RefEdit};
+use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
+use crate::wording::approval_count;
+
+/// Refs that were moved.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct LandAnswer {
+    /// One item for each ref. Empty if nothing could move.
+    pub landed: Vec<Landed>,
+    /// Refs with decisions that cannot move them. Always empty if one decision was asked for.
+    pub stuck: Vec<Stuck>,
+}
+
+/// A ref that was moved.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Landed {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: String,
+    /// Its value before. `None` if it was absent.
+    pub from: Option<Oid>,
+    /// Its value now. `None` if it was deleted.
+    pub to: Option<Oid>,
+    /// The decisions that moved it, in order.
+    pub decisions: Vec<EntryId>,
+    /// The change ids of these decisions.
+    pub change_ids: Vec<EntryId>,
+}
+
+/// A ref with decisions that cannot move it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Stuck {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: String,
+    /// Its value. `None` if it is absent.
+    pub value: Option<Oid>,
+    /// Decisions for one slot, of which there must be one only: agreement is broken. Empty if no
+    /// decision starts at the ref's value.
+    pub rivals: Vec<EntryId>,
+}
+
+/// A ref that is to move, and why.
+struct Landing {
+    update: RefUpdate,
+    old: Option<Oid>,
+    decisions: Vec<EntryId>,
+}
+
+/// The refs that decisions can move, and the refs that are stuck.
+#[derive(Default)]
+struct Landings {
+    moving: Vec<Landing>,
+    stuck: Vec<Stuck>,
+}
+
+/// Moves protected refs to their decisions: on the remote, or here if there is none. `proposal`
+/// gives the first digits of one decision; without it, every ref moves as far as it can.
+///
+/// The answer is no when decisions of a ref cannot move it. The other refs have moved then.
+pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Answer<LandAnswer>> {
+    participant.check_whole()?;
+    let found = move_refs(participant, proposal)?;
+    let landed = found.moving.into_iter().map(|landing| Landed {
+        name: landing.update.name,
+        from: landing.old,
+        to: landing.update.value,
+        change_ids: participant.session().change_ids(&landing.decisions),
+        decisions: landing.decisions,
+    });
+    let mut view = LandAnswer {
+        landed: landed.collect(),
+        stuck: found.stuck,
+    };
+    let session = participant.session();
+    let answer = if session.is_fetch_incomplete() && view.landed.is_empty() {
+        // A decision can be among what was not fetched, also one that moves a stuck ref.
+        view.stuck.clear();
+        Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
+    } else if view.stuck.iter().any(|stuck| !stuck.rivals.is_empty()) {
+        Answer::no(Code::AgreementBroken, view).next(NextStep::ListFaults)
+    } else if !view.stuck.is_empty() {
+        Answer::no(Code::CannotLand, view).next(NextStep::Verify)
+    } else {
+        Answer::yes(view)
+    };
+    Ok(answer.notes(session.notes.clone()))
+}
+
+/// Moves refs, and returns the moves. Plans again after each lost race: an old plan would move a
+/// ref back that somebody else has landed further.
+fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<Landings> {
+    let mut last = PushReply::default();
+    for _ in 0..PUSH_TRIES {
+        // Entries go first: the gate of a forge judges a ref by the entries that it holds.
+        participant.finish(&[])?;
+        let found = plan(participant, proposal)?;
+        if !participant.has_remote() {
+            land_here(participant, &found.moving)?;
+            return Ok(found);
+        }
+        if found.moving.is_empty() {
+            return Ok(found);
+        }
+        let updates: Vec<_> = found.moving.iter().map(|l| l.update.clone()).collect();
+        match participant.push_once(&updates)? {
+            PushOutcome::Behind { reasons, lines } => {
+                last = PushReply::new(reasons, lines);
+                participant.fetch_again()?;
+            }
+            PushOutcome::Refused { reasons, lines } => {
+                last = PushReply::new(reasons, lines);
+                // Each host words a lost race differently, so check whether the refs have moved.
+                if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
+                    return Err(last.landing_refused(participant.remote_name()));
+                }
+            }
+            outcome @ (PushOutcome::Done | PushOutcome::Elsewhere(_)) => {
+                PushReply::require_done(outcome, participant.remote_name())?;
+                return Ok(found);
+            }
+        }
+    }
+    Err(last.busy(participant.remote_name()))
+}
+
+/// Finds the moves that decisions allow, and compares them with their objects.
+fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
+    let found = match proposal {
+        Some(typed) => Landings {
+            moving: plan_one(participant, typed)?.into_iter().collect(),
+            stuck: Vec::new(),
+        },
+        None => plan_all(participant)?,
+    };
+    for landing in &found.moving {
+        check_landing(participant, landing)?;
+    }
+    Ok(found)
+}
+
+/// Whether some ref has left the value that its landing starts from.
+fn have_moved(participant: &Participant, landings: &[Landing]) -> bool {
+    landings.iter().any(|landing| {
+        participant
+            .current(&landing.update.name)
+            .is_ok_and(|now| now != landing.old)
+    })
+}
+
+/// The landing of one decision. `None` if it has landed already.
+fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
+    let session = participant.session();
+    let id = session.current_proposal(typed)?;
+    let tally = &session.loaded.tally;
+    if !tally.is_decided(id) {
+        return Err(not_decided(participant, id)?);
+    }
+    let Some(change) = tally.ref_change(id) else {
+        let message = "A charter or answer needs no landing: it is in force once it is decided.";
+        return Err(Error::new(Code::NothingToLand, message));
+    };
+    let name = &change.name;
+    let now = participant.current(name.as_str())?;
+    let progress = tally.ref_progress(name, now).ok_or_else(|| {
+        let message = format!("The charter no longer protects {name}.");
+        Error::new(Code::NotProtected, message)
+    })?;
+    if progress.rivals.contains(&id) {
+        let message = format!("{name} has two decisions for one slot, so neither can land.");
+        return Err(Error::new(Code::AgreementBroken, message).next(NextStep::ListFaults));
+    }
+    let proposal = tally.proposal(id);
+    if proposal.is_some_and(|proposal| progress.has_landed(proposal)) {
+        return Ok(None);
+    }
+    let Some(place) = progress.ahead.iter().position(|decided| *decided == id) else {
+        let message = format!("The decision is no longer on the chain of {name}.");
+        return Err(Error::new(Code::Stale, message));
+    };
+    let moves = &progress.moves;
+    let Some(run) = moves.get(place).and_then(|last| path(moves, now, last.to)) else {
+        return Err(cannot_land(name.as_str(), now));
+    };
+    Ok(landing(participant, &progress.ahead, run, now))
+}
+
+fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
+    let view = participant.session().view(id)?;
+    let message = format!(
+        "Proposal {} is {}, not decided. It has {}.",
+        view.change_id.short(),
+        view.state,
+        approval_count(view.approvals.len(), view.quorum)
+    );
+    Ok(Error::new(Code::NotDecided, message)
+        .next(NextStep::Status(view.change_id))
+        .details(view))
+}
+
+fn cannot_land(name: &str, now: Option<Oid>) -> Error {
+    let now = now.map_or("absent".to_owned(), |oid| format!("at {oid}"));
+    let message = format!("{name} is {now}, which is not where the decision starts.");
+    Error::new(Code::CannotLand, message).next(NextStep::ProposeAgain(name.to_owned()))
+}
+
+/// Every ref that can move, as far along its chain as it can, and every ref that is stuck.
+fn plan_all(participant: &Participant) -> Result<Landings> {
+    let tally = &participant.session().loaded.tally;
+    let mut landings = Landings::default();
+    for name in tally.proposed_refs() {
+        let now = participant.current(name.as_str())?;
+        let Some(progress) = tally.ref_progress(name, now) else {
+            continue;
+        };
+        let run = furthest(&progress.moves, now);
+        let is_behind = !progress.ahead.is_empty();
+        if !progress.rivals.is_empty() || (run.is_none() && is_behind) {
+            landings.stuck.push(Stuck {
+                name: name.to_string(),
+                value: now,
+                rivals: progress.rivals.clone(),
+            });
+        }
+        if let Some(run) = run
+            && let Some(landing) = landing(participant, &progress.ahead, run, now)
+        {
+            landings.moving.push(landing);
+        }
+    }
+    Ok(landings)
+}
+
+/// The move of a ref by a run of decisions.
+fn landing(
+    participant: &Participant,
+    decided: &[EntryId],
+    run: std::ops::Range<usize>,
+    old: Option<Oid>,
+) -> Option<Landing> {
+    let tally = &participant.session().loaded.tally;
+    let decisions = decided.get(run)?.to_vec();
+    let changes: Vec<_> = decisions
+        .iter()
+        .filter_map(|id| tally.ref_change(*id))
+        .collect();
+    let last = changes.last()?;
+    let rewrite = changes
+        .iter()
+        .any(|c| c.rewrite || (c.to.is_none() && c.from.is_some()));
+    let update = RefUpdate {
+        name: last.name.to_string(),
+        value: last.to,
+        rewrite,
+    };
+    Some(Landing {
+        update,
+        old,
+        decisions,
+    })
+}
+
+/// Refuses a landing whose commits differ from what was decided.
+fn check_landing(participant: &Participant, landing: &Landing) -> Result<()> {
+    let loaded = &participant.session().loaded;
+    for id in &landing.decisions {
+        check_binding(&loaded.tally, loaded.objects(), *id)
+            .map_err(|error| cannot_check(*id, &error))?;
+    }
+    Ok(())
+}
+
+fn cannot_check(decision: EntryId, error: &BindingError) -> Error {
+    let message = format!("Decision {} cannot land: {error}.", decision.short());
+    match error {
+        BindingError::Objects(_) => {
+            Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch)
+        }
+        BindingError::Differs(_) => Error::new(Code::FalseProposal, message).next(NextStep::Verify),
+    }
+}
+
+fn land_here(participant: &Participant, landings: &[Landing]) -> Result<()> {
+    let repo = &participant.session().repo;
+    let checked_out = repo.checked_out()?;
+    for Landing { update, .. } in landings {
+        let Some(worktree) = checked_out.get(&update.name) else {
+            continue;
+        };
+        let is_here = !repo.is_bare() && repo.head()?.as_deref() == Some(&update.name);
+        let (message, next) = if is_here {
+            let message = format!("{} is the checked-out branch of this clone.", update.name);
+            (message, NextStep::FastForward(update.value))
+        } else {
+            let folder = worktree.display();
+            let message = format!("{} is checked out in {folder}.", update.name);
+            let next = NextStep::FastForwardIn(worktree.clone(), update.value);
+            (message, next)
+        };
+        return Err(Error::new(Code::CheckedOut, message).next(next));
+    }
+    let edits: Vec<_> = landings
+        .iter()
+        .map(|landing| RefEdit {
+            name: landing.update.name.clone(),
+            old: landing.old.map_or(Expect::Absent, Expect::Is),
+            new: landing.update.value,
+        })
+        .collect();
+    Ok(repo.transaction(&edits)?)
+}

@@ -1,0 +1,98 @@
+//! What the rules about the last word mean for a member (`ledger-spec/deciding.md`, section 5).
+
+use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::after_objection;
+use crate::charter::MemberName;
+use crate::client::Code;
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::consensus::ConditionKind;
+use crate::id::EntryId;
+use crate::ledger::Verdict;
+
+/// Refuses an approval, or a report on `check`, that cannot count any more: the member has taken
+/// the earlier ones back for good.
+pub(crate) fn check_may_still_count(
+    writer: &Writer,
+    id: EntryId,
+    check: Option<&MemberName>,
+) -> Result<()> {
+    let session = writer.session();
+    if !session
+        .loaded
+        .tally
+        .is_taken_back_for_good(id, writer.member(), check)
+    {
+        return Ok(());
+    }
+    let short = session.change_id(id).short();
+    let what = match check {
+        Some(name) => format!("reported twice that {name} fails on {short} after it had passed"),
+        None => format!("taken back your approval of {short} twice"),
+    };
+    let message = format!(
+        "You have {what}. That is final, so nothing was signed. Only a new version of the change can \
+         get your support."
+    );
+    let next = after_objection(&session.view(id)?, Some(writer.member()));
+    Err(Error::new(Code::TakenBack, message).next(next))
+}
+
+/// Notes for a member that has just judged a proposal: its word is final, or comes too late.
+pub(crate) fn notes_on_last_word(
+    session: &Session,
+    proposal: &ProposalView,
+    member: &MemberName,
+) -> Vec<Note> {
+    let tally = &session.loaded.tally;
+    let id = proposal.id;
+    let mut notes = Vec::new();
+    if tally.is_taken_back_for_good(id, member, None) {
+        notes.push(Note::TakenBackForGood {
+            proposal: proposal.change_id,
+            check: None,
+        });
+    }
+    for condition in &proposal.conditions {
+        if condition.kind == ConditionKind::Check
+            && condition.name.is_some()
+            && tally.is_taken_back_for_good(id, member, condition.name.as_ref())
+        {
+            notes.push(Note::TakenBackForGood {
+                proposal: proposal.change_id,
+                check: condition.name.clone(),
+            });
+        }
+    }
+    if speaks_against(session, proposal, member) && is_past_stopping(session, proposal) {
+        notes.push(Note::TooLateToStop(proposal.change_id));
+    }
+    notes
+}
+
+/// Whether the last word of a member does not support the proposal.
+fn speaks_against(session: &Session, proposal: &ProposalView, member: &MemberName) -> bool {
+    let tally = &session.loaded.tally;
+    let opinion = tally.opinion(member, proposal.id);
+    let results = tally.check_results(proposal.id);
+    let has_failed = results
+        .iter()
+        .any(|result| result.member == *member && !result.passed);
+    let is_given_up = proposal.proposer == *member && tally.is_withdrawn(proposal.id);
+    let mut conditions = proposal.conditions.iter();
+    let has_taken_back = conditions.any(|condition| condition.taken_back.contains(member));
+    opinion == Some(Verdict::Reject) || has_taken_back || has_failed || is_given_up
+}
+
+/// Whether the proposal is decided, or a quorum has prevoted it. Then no change of mind stops it.
+fn is_past_stopping(session: &Session, view: &ProposalView) -> bool {
+    if view.state != ProposalState::Approved {
+        return view.state.is_decided();
+    }
+    let tally = &session.loaded.tally;
+    tally
+        .proposal(view.id)
+        .is_some_and(|proposal| tally.is_past_doubt(proposal))
+}

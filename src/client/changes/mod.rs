@@ -1,0 +1,29 @@
+//! Changes on their way to a protected ref: proposing, reading, judging and landing them.
+
+pub mod check;
+pub mod comment;
+pub(crate) mod comments;
+pub mod diff;
+pub(crate) mod draft;
+pub mod land;
+pub(crate) mod last_word;
+pub mod lost;
+pub mod merged;
+pub mod next;
+pub mod objection;
+pub mod open_steps;
+pub mod overview;
+pub mod pending;
+pub mod proposal;
+pub(crate) mod proposal_step;
+pub mod propose;
+pub mod queue;
+pub(crate) mod renewable;
+pub(crate) mod response;
+pub mod review;
+pub(crate) mod reviews;
+pub(crate) mod rivals;
+pub mod show;
+pub mod since;
+pub(crate) mod successor;
+pub(crate) mod withdrawn;

@@ -1,0 +1,383 @@
+//! What waits for one member, in the order in which to do it; and how much waits for others.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::lost::LostProposal;
+use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::{after_objection, check_step, next_for};
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::evidence::log::known_author;
+use crate::client::excerpt::REASON;
+pub use crate::client::excerpt::start_of;
+use crate::client::list::Bounded;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::id::EntryId;
+
+/// How many tasks an answer lists, unless the caller asks for all.
+pub const TASKS_SHOWN: usize = 4;
+
+/// How many revisions back a member's review is looked for.
+const REVISIONS: usize = 8;
+
+/// What waits for a member.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Agenda {
+    /// The member.
+    pub member: MemberName,
+    /// What the member can do now, in the order in which to do it.
+    pub tasks: Bounded<Task>,
+    /// How many open proposals wait for other members only.
+    pub waiting: usize,
+}
+
+/// Something that a member can do now.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Task {
+    /// What to do.
+    pub kind: TaskKind,
+    /// The proposal, or the question.
+    pub proposal: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
+    /// Its title.
+    pub title: String,
+    /// Who made it.
+    pub proposer: MemberName,
+    /// Why it is due, in a few words. Empty if the kind says everything.
+    pub reason: String,
+    /// The next step.
+    #[serde(skip)]
+    pub step: NextStep,
+    /// The entry with the comment, if the task is to read one.
+    #[serde(skip)]
+    pub comment: Option<EntryId>,
+}
+
+/// A kind of task. The order is the one in which to do them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum TaskKind {
+    /// Judge the proposal.
+    Review,
+    /// Run a check on the proposal, and report the result.
+    Check,
+    /// Propose the answer to a question.
+    Answer,
+    /// Mend the member's own proposal, which was rejected or failed a check.
+    Revise,
+    /// Propose the member's own work again, because a rival was decided or the ref has moved on.
+    ProposeAgain,
+    /// Cast the votes that are due.
+    Vote,
+    /// Move the ref to the decision.
+    Land,
+    /// Read a comment, and reply if it asks for that.
+    Comment,
+    /// Read a question that has no answer.
+    Question,
+    /// Look at a decided change that was drawn by lot, and that the member has not reviewed.
+    SpotCheck,
+}
+
+/// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
+/// bounds the list.
+pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answer<Agenda>> {
+    let member = match asked {
+        Some(typed) => known_author(session.loaded.tally.dag(), typed)?,
+        None => own_name(session)?,
+    };
+    let open = session.open_proposals(usize::MAX)?.shown;
+    let lost = session.lost_proposals(&member, usize::MAX)?.shown;
+    let agenda = session.agenda(&member, &open, &lost, limit)?;
+    let next = agenda.tasks.shown.first().map(|task| task.step.clone());
+    Ok(Answer::yes(agenda).next(next).notes(session.notes.clone()))
+}
+
+/// The member of this clone.
+pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
+    session.member()?.ok_or_else(|| {
+        let message = "This clone is not set up for a member, and none was named.";
+        Error::new(Code::NoMember, message).next(NextStep::Join)
+    })
+}
+
+impl Session {
+    /// What waits for a member, from proposals that were looked up before: open ones, and the
+    /// member's own that lost.
+    pub(crate) fn agenda(
+        &self,
+        member: &MemberName,
+        open: &[ProposalView],
+        lost: &[LostProposal],
+        limit: usize,
+    ) -> Result<Agenda> {
+        let mut to_review = Vec::new();
+        let mut to_vote = Vec::new();
+        for proposal in open {
+            match next_for(proposal, Some(member)) {
+                Some(NextStep::Review(_)) => to_review.push(proposal),
+                Some(NextStep::Sync) => to_vote.push(proposal),
+                _ => {}
+            }
+        }
+        // Revisions of changes that the member has reviewed come first: they are quick to review,
+        // and their authors have waited longest. Proposals that passed their checks come next.
+        to_review.sort_by_cached_key(|proposal| {
+            (
+                self.reviewed_before(proposal, member).is_none(),
+                !missing_checks(proposal).is_empty(),
+            )
+        });
+        let decided: Vec<_> = open
+            .iter()
+            .filter(|proposal| !proposal.state.is_open())
+            .collect();
+
+        let reviews = to_review
+            .iter()
+            .map(|proposal| self.review_task(proposal, member));
+        let checks = open
+            .iter()
+            .flat_map(|proposal| check_tasks(proposal, member));
+        let answers = self.answer_tasks(member);
+        let mut tasks: Vec<_> = reviews.chain(checks).chain(answers).collect();
+        let mut own: Vec<_> = lost
+            .iter()
+            .map(|lost| self.lost_task(lost, member))
+            .collect();
+        own.extend(
+            open.iter()
+                .filter_map(|open| self.revise_task(open, member)),
+        );
+        own.sort_by_key(|task| task.kind != TaskKind::Revise);
+        let mut busy: BTreeSet<_> = tasks.iter().chain(&own).map(|task| task.proposal).collect();
+        busy.extend(to_vote.iter().map(|proposal| proposal.id));
+        let waiting = open
+            .iter()
+            .filter(|proposal| proposal.state.is_open() && !busy.contains(&proposal.id))
+            .count();
+
+        tasks.extend(own);
+        if let Some(task) = shared_task(TaskKind::Vote, NextStep::Sync, &to_vote) {
+            tasks.push(task);
+        }
+        if let Some(task) = shared_task(TaskKind::Land, NextStep::Land(None), &decided) {
+            tasks.push(task);
+        }
+        tasks.extend(
+            open.iter()
+                .flat_map(|open| self.comment_tasks(open, member)),
+        );
+        tasks.extend(self.question_tasks(member));
+        // One at a time, so that spot checks never crowd out changes that wait.
+        if let Some(drawn) = self.due_spot_checks(member)?.first() {
+            tasks.push(Task {
+                kind: TaskKind::SpotCheck,
+                proposal: drawn.proposal,
+                change_id: drawn.change_id,
+                title: drawn.title.clone(),
+                proposer: drawn.proposer.clone(),
+                reason: String::new(),
+                step: NextStep::ReadPatch(drawn.change_id),
+                comment: None,
+            });
+        }
+        tasks.retain(|task| self.can_take(&task.step));
+        Ok(Agenda {
+            member: member.clone(),
+            tasks: Bounded::first(tasks, limit),
+            waiting,
+        })
+    }
+
+    /// The last proposal that this one revises and that the member has reviewed.
+    fn reviewed_before(&self, proposal: &ProposalView, member: &MemberName) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let revised = std::iter::successors(Some(proposal.change_id), |id| {
+            let old = self.replaced_by(tally.proposal(*id)?)?;
+            Some(self.change_id(old))
+        });
+        revised
+            .skip(1)
+            .take(REVISIONS)
+            .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
+    }
+
+    fn comment_tasks(&self, proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+        let mut tasks = Vec::new();
+        for comment in self.comments_for(proposal, member) {
+            let reason = format!("{}: {}", comment.entry.member, comment.start);
+            let step = NextStep::Show(proposal.change_id);
+            tasks.push(Task {
+                comment: Some(comment.entry.id),
+                ..Task::of(TaskKind::Comment, proposal, reason, step)
+            });
+        }
+        tasks
+    }
+
+    /// The questions that a voting member should know of, beside those that it is to answer.
+    fn question_tasks(&self, member: &MemberName) -> Vec<Task> {
+        if !self
+            .charter()
+            .is_ok_and(|(_, charter)| charter.votes(member))
+        {
+            return Vec::new();
+        }
+        let to_answer = self.questions_for(member);
+        self.oldest_questions()
+            .into_iter()
+            .filter(|id| !to_answer.contains(id))
+            .filter_map(|id| self.answer_task(id))
+            .map(|task| Task {
+                kind: TaskKind::Question,
+                step: NextStep::ShowQuestion(task.proposal),
+                ..task
+            })
+            .collect()
+    }
+
+    fn review_task(&self, proposal: &ProposalView, member: &MemberName) -> Task {
+        let mut reasons = Vec::new();
+        if !proposal.rejections.is_empty() {
+            reasons.push(self.objection(proposal.id));
+        }
+        if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
+            && let Some(old) = self.replaced_by(first)
+        {
+            reasons.push(format!("revises {}", self.change_id(old).short()));
+        }
+        for check in missing_checks(proposal) {
+            if let Some(name) = &check.name {
+                let mut failures = proposal.failures.iter();
+                let has_failed = failures.any(|failed| failed.check == *name);
+                let result = if has_failed { "failed" } else { "pending" };
+                reasons.push(format!("{name} {result}"));
+            }
+        }
+        let reason = start_of(&reasons.join(", "), REASON);
+        let step = match self.reviewed_before(proposal, member) {
+            Some(since) if proposal.to.is_some() => NextStep::ReviewSince {
+                proposal: proposal.change_id,
+                since,
+            },
+            _ => NextStep::Review(proposal.change_id),
+        };
+        Task::of(TaskKind::Review, proposal, reason, step)
+    }
+
+    /// The member's own open proposal that somebody rejects, or that failed a check. Others may
+    /// still support it, but its author should hear the reason first.
+    fn revise_task(&self, proposal: &ProposalView, member: &MemberName) -> Option<Task> {
+        let is_due = proposal.state == ProposalState::Open
+            && proposal.proposer == *member
+            && proposal.parts.is_empty()
+            && proposal.has_objection();
+        if !is_due {
+            return None;
+        }
+        let step = after_objection(proposal, Some(member));
+        let reason = self.objection(proposal.id);
+        Some(Task::of(TaskKind::Revise, proposal, reason, step))
+    }
+
+    fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
+        let due = self.questions_for(member).into_iter();
+        due.filter_map(|id| self.answer_task(id)).collect()
+    }
+
+    fn answer_task(&self, id: EntryId) -> Option<Task> {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        Some(Task {
+            kind: TaskKind::Answer,
+            proposal: id,
+            change_id: id,
+            title: tally.question(id)?.title.clone(),
+            proposer: dag.entry(dag.find(id)?).member.clone(),
+            reason: String::new(),
+            step: NextStep::Answer(id),
+            comment: None,
+        })
+    }
+
+    fn lost_task(&self, lost: &LostProposal, member: &MemberName) -> Task {
+        let obstacle = lost.obstacle().unwrap_or_default();
+        let (kind, reason) = match &lost.winner {
+            // An objection comes before a conflict: members would object to the same commit again.
+            _ if !lost.reason.is_empty() => (TaskKind::Revise, lost.reason.clone()),
+            _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
+            Some(winner) if lost.state != ProposalState::Stale => {
+                let (id, proposer) = (winner.change_id.short(), &winner.proposer);
+                (
+                    TaskKind::ProposeAgain,
+                    format!("lost to {id} by {proposer}"),
+                )
+            }
+            _ => (
+                TaskKind::ProposeAgain,
+                format!("{} has moved on", lost.subject),
+            ),
+        };
+        Task {
+            kind,
+            proposal: lost.id,
+            change_id: lost.change_id,
+            title: lost.title.clone(),
+            proposer: member.clone(),
+            reason,
+            step: lost.next(),
+            comment: None,
+        }
+    }
+}
+
+impl Task {
+    fn of(kind: TaskKind, proposal: &ProposalView, reason: String, step: NextStep) -> Self {
+        Self {
+            kind,
+            proposal: proposal.id,
+            change_id: proposal.change_id,
+            title: proposal.title.clone(),
+            proposer: proposal.proposer.clone(),
+            reason,
+            step,
+            comment: None,
+        }
+    }
+}
+
+/// The checks that a member can run on a proposal.
+fn check_tasks(proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
+    proposal
+        .open_steps
+        .checks_of(member)
+        .map(|check| check_step(proposal, check))
+        .map(|step| Task::of(TaskKind::Check, proposal, String::new(), step))
+        .collect()
+}
+
+/// One task for several proposals, because one command serves all of them. `None` if there are
+/// none.
+fn shared_task(kind: TaskKind, step: NextStep, proposals: &[&ProposalView]) -> Option<Task> {
+    let (first, others) = proposals.split_first()?;
+    let reason = match others.len() {
+        0 => String::new(),
+        more => format!("and {more} more"),
+    };
+    Some(Task::of(kind, first, reason, step))
+}
+
+/// The checks that a proposal touches and that have not passed.
+fn missing_checks(proposal: &ProposalView) -> Vec<&ConditionReport> {
+    let conditions = proposal.conditions.iter();
+    conditions
+        .filter(|condition| condition.kind == ConditionKind::Check && !condition.satisfied)
+        .collect()
+}

@@ -1,0 +1,130 @@
+//! Why a proposal does not go on: who rejects it, or which check failed, and the reason.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::MemberName;
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::consensus::{CheckResult, ConditionKind, ProposalReport, State};
+use crate::id::EntryId;
+use crate::ledger::{Statement, Verdict};
+
+/// A check that a proposal needs, and that failed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct FailedCheck {
+    /// The name of the check.
+    pub check: MemberName,
+    /// Who reported the failure.
+    pub member: MemberName,
+}
+
+/// Returns the last reports that say that a check failed. Leaves out checks that the proposal does
+/// not need, and those that have passed elsewhere.
+fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
+    let mut found = Vec::new();
+    for result in &report.checks {
+        let is_needed = report.conditions.iter().any(|condition| {
+            condition.kind == ConditionKind::Check
+                && condition.name.as_ref() == Some(&result.check)
+                && !condition.satisfied
+        });
+        if is_needed && !result.passed {
+            found.push(result);
+        }
+    }
+    found
+}
+
+/// Returns the [`failures`] of a report as views.
+pub(crate) fn failed_checks(report: &ProposalReport) -> Vec<FailedCheck> {
+    let mut views = Vec::new();
+    for result in failures(report) {
+        views.push(FailedCheck {
+            check: result.check.clone(),
+            member: result.member.clone(),
+        });
+    }
+    views
+}
+
+impl Session {
+    /// Who speaks against a proposal, and the start of the latest reason that was given. Empty if
+    /// nobody does. A rejection comes before a failed check.
+    pub(crate) fn objection(&self, id: EntryId) -> String {
+        let rejected = self.why_rejected(id);
+        if !rejected.is_empty() {
+            return rejected;
+        }
+        let Some(report) = self.loaded.tally.report(id) else {
+            return String::new();
+        };
+        if let Some(failure) = failures(&report).first() {
+            return self.why_failed(id, failure);
+        }
+        if report.state != State::Rejected {
+            return String::new();
+        }
+        let mut conditions = report.conditions.iter();
+        let taken_back = conditions.find_map(|condition| condition.taken_back.first());
+        taken_back.map_or(String::new(), |member| {
+            format!("{member} took back the approval for good")
+        })
+    }
+
+    fn why_failed(&self, id: EntryId, failure: &CheckResult) -> String {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let CheckResult { check, member, .. } = failure;
+        let again = if tally.is_taken_back_for_good(id, member, Some(check)) {
+            " again after it had passed"
+        } else {
+            ""
+        };
+        let mut text = "";
+        if let Some(entry) = dag.find(failure.entry) {
+            for statement in &dag.entry(entry).statements {
+                if let Statement::Check(report) = statement
+                    && report.proposal == id
+                    && report.name == *check
+                {
+                    text = &report.text;
+                }
+            }
+        }
+        let colon = if text.is_empty() { "" } else { ": " };
+        start_of(
+            &format!("{member}: {check} failed{again}{colon}{text}"),
+            REASON,
+        )
+    }
+
+    /// Who rejects a proposal, and the start of the latest reason that was given. Empty if nobody
+    /// does.
+    fn why_rejected(&self, id: EntryId) -> String {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let first = tally.first_version(id);
+        let opinions = tally.opinions(id).into_iter();
+        let against = opinions.filter(|opinion| opinion.verdict == Verdict::Reject);
+        let words = against.filter_map(|opinion| {
+            let entry = dag.entry(dag.find(opinion.entry)?);
+            let mut statements = entry.statements.iter();
+            let text = statements.find_map(|statement| match statement {
+                // A rejection of one version counts for all.
+                Statement::Review(review) if tally.first_version(review.proposal) == first => {
+                    Some(&review.text)
+                }
+                _ => None,
+            })?;
+            Some((!text.is_empty(), entry.time, opinion.member, text))
+        });
+        let Some((_, _, by, text)) = words.max_by_key(|(has_text, time, ..)| (*has_text, *time))
+        else {
+            return String::new();
+        };
+        if text.is_empty() {
+            format!("rejected by {by}")
+        } else {
+            start_of(&format!("{by}: {text}"), REASON)
+        }
+    }
+}

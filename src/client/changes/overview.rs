@@ -1,0 +1,320 @@
+//! The state of the ledger here, and of one proposal.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::lost::LostProposal;
+use super::next::own_name;
+use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::next_for;
+use crate::charter::{MemberName, RefName};
+use crate::client::answer::Answer;
+use crate::client::charter::warnings::charter_warnings;
+use crate::client::error::Result;
+use crate::client::evidence::fault::{FaultView, evidence_of, first_faults};
+use crate::client::list::Bounded;
+use crate::client::note::{CharterWarning, Note};
+use crate::client::session::{Session, configured_member};
+use crate::client::{NextStep, SHOWN};
+use crate::consensus::{Evidence, Opinion, ProposalReport, RoundReport, Subject, own_tips};
+use crate::id::{EntryId, Oid};
+use crate::wording::{discount_detail, discount_reason};
+
+/// The state of the ledger here.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Overview {
+    /// The ledger.
+    pub ledger: EntryId,
+    /// Whether this clone pins the ledger id.
+    pub pinned: bool,
+    /// The charter in force.
+    pub charter: EntryId,
+    /// How many members vote.
+    pub n: usize,
+    /// How many of them may be faulty.
+    pub f: usize,
+    /// How many make a quorum.
+    pub q: usize,
+    /// How many entries the ledger has.
+    pub entries: usize,
+    /// Protected refs that exist or have decisions.
+    pub subjects: Bounded<SubjectView>,
+    /// Proposals that are not settled, or that have not landed.
+    pub proposals: Bounded<ProposalView>,
+    /// How many questions have no answer yet.
+    pub questions: usize,
+    /// Proposals of this clone's member that lost, until the member proposes again or withdraws
+    /// them.
+    pub lost: Bounded<LostProposal>,
+    /// What members did against the rules.
+    pub faults: Bounded<FaultView>,
+    /// The pairs of votes that convict members.
+    pub evidence: Bounded<Evidence>,
+    /// Lanes that have several ends.
+    pub forks: Vec<ForkView>,
+    /// What everyone should know about the charter in force.
+    pub warnings: Vec<CharterWarning>,
+    /// The member that this clone writes as.
+    pub member: Option<String>,
+    /// The fault domains and their votes.
+    pub domains: Vec<DomainView>,
+    /// The latest statements that do not count.
+    pub discounted: Bounded<DiscountView>,
+}
+
+/// A protected ref.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct SubjectView {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// Its value. `None` if the ref is absent.
+    pub value: Option<Oid>,
+    /// The latest decisions about it, in order.
+    pub decided: Bounded<EntryId>,
+    /// How many of all decisions the ref holds.
+    pub landed: usize,
+    /// Decisions for one slot, of which there must be one only. Empty unless agreement is broken.
+    pub rivals: Vec<EntryId>,
+}
+
+/// A lane with several ends.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ForkView {
+    /// Whose lane it is.
+    pub member: MemberName,
+    /// How many ends it has.
+    pub tips: usize,
+}
+
+/// A fault domain.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct DomainView {
+    /// The domain.
+    pub domain: MemberName,
+    /// The number of voting members in it.
+    pub votes: usize,
+}
+
+/// A statement that does not count.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct DiscountView {
+    /// The entry that holds it.
+    pub entry: EntryId,
+    /// The number of the statement in the entry, from 0.
+    pub statement: usize,
+    /// Its author.
+    pub member: MemberName,
+    /// The stable reason code.
+    pub code: &'static str,
+    /// The reason in words.
+    pub reason: &'static str,
+    /// What was found. Empty if the reason says everything.
+    pub detail: String,
+}
+
+/// How far one proposal is.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ProposalStatus {
+    /// The id.
+    pub id: EntryId,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: EntryId,
+    /// How far it is.
+    pub state: ProposalState,
+    /// The proposal.
+    pub proposal: ProposalView,
+    /// The charter under which votes are counted.
+    pub charter: EntryId,
+    /// The latest rounds of votes for its slot.
+    pub rounds: Bounded<RoundReport>,
+    /// The last review of every member.
+    pub opinions: Vec<Opinion>,
+    /// The latest statements about it that do not count.
+    pub discounted: Bounded<DiscountView>,
+}
+
+/// Reads the state of the ledger. `limit` bounds every list. `mine` leaves out open proposals of
+/// others; then the clone must be set up for a member.
+pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Overview>> {
+    let tally = &session.loaded.tally;
+    let (charter, electorate) = session.charter()?;
+    let threshold = electorate.threshold();
+    let faults = tally.faults();
+    let proposals = if mine {
+        let own = own_name(session)?;
+        let mut all = session.open_proposals(usize::MAX)?.shown;
+        all.retain(|proposal| proposal.proposer == own);
+        Bounded::first(all, limit)
+    } else {
+        session.open_proposals(limit)?
+    };
+    let member = configured_member(&session.repo)?;
+    let author = member.as_ref().and_then(|name| name.parse().ok());
+    let lost = match &author {
+        Some(author) => session.lost_proposals(author, limit)?,
+        None => Bounded::default(),
+    };
+    let can_land = proposals
+        .shown
+        .iter()
+        .any(|proposal| proposal.state == ProposalState::Decided);
+    let next = if can_land && session.can_take(&NextStep::Land(None)) {
+        Some(NextStep::Land(None))
+    } else {
+        lost.shown.first().map(LostProposal::next)
+    };
+    let warnings = charter_warnings(electorate);
+    let domains = electorate.domains().into_iter();
+    let view = Overview {
+        ledger: session.ledger(),
+        pinned: session.pinned,
+        charter,
+        n: threshold.n,
+        f: threshold.f,
+        q: threshold.q,
+        entries: tally.dag().entries().len(),
+        subjects: subjects(session, limit)?,
+        proposals,
+        questions: session.unanswered_questions(),
+        lost,
+        faults: first_faults(&faults, limit),
+        evidence: evidence_of(&faults, limit),
+        forks: forks(session),
+        warnings: warnings.clone(),
+        member,
+        domains: domains
+            .map(|load| DomainView {
+                domain: load.domain,
+                votes: load.votes,
+            })
+            .collect(),
+        discounted: discounted(session, None, limit),
+    };
+    Ok(Answer::yes(view)
+        .next(next)
+        .notes(session.notes.clone())
+        .notes(warnings.into_iter().map(Note::Charter)))
+}
+
+/// Reads how far one proposal is. `limit` bounds every list.
+pub fn proposal_status(
+    session: &Session,
+    id: EntryId,
+    limit: usize,
+) -> Result<Answer<ProposalStatus>> {
+    let proposal = session.view(id)?;
+    let ProposalReport {
+        charter,
+        rounds,
+        opinions,
+        ..
+    } = session.report(id)?;
+    let member = session.member()?;
+    let next = match &member {
+        Some(member) if proposal.state.is_lost() => {
+            let lost = session.lost_proposals(member, usize::MAX)?.shown;
+            let own = lost.iter().find(|lost| lost.id == id);
+            own.map(LostProposal::next)
+        }
+        member => next_for(&proposal, member.as_ref()).filter(|step| session.can_take(step)),
+    };
+    let view = ProposalStatus {
+        id,
+        change_id: proposal.change_id,
+        state: proposal.state,
+        proposal,
+        charter,
+        rounds: Bounded::last(rounds, limit),
+        opinions,
+        discounted: discounted(session, Some(id), limit),
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+/// The latest statements that do not count; about one proposal, or all.
+fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounded<DiscountView> {
+    let tally = &session.loaded.tally;
+    let dag = tally.dag();
+    let mut all: Vec<_> = tally.discounted().iter().collect();
+    if let Some(id) = about {
+        all.retain(|found| {
+            let entry = dag.entry(found.place.entry);
+            let statement = entry.statements.get(found.place.statement);
+            statement.is_some_and(|statement| statement.proposal_in(entry.id) == Some(id))
+        });
+    }
+    // The result must not depend on the order in which entries arrived.
+    all.sort_by_cached_key(|found| {
+        let entry = dag.entry(found.place.entry);
+        (entry.time, entry.id, found.place.statement)
+    });
+    let Bounded { shown, more } = Bounded::last(all, limit);
+    let mut views = Vec::new();
+    for found in shown {
+        let entry = dag.entry(found.place.entry);
+        views.push(DiscountView {
+            entry: entry.id,
+            statement: found.place.statement,
+            member: entry.member.clone(),
+            code: found.discount.reason().code(),
+            reason: discount_reason(found.discount.reason()),
+            detail: discount_detail(&found.discount),
+        });
+    }
+    Bounded { shown: views, more }
+}
+
+fn forks(session: &Session) -> Vec<ForkView> {
+    let tally = &session.loaded.tally;
+    let lanes = tally.dag().authors().map(|member| ForkView {
+        member: member.clone(),
+        tips: own_tips(tally, member).len(),
+    });
+    lanes.filter(|lane| lane.tips > 1).collect()
+}
+
+/// Each protected ref that exists or has decisions, with its value and what is decided.
+fn subjects(session: &Session, limit: usize) -> Result<Bounded<SubjectView>> {
+    let tally = &session.loaded.tally;
+    let (_, charter) = session.charter()?;
+    let exact = charter.protected().iter().filter_map(|p| p.exact());
+    let mut names: BTreeSet<_> = tally.proposed_refs().cloned().collect();
+    names.extend(exact);
+    let values = session.ref_values(names.iter().map(|name| name.as_str()))?;
+    let mut views = Vec::new();
+    for name in &names {
+        let value = values.get(name.as_str()).copied();
+        if let Some(view) = subject_view(session, name, value, limit) {
+            views.push(view);
+        }
+    }
+    Ok(Bounded::first(views, limit))
+}
+
+fn subject_view(
+    session: &Session,
+    name: &RefName,
+    value: Option<Oid>,
+    limit: usize,
+) -> Option<SubjectView> {
+    let tally = &session.loaded.tally;
+    let progress = tally.ref_progress(name, value)?;
+    let subject = Subject::Ref(name.clone());
+    let newest_first = tally.decisions_back(&subject)?.take(limit.max(SHOWN));
+    let mut latest: Vec<_> = newest_first.map(|proposal| proposal.id).collect();
+    latest.reverse();
+    let decisions = progress.landed + progress.ahead.len();
+    Some(SubjectView {
+        name: name.clone(),
+        value,
+        decided: Bounded {
+            more: decisions.saturating_sub(latest.len()),
+            shown: latest,
+        },
+        landed: progress.landed,
+        rivals: progress.rivals,
+    })
+}

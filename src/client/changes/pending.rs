@@ -1,0 +1,157 @@
+//! Which members each change waits for, and since when. The times are kept in a cache of this clone
+//! and come from its own clock, because an entry can claim any time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::proposal::{ProposalState, ProposalView};
+use crate::charter::MemberName;
+use crate::client::clock::Clock;
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::session::Session;
+use crate::client::time::rfc3339;
+use crate::consensus::State;
+use crate::id::EntryId;
+
+/// What a change waits for.
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "lowercase")]
+pub enum OwedKind {
+    /// A review.
+    Review,
+    /// A report on a check.
+    Check,
+    /// The author's answer to a rejection or a failed check.
+    Revision,
+    /// A vote, which any exchange of the member casts.
+    Vote,
+    /// A renewal, which an exchange of the author makes.
+    Renewal,
+}
+
+/// Everything of one kind that a member owes.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Owed {
+    /// The member.
+    pub member: MemberName,
+    /// What is due.
+    pub kind: OwedKind,
+    /// The change that has waited longest.
+    pub change_id: EntryId,
+    /// When this clone first saw that change wait, in RFC 3339 form.
+    pub since: String,
+    /// How many seconds ago that was. JSON leaves it out, so that it changes only with the ledger.
+    #[serde(skip)]
+    pub seconds: u64,
+    /// How many other changes wait for the same.
+    pub others: usize,
+}
+
+/// One thing that a member owes to one change.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Debt {
+    member: MemberName,
+    kind: OwedKind,
+    change_id: EntryId,
+}
+
+/// When this clone first saw each debt, in seconds since 1970.
+type FirstSeen = BTreeMap<Debt, u64>;
+
+/// Records what members owe to these proposals, and returns it with the longest wait first.
+pub fn record_owed<'a>(
+    session: &Session,
+    clock: &dyn Clock,
+    proposals: impl IntoIterator<Item = &'a ProposalView>,
+) -> Bounded<Owed> {
+    let path = session.repo.git_dir().join("quorum").join("owed.json");
+    let stored = std::fs::read(&path).unwrap_or_default();
+    let pairs: Vec<(Debt, u64)> = serde_json::from_slice(&stored).unwrap_or_default();
+    let before = FirstSeen::from_iter(pairs);
+
+    let now = clock.entry_time();
+    let mut listed = BTreeSet::new();
+    let mut after = FirstSeen::new();
+    for proposal in proposals {
+        listed.insert(proposal.change_id);
+        for debt in debts(proposal) {
+            let since = before.get(&debt).map_or(now, |since| now.min(*since));
+            after.insert(debt, since);
+        }
+    }
+    let owed = by_member(&after, now);
+
+    // The caller may list only some of the open proposals.
+    for (debt, since) in &before {
+        if !listed.contains(&debt.change_id) && can_go_on(session, debt.change_id) {
+            after.insert(debt.clone(), *since);
+        }
+    }
+    if after != before
+        && let Ok(bytes) = serde_json::to_vec(&Vec::from_iter(after))
+        && let Ok(sharing) = session.repo.sharing()
+    {
+        // In a repository that cannot be written, every wait starts now.
+        let _ = sharing.write(&path, &bytes);
+    }
+    Bounded::first(owed, SHOWN)
+}
+
+fn can_go_on(session: &Session, change: EntryId) -> bool {
+    let tally = &session.loaded.tally;
+    let state = tally.state(tally.current_version(change));
+    matches!(state, Some(State::Open | State::Approved)) || tally.slot_for_renewal(change).is_some()
+}
+
+fn debts(proposal: &ProposalView) -> Vec<Debt> {
+    let steps = &proposal.open_steps;
+    let mut due = Vec::new();
+    due.extend(steps.reviewers.iter().map(|name| (name, OwedKind::Review)));
+    for check in &steps.checks {
+        due.extend(check.reporters.iter().map(|name| (name, OwedKind::Check)));
+    }
+    match proposal.state {
+        ProposalState::Open if proposal.has_objection() => {
+            due.push((&proposal.proposer, OwedKind::Revision))
+        }
+        ProposalState::Approved => {
+            due.extend(proposal.missing.iter().map(|name| (name, OwedKind::Vote)))
+        }
+        ProposalState::Queued => due.push((&proposal.proposer, OwedKind::Renewal)),
+        _ => {}
+    }
+    due.into_iter()
+        .map(|(member, kind)| Debt {
+            member: member.clone(),
+            kind,
+            change_id: proposal.change_id,
+        })
+        .collect()
+}
+
+fn by_member(debts: &FirstSeen, now: u64) -> Vec<Owed> {
+    let mut oldest_first = Vec::from_iter(debts);
+    oldest_first.sort_by_key(|(_, since)| **since);
+    let mut all: Vec<Owed> = Vec::new();
+    for (debt, since) in oldest_first {
+        let same = all
+            .iter_mut()
+            .find(|owed| owed.member == debt.member && owed.kind == debt.kind);
+        match same {
+            Some(owed) => owed.others += 1,
+            None => all.push(Owed {
+                member: debt.member.clone(),
+                kind: debt.kind,
+                change_id: debt.change_id,
+                since: rfc3339(*since),
+                seconds: now.saturating_sub(*since),
+                others: 0,
+            }),
+        }
+    }
+    all
+}

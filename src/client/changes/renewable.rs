@@ -1,0 +1,188 @@
+//! What becomes of a proposal that lost its slot: the ref has its change already, its author's next
+//! command carries it to the latest decision, or its author must propose it again.
+
+use crate::charter::{MemberName, RefName};
+use crate::client::error::Error;
+use crate::client::session::Session;
+use crate::client::session::merge_cache::Claim;
+use crate::consensus::{Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
+use crate::repo::RepoError;
+use crate::store::{Carrier, FileConflict};
+
+/// What the next proposal about a ref builds on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct NextMove {
+    /// The last decision, or the root of the chain.
+    pub base: EntryId,
+    /// The value that the ref will have by then. `None` if it will be absent.
+    pub from: Option<Oid>,
+}
+
+/// Returns what the next proposal about a ref with this value builds on. Returns `None` if the
+/// charter does not protect the ref, or if one slot has two decisions.
+pub(crate) fn next_move(tally: &Tally, name: &RefName, now: Option<Oid>) -> Option<NextMove> {
+    let progress = tally.ref_progress(name, now)?;
+    let next = tally.next_slot(&Subject::Ref(name.clone()))?;
+    if !progress.rivals.is_empty() {
+        return None;
+    }
+    let moves = &progress.moves;
+    let can_land = progress.landed > 0 || moves.iter().any(|m| m.from == now);
+    let from = match moves.last() {
+        // A decision that can still land will have landed by then. One that never can is ignored.
+        Some(last) if can_land => last.to,
+        _ => now,
+    };
+    Some(NextMove {
+        base: next.base,
+        from,
+    })
+}
+
+impl Session {
+    /// Starts a renewal or batch on the decision `base`, under the charter in force.
+    pub(crate) fn carrier(&self, base: EntryId) -> Result<Carrier<'_>, Error> {
+        let (_, charter) = self.charter()?;
+        Ok(Carrier::new(
+            &self.loaded.tally,
+            self.loaded.objects(),
+            charter,
+            base,
+        ))
+    }
+
+    /// Returns whether the next command of its author carries a proposal to the latest decision.
+    /// `value` is the value of its ref. Missing commits count as free of conflicts.
+    ///
+    /// The author's tool renews a proposal under the same conditions.
+    pub(crate) fn will_be_renewed(&self, id: EntryId, value: Option<Oid>) -> bool {
+        let tally = &self.loaded.tally;
+        let Some(slot) = tally.slot_for_renewal(id) else {
+            return false;
+        };
+        let Some(base) = tally.ref_change(slot.base) else {
+            return false;
+        };
+        // If somebody moved the ref around the gate, people must look at what it holds.
+        let as_decided = NextMove {
+            base: slot.base,
+            from: base.to,
+        };
+        base.to.is_some()
+            && next_move(tally, &base.name, value) == Some(as_decided)
+            && !self.meets_a_decision(id)
+            && self.lacks_answer_for(id).is_none()
+            && !matches!(self.history_permits_renewal(id, base), Ok(false))
+    }
+
+    /// Returns whether the history of a decided value permits a renewal on it: it contains the start
+    /// of the change, and not the change itself. Otherwise a renewal could restore a reverted
+    /// change without a review.
+    fn history_permits_renewal(&self, id: EntryId, base: &RefProposal) -> Result<bool, RepoError> {
+        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let first = tally.ref_change(tally.first_version(id));
+        let (Some(decided), Some(first)) = (base.to, first) else {
+            return Ok(false);
+        };
+        let (Some(from), Some(to)) = (first.from, first.to) else {
+            return Ok(false);
+        };
+        Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
+    }
+
+    /// Returns whether a proposal conflicts with a later decision. Then only its author can go on.
+    pub(crate) fn meets_a_decision(&self, id: EntryId) -> bool {
+        let tally = &self.loaded.tally;
+        let Some(slot) = tally.slot_for_renewal(id) else {
+            return false;
+        };
+        let claim = Claim::Conflicts {
+            first: tally.first_version(id),
+            base: slot.base,
+            charter: tally.charter_in_force(),
+        };
+        if let Some(known) = self.recall(claim) {
+            return known;
+        }
+        let Some(conflicts) = self.conflicts_since(id) else {
+            return false;
+        };
+        self.remember(claim, !conflicts.is_empty());
+        !conflicts.is_empty()
+    }
+
+    /// Returns the files that keep a proposal from being renewed. `None` if no renewal is due, or if
+    /// commits are not here.
+    pub(crate) fn conflicts_since(&self, id: EntryId) -> Option<Vec<FileConflict>> {
+        let tally = &self.loaded.tally;
+        let slot = tally.slot_for_renewal(id)?;
+        let first = tally.ref_change(tally.first_version(id))?;
+        self.carrier(slot.base).ok()?.conflicts(first).ok()
+    }
+
+    /// Returns a requirement of the charter in force that asks a proposal for a cited answer, if the
+    /// proposal cites none. A renewal cannot add one.
+    pub(crate) fn lacks_answer_for(&self, id: EntryId) -> Option<&MemberName> {
+        let (_, charter) = self.charter().ok()?;
+        let change = self.loaded.tally.ref_change(id)?;
+        let mut asking = charter.workflow().asking_for_answer().peekable();
+        if asking.peek().is_none() || !change.because.is_empty() {
+            return None;
+        }
+        let objects = self.loaded.objects();
+        let touched = charter
+            .touched(&change.name, || {
+                objects.changed_paths(change.from, change.to)
+            })
+            .ok()?;
+        asking.find(|name| touched.contains(name))
+    }
+
+    /// Returns whether a ref has what an undecided proposal would bring. `value` is the value of the
+    /// ref. If decisions will still land, the value after them counts instead. Returns `false` if
+    /// commits are missing.
+    pub(crate) fn is_contained(&self, id: EntryId, value: Option<Oid>) -> bool {
+        let tally = &self.loaded.tally;
+        let Some(change) = tally.ref_change(tally.first_version(id)) else {
+            return false;
+        };
+        let expected = match next_move(tally, &change.name, value) {
+            Some(next) => next.from,
+            None => value,
+        };
+        expected.is_some_and(|value| matches!(self.brings_nothing(change, value), Ok(true)))
+    }
+
+    /// Returns whether a ref with this value has everything that a change would bring.
+    ///
+    /// Each file of the change must have the contents that the change gave it. If the value also
+    /// contains the commit, others may have gone on from there. Then it is enough that the file is
+    /// not as it was before the change: that would mean that somebody took the change back.
+    fn brings_nothing(&self, change: &RefProposal, value: Oid) -> Result<bool, RepoError> {
+        let objects = self.loaded.objects();
+        // A rewrite removes history, so it never counts as contained.
+        let (Some(from), Some(to), false) = (change.from, change.to, change.rewrite) else {
+            return Ok(false);
+        };
+        if !objects.contains(to)? || !objects.contains(value)? {
+            return Ok(false);
+        }
+        let brought = objects.changed_paths(Some(from), Some(to))?;
+        let missing = if objects.is_ancestor(to, value)? {
+            let since = objects.changed_paths(Some(from), Some(value))?;
+            // The lists are sorted.
+            brought
+                .iter()
+                .any(|path| since.binary_search(path).is_err())
+        } else {
+            let others = objects.changed_paths(Some(to), Some(value))?;
+            brought.is_empty()
+                || brought
+                    .iter()
+                    .any(|path| others.binary_search(path).is_ok())
+        };
+        Ok(!missing)
+    }
+}

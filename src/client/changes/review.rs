@@ -1,0 +1,212 @@
+//! Judging a proposal, and withdrawing one's own.
+
+use super::last_word::check_may_still_count;
+use super::response::ProposalAnswer;
+use super::show::charter_difference;
+use super::withdrawn::check_not_withdrawn;
+use crate::charter::ProposedCharter;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::consensus::{ConditionKind, State};
+use crate::id::EntryId;
+use crate::ledger::{Review, Statement, Verdict, Withdraw};
+
+/// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
+/// nothing.
+///
+/// An approval needs all objects of the proposal, which must be what the proposal says. It is
+/// refused when another proposal was decided for the same slot, and when the author has withdrawn
+/// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
+/// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
+/// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
+pub fn review(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    if review.verdict == Verdict::Approve {
+        check_not_withdrawn(writer, review.proposal)?;
+    }
+    review_anyway(writer, review, seen)
+}
+
+/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn.
+pub fn review_anyway(
+    writer: &mut Writer,
+    review: Review,
+    seen: Option<&str>,
+) -> Result<Answer<ProposalAnswer>> {
+    let id = review.proposal;
+    if review.verdict == Verdict::Approve {
+        check_may_still_count(writer, id, None)?;
+    }
+    if !repeats_latest_review(writer, &review)? {
+        if review.verdict == Verdict::Approve {
+            // An approval of a proposal that lost its slot still counts for its renewal.
+            if !can_be_renewed(writer, id) {
+                // An approval of an earlier version counts for its renewal.
+                check_not_superseded(writer, writer.session().latest_version(id))?;
+            }
+            check_objects(writer, id)?;
+            check_seen(writer, id, seen)?;
+        }
+        writer.append(vec![Statement::Review(review)], None)?;
+    }
+    writer.finish(&[])?;
+    ProposalAnswer::of(writer, id)
+}
+
+/// Returns a note if the id that was typed is that of an earlier version. Then a judgement is about
+/// a renewal, which the member may not have seen.
+pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
+    let tally = &session.loaded.tally;
+    let asked = session.proposal(typed)?;
+    let latest = tally.current_version(asked);
+    let is_renewed = latest != asked && tally.first_version(latest) == tally.first_version(asked);
+    if !is_renewed {
+        return Ok(None);
+    }
+    let Some(renewal) = tally.proposal(latest) else {
+        return Ok(None);
+    };
+    Ok(Some(Note::Renewed {
+        asked: session.change_id(asked),
+        renewal: latest,
+        onto: session.change_id(renewal.slot.base),
+    }))
+}
+
+/// The fewest digits that show that somebody has seen a change of the charter.
+const SEEN_DIGITS: usize = 8;
+
+/// Refuses to approve a change of the charter that nobody has shown to the member.
+///
+/// Why: a title such as "Fix a typo" says nothing about who is removed.
+fn check_seen(writer: &Writer, id: EntryId, seen: Option<&str>) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    if tally.charter_change(id).is_none() {
+        return Ok(());
+    }
+    let Some(node) = tally.dag().charter(id) else {
+        return Ok(());
+    };
+    let digest = node.digest.to_string();
+    if seen.is_some_and(|seen| seen.len() >= SEEN_DIGITS && digest.starts_with(seen)) {
+        return Ok(());
+    }
+    let changes = charter_difference(tally, id);
+    let lines: String = changes
+        .iter()
+        .map(|change| format!("\n  {change}"))
+        .collect();
+    let message = format!(
+        "This proposal changes the charter:{lines}\nLook at these changes before you approve them."
+    );
+    let next = NextStep::ApproveCharter {
+        proposal: id,
+        seen: node.digest,
+    };
+    let details = serde_json::json!({"changes": changes, "seen": digest});
+    Err(Error::new(Code::NotSeen, message)
+        .next(next)
+        .details(details))
+}
+
+/// Withdraws a proposal of the member, and pushes. Other members may still decide it. A proposal
+/// that lost can be withdrawn too: then its author has given it up.
+pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswer>> {
+    if !writer.session().loaded.tally.is_withdrawn(id) {
+        let statement = Statement::Withdraw(Withdraw { proposal: id });
+        writer.append(vec![statement], None)?;
+    }
+    writer.finish(&[])?;
+    ProposalAnswer::of(writer, id)
+}
+
+/// Whether the member's latest review, under the charter in force, is this one.
+fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
+    let session = writer.session();
+    let tally = &session.loaded.tally;
+    let (charter, _) = session.charter()?;
+    let opinions = tally.opinions(review.proposal);
+    let latest = opinions.iter().find(|o| o.member == *writer.member());
+    let Some(index) = latest.and_then(|opinion| tally.dag().find(opinion.entry)) else {
+        return Ok(false);
+    };
+    let entry = tally.dag().entry(index);
+    let said = Statement::from(review.clone());
+    // A withdrawal takes approvals back, so the member has to approve again.
+    let is_taken_back = review.verdict == Verdict::Approve
+        && tally.is_withdrawn(review.proposal)
+        && !approval_stands(writer, review.proposal);
+    Ok(!is_taken_back && entry.charter == charter && entry.statements.contains(&said))
+}
+
+/// Whether the member's approval counts for the quorum or for a requirement.
+fn approval_stands(writer: &Writer, proposal: EntryId) -> bool {
+    let report = writer.session().loaded.tally.report(proposal);
+    let conditions = report.into_iter().flat_map(|report| report.conditions);
+    let mut approvals = conditions.filter(|condition| condition.kind != ConditionKind::Check);
+    approvals.any(|condition| condition.by.contains(writer.member()))
+}
+
+/// Whether its author can renew a proposal that lost its slot.
+fn can_be_renewed(writer: &Writer, id: EntryId) -> bool {
+    let tally = &writer.session().loaded.tally;
+    tally.slot_for_renewal(id).is_some()
+}
+
+/// Refuses a proposal that lost its slot. Its files are out of date, so approving or checking it
+/// has no effect.
+pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    let Some(proposal) = tally.proposal(id) else {
+        return Ok(());
+    };
+    if tally.state(id) != Some(State::Superseded) {
+        return Ok(());
+    }
+    let winner = tally
+        .decided_in(&proposal.slot)
+        .first()
+        .map(|won| tally.first_version(*won));
+    let by = winner.map_or("another proposal".to_owned(), |id| id.short());
+    let message = format!(
+        "{by} was decided first. Approving or checking this version of {} has no effect.",
+        tally.first_version(id).short()
+    );
+    let goes_on = tally.current_version(id) != id || can_be_renewed(writer, id);
+    let shown = match winner {
+        Some(winner) if !goes_on => winner,
+        _ => tally.first_version(id),
+    };
+    Err(Error::new(Code::Superseded, message).next(NextStep::Status(shown)))
+}
+
+/// Refuses a proposal whose objects are missing or differ from its claims. Also refuses a proposed
+/// charter that this program cannot use.
+pub(crate) fn check_objects(writer: &Writer, id: EntryId) -> Result<()> {
+    let loaded = &writer.session().loaded;
+    writer.session().check_bound(id)?;
+    let charter_change = loaded.tally.charter_change(id);
+    match charter_change.map(|change| &change.charter) {
+        Some(ProposedCharter::Newer { version, .. }) => {
+            let message = format!(
+                "The proposed charter has format version {version}, which this program cannot \
+                 read."
+            );
+            Err(Error::new(Code::UpgradeNeeded, message))
+        }
+        Some(ProposedCharter::Known(_)) if loaded.tally.dag().charter(id).is_none() => {
+            let message = "The proposed charter changes the format version and more. No program \
+                           could go on with the ledger after it, so it was not approved.";
+            let remedy = "reject it; `git quorum charter upgrade` proposes the upgrade alone";
+            Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())))
+        }
+        Some(ProposedCharter::Known(_)) | None => Ok(()),
+    }
+}

@@ -1,0 +1,99 @@
+//! What members said about a proposal, votes aside: in which order, and what they took back.
+
+use std::collections::BTreeMap;
+
+use crate::charter::MemberName;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::ledger::{Entry, Statement, Verdict};
+
+/// A statement about a proposal.
+pub(crate) struct Said<'a> {
+    /// The entry that contains the statement.
+    pub entry: &'a Entry,
+    pub statement: &'a Statement,
+    /// Whether the member's last word on the same matter is another one, or this approval cannot
+    /// count any more.
+    pub is_taken_back: bool,
+}
+
+/// What a member speaks about: the change itself, or one check of one version.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Matter {
+    Change,
+    Check(MemberName, EntryId),
+}
+
+/// Returns everything that members said about a proposal in any version, votes aside. The earliest
+/// comes first.
+pub(crate) fn said_about(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
+    let mut found = in_lane_order(tally, id);
+    let mut last_words = BTreeMap::new();
+    for said in &found {
+        if let Some((matter, verdict)) = judgement(said.statement) {
+            last_words.insert((&said.entry.member, matter), verdict);
+        }
+    }
+    for said in &mut found {
+        let Some((matter, verdict)) = judgement(said.statement) else {
+            continue;
+        };
+        let member = &said.entry.member;
+        let (version, check) = match &matter {
+            Matter::Change => (id, None),
+            Matter::Check(name, version) => (*version, Some(name)),
+        };
+        let is_void =
+            verdict == Verdict::Approve && tally.is_taken_back_for_good(version, member, check);
+        let is_last = last_words.get(&(member, matter)) == Some(&verdict);
+        said.is_taken_back = is_void || !is_last;
+    }
+    // A clock can go back or stand still, but a lane cannot. So no statement comes before an earlier
+    // one of its member.
+    let mut latest = BTreeMap::new();
+    let mut timed = Vec::new();
+    for said in found {
+        let time = latest.entry(&said.entry.member).or_insert(said.entry.time);
+        *time = said.entry.time.max(*time);
+        timed.push((*time, said));
+    }
+    timed.sort_by_key(|(time, _)| *time);
+    timed.into_iter().map(|(_, said)| said).collect()
+}
+
+/// Returns the statements about a proposal, votes aside: by member, and in the order of the lane.
+fn in_lane_order(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
+    let versions: Vec<_> = tally.versions(id).collect();
+    let mut found = Vec::new();
+    for (_, entry) in tally.dag().entries() {
+        for statement in &entry.statements {
+            let about = statement.proposal();
+            if statement.vote().is_none() && about.is_some_and(|id| versions.contains(&id)) {
+                found.push(Said {
+                    entry,
+                    statement,
+                    is_taken_back: false,
+                });
+            }
+        }
+    }
+    found.sort_by_key(|said| (&said.entry.member, said.entry.seq, said.entry.id));
+    found
+}
+
+/// Returns what a review or a report on a check says, and about which matter. A passed check counts
+/// as an approval.
+fn judgement(statement: &Statement) -> Option<(Matter, Verdict)> {
+    match statement {
+        Statement::Review(review) => Some((Matter::Change, review.verdict)),
+        Statement::Check(report) => {
+            let verdict = if report.passed {
+                Verdict::Approve
+            } else {
+                Verdict::Reject
+            };
+            Some((Matter::Check(report.name.clone(), report.proposal), verdict))
+        }
+        _ => None,
+    }
+}

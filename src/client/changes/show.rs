@@ -1,0 +1,243 @@
+//! An entry or a proposal with everything that is known about it.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::proposal::ProposalView;
+use super::proposal_step::next_for;
+use super::reviews::said_about;
+use crate::charter::{MemberName, ProposedCharter};
+use crate::client::answer::Answer;
+use crate::client::error::Result;
+use crate::client::evidence::entry::EntryView;
+use crate::client::list::Bounded;
+use crate::client::note::Note;
+use crate::client::questions::list::CitedAnswer;
+use crate::client::session::{Session, find_id};
+use crate::client::time::rfc3339;
+use crate::client::{NextStep, SHOWN};
+use crate::consensus::{Opinion, RoundReport, Tally};
+use crate::id::EntryId;
+use crate::ledger::{Round, Statement};
+use crate::store::BindingError;
+use crate::wording::charter_changes;
+
+/// An entry, and what became of its proposal if it holds one.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Shown {
+    /// The entry.
+    #[serde(flatten)]
+    pub entry: EntryView,
+    /// What became of the proposal. Absent if the entry proposes nothing.
+    #[serde(flatten, skip_serializing_if = "Option::is_none")]
+    pub about: Option<AboutProposal>,
+}
+
+/// What became of a proposal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct AboutProposal {
+    /// Whether it or its first version is known not to match its objects. A note says so.
+    #[serde(skip)]
+    pub is_false: bool,
+    /// The proposal.
+    pub proposal: ProposalView,
+    /// The latest rounds of votes for its slot.
+    pub rounds: Bounded<RoundReport>,
+    /// The last review of every member.
+    pub opinions: Vec<Opinion>,
+    /// Reviews, reports on checks and withdrawals, in the order of their times. Those of one member
+    /// are in the order of its lane.
+    pub judgements: Bounded<JudgementView>,
+    /// The answers that it rests on.
+    pub because: Vec<CitedAnswer>,
+    /// The proposals that it carries, if it is a batch.
+    pub parts: Vec<PartView>,
+    /// The paths that it adds, removes or changes. Empty if its commits are not here.
+    pub files: Bounded<String>,
+    /// What it changes in the charter, in words. Empty for a change of a ref.
+    pub charter_changes: Vec<String>,
+    /// How it was decided. `None` if it is not.
+    pub decision: Option<DecisionView>,
+}
+
+/// A part of a batch.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct PartView {
+    /// The proposal.
+    pub id: EntryId,
+    /// The title.
+    pub title: String,
+    /// Who made it.
+    pub proposer: MemberName,
+}
+
+/// A review, a report on a check, or a withdrawal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct JudgementView {
+    /// The entry that says it.
+    pub entry: EntryId,
+    /// Who says it.
+    pub member: MemberName,
+    /// The time that its author claims.
+    pub time: String,
+    /// What it says, as the ledger holds it.
+    #[schemars(with = "serde_json::Map<String, serde_json::Value>")]
+    pub statement: Statement,
+    /// Whether the member's last word on the same matter is another one.
+    #[serde(rename = "taken_back")]
+    pub is_taken_back: bool,
+}
+
+/// How a proposal was decided.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct DecisionView {
+    /// The charter under which it was decided.
+    pub charter: EntryId,
+    /// The round in which it was decided.
+    pub round: Round,
+    /// The entries with the precommits that decided it, by member.
+    pub precommits: BTreeMap<MemberName, EntryId>,
+}
+
+/// Shows the entry or proposal whose id begins with these digits.
+pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
+    let tally = &session.loaded.tally;
+    let ids = tally.dag().entries().map(|(_, entry)| entry.id);
+    let id = find_id(typed, "entry", ids)?;
+    // The entry is the one that was asked for, and its change may have later versions.
+    let mut about = match tally.proposal(id) {
+        Some(_) => Some(about(session, session.latest_version(id))?),
+        None => None,
+    };
+    let member = session.member()?;
+    let usual_step = match &about {
+        Some(about) => {
+            next_for(&about.proposal, member.as_ref()).filter(|step| session.can_take(step))
+        }
+        None => None,
+    };
+    let mut next = match usual_step {
+        Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
+        other => other,
+    };
+    let mut notes = session.notes.clone();
+    if let Some(about) = &mut about
+        && let Err(BindingError::Differs(field)) = session.compare_versions(about.proposal.id)
+    {
+        let proposal = about.proposal.id;
+        about.is_false = true;
+        about.files = Bounded::default();
+        notes.push(Note::FalseProposal(proposal));
+        if member.is_some() && about.proposal.state.is_open() {
+            next = Some(NextStep::RejectFalse { proposal, field });
+        }
+    }
+    let view = Shown {
+        entry: session.entry(id)?,
+        about,
+    };
+    Ok(Answer::yes(view).next(next).notes(notes))
+}
+
+/// What a member does next that was just shown a proposal, and whose word is missing.
+fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
+    if let Some(node) = tally.dag().charter(proposal) {
+        return NextStep::ApproveCharter {
+            proposal,
+            seen: node.digest,
+        };
+    }
+    match tally.ref_change(proposal) {
+        Some(change) if change.from.is_some() && change.to.is_some() => {
+            NextStep::ReadPatch(proposal)
+        }
+        // An answer or a deletion has no more than what was shown.
+        _ => NextStep::Approve(proposal),
+    }
+}
+
+/// Everything that members said about a proposal in any version, votes aside. The earliest comes
+/// first.
+fn judgements(tally: &Tally, id: EntryId) -> Vec<JudgementView> {
+    let mut views = Vec::new();
+    for said in said_about(tally, id) {
+        views.push(JudgementView {
+            entry: said.entry.id,
+            member: said.entry.member.clone(),
+            time: rfc3339(said.entry.time),
+            statement: said.statement.clone(),
+            is_taken_back: said.is_taken_back,
+        });
+    }
+    views
+}
+
+fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
+    tally
+        .parts(batch)
+        .iter()
+        .filter_map(|part| tally.proposal(*part))
+        .map(|part| PartView {
+            id: part.id,
+            title: tally.content(part).title().to_owned(),
+            proposer: part.proposer.clone(),
+        })
+        .collect()
+}
+
+/// The changed paths. Empty if the commits are not here: a proposal can be shown without them.
+pub(crate) fn files(session: &Session, id: EntryId) -> Vec<String> {
+    let Some(change) = session.loaded.tally.ref_change(id) else {
+        return Vec::new();
+    };
+    let objects = session.loaded.objects();
+    objects
+        .changed_paths(change.from, change.to)
+        .unwrap_or_default()
+        .into_iter()
+        .map(|path| String::from_utf8_lossy(&path).into_owned())
+        .collect()
+}
+
+/// What a charter proposal changes. A charter of a newer format version cannot be compared.
+pub(crate) fn charter_difference(tally: &Tally, id: EntryId) -> Vec<String> {
+    let Some(change) = tally.charter_change(id) else {
+        return Vec::new();
+    };
+    match (tally.dag().charter(change.base), &change.charter) {
+        (Some(before), ProposedCharter::Known(after))
+            if after.version() > before.charter.version() && tally.dag().charter(id).is_none() =>
+        {
+            vec!["ENDS the ledger: an upgrade must change the format version alone".to_owned()]
+        }
+        (Some(before), ProposedCharter::Known(after)) => charter_changes(&before.charter, after),
+        _ => vec!["this program cannot read the proposed charter".to_owned()],
+    }
+}
+
+fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
+    let report = session.report(id)?;
+    let decision = session.loaded.tally.decision(id);
+    Ok(AboutProposal {
+        is_false: false,
+        proposal: session.view(id)?,
+        rounds: Bounded::last(report.rounds, SHOWN),
+        opinions: report.opinions,
+        judgements: Bounded::last(judgements(&session.loaded.tally, id), SHOWN),
+        because: session
+            .loaded
+            .tally
+            .ref_change(id)
+            .map_or(Vec::new(), |change| session.cited_answers(change)),
+        parts: parts(&session.loaded.tally, id),
+        files: Bounded::first(files(session, id), SHOWN),
+        charter_changes: charter_difference(&session.loaded.tally, id),
+        decision: decision.map(|decision| DecisionView {
+            charter: decision.charter,
+            round: decision.round,
+            precommits: decision.precommits,
+        }),
+    })
+}

@@ -1,0 +1,310 @@
+//! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
+//! rule. Turns the charter in force into the next one. Knows no files and no command line.
+
+use super::file::{RulesInput, assemble, with_workflow};
+use super::workflow::{drop_step, edit_step, normalized};
+use crate::charter::{
+    Charter, Condition, Holders, Member, MemberName, PathPattern, PublicKey, RefPattern, Removal,
+    Threshold, Workflow,
+};
+use crate::client::code::Code;
+use crate::client::error::{Error, Result};
+use crate::client::next_step::NextStep;
+
+/// One change of the charter.
+#[derive(Debug, Clone)]
+pub enum CharterEdit {
+    /// Adds a member.
+    AddMember(Member),
+    /// Removes a member. Its name and its key can never be used again.
+    RemoveMember(MemberName),
+    /// Gives a member another key. Because a name belongs to one key for ever, the member also gets
+    /// another name.
+    Rotate {
+        /// The present name.
+        member: MemberName,
+        /// The next name.
+        name: MemberName,
+        /// The next key.
+        key: PublicKey,
+    },
+    /// Protects a ref.
+    Protect(RefPattern),
+    /// Ends the protection of a ref.
+    Unprotect(RefPattern),
+    /// Adds a requirement, or replaces the one of the same name.
+    Require(Condition),
+    /// Adds a check, or replaces the one of the same name.
+    Check(Condition),
+    /// Removes a requirement or a check.
+    Drop(MemberName),
+    /// Changes rules. `None` leaves a rule as it is.
+    Set {
+        /// Whether approvals from the proposer's own fault domain count.
+        own_approval_counts: Option<bool>,
+        /// Whether approvals of a proposal count for the same change on a later decision.
+        carry_over: Option<bool>,
+        /// Whether one fault domain may hold more votes than may fail together.
+        allow_concentrated_domains: Option<bool>,
+        /// The unit of patience, in seconds.
+        patience_seconds: Option<u64>,
+    },
+    /// Sets the shell command of a check.
+    Run(MemberName, String),
+    /// Sets the steps that come before a requirement or check.
+    After(MemberName, Vec<MemberName>),
+    /// Makes changes that touch this requirement cite a decided answer.
+    AskForAnswer(MemberName),
+    /// Sets the paths that are merged line by line.
+    Lines(Vec<PathPattern>),
+    /// Sets the steps that come before the reviews of the quorum.
+    ReviewAfter(Vec<MemberName>),
+    /// Makes several changes in this order. Only the result must be a valid charter.
+    Several(Vec<CharterEdit>),
+}
+
+/// The parts of a charter while they change.
+struct Draft {
+    members: Vec<Member>,
+    protect: Vec<RefPattern>,
+    rules: RulesInput,
+    workflow: Workflow,
+}
+
+impl CharterEdit {
+    /// A title for reviewers.
+    pub fn title(&self) -> String {
+        match self {
+            Self::AddMember(member) => format!("Add {}", member.name),
+            Self::RemoveMember(name) => format!("Remove {name}"),
+            Self::Rotate { member, name, .. } => format!("Replace {member} by {name}"),
+            Self::Protect(pattern) => format!("Protect {pattern}"),
+            Self::Unprotect(pattern) => format!("End the protection of {pattern}"),
+            Self::Require(condition) => format!("Require {}", condition.name),
+            Self::Check(condition) => format!("Ask for the check {}", condition.name),
+            Self::Drop(name) => format!("No longer ask for {name}"),
+            Self::Set { .. } | Self::Lines(_) | Self::ReviewAfter(_) => "Change rules".to_owned(),
+            Self::Run(name, _) => format!("Change the command of {name}"),
+            Self::After(name, _) | Self::AskForAnswer(name) => format!("Change the step {name}"),
+            Self::Several(edits) => edits.first().map(Self::title).unwrap_or_default(),
+        }
+    }
+
+    /// Returns the charter after this change. `quorum` is the next quorum. `None` keeps a quorum
+    /// that is larger than the smallest one, and otherwise takes the smallest one. `removed` lists
+    /// former members, given the next members.
+    pub fn apply(
+        &self,
+        charter: &Charter,
+        quorum: Option<usize>,
+        removed: impl FnOnce(&[Member]) -> Vec<Removal>,
+    ) -> Result<Charter> {
+        let mut draft = Draft {
+            members: charter.members().to_vec(),
+            protect: charter.protected().to_vec(),
+            rules: RulesInput::of(charter),
+            workflow: charter.workflow().clone(),
+        };
+        draft.change(self)?;
+        draft.rules.quorum = quorum.or(draft.rules.quorum);
+        let removed = removed(&draft.members);
+        let next = assemble(draft.members, draft.protect, removed, draft.rules)?;
+        with_workflow(next, charter.version(), normalized(draft.workflow))
+    }
+}
+
+impl Draft {
+    fn change(&mut self, edit: &CharterEdit) -> Result<()> {
+        match edit {
+            CharterEdit::AddMember(member) => self.members.push(member.clone()),
+            CharterEdit::RemoveMember(name) => {
+                self.take_member(name)?;
+            }
+            CharterEdit::Rotate { member, name, key } => {
+                let old = self.take_member(member)?;
+                let domain = if old.domain == *member {
+                    name.clone()
+                } else {
+                    old.domain
+                };
+                self.members.push(Member {
+                    domain,
+                    key: *key,
+                    name: name.clone(),
+                    ..old
+                });
+                let conditions = self.rules.requirements.iter_mut();
+                for condition in conditions.chain(&mut self.rules.checks) {
+                    if condition.by == Holders::Member(member.clone()) {
+                        condition.by = Holders::Member(name.clone());
+                    }
+                }
+            }
+            CharterEdit::Protect(pattern) => self.protect.push(pattern.clone()),
+            CharterEdit::Unprotect(pattern) => {
+                let before = self.protect.len();
+                self.protect.retain(|known| known != pattern);
+                if self.protect.len() == before {
+                    return Err(not_listed("protected ref", pattern));
+                }
+            }
+            CharterEdit::Require(condition) => {
+                replace(&mut self.rules.requirements, condition);
+            }
+            CharterEdit::Check(condition) => replace(&mut self.rules.checks, condition),
+            CharterEdit::Run(name, command) => {
+                edit_step(&mut self.workflow, name, |step| {
+                    step.run = Some(command.clone())
+                });
+            }
+            CharterEdit::After(name, before) => {
+                edit_step(&mut self.workflow, name, |step| {
+                    step.after.clone_from(before)
+                });
+            }
+            CharterEdit::AskForAnswer(name) => {
+                edit_step(&mut self.workflow, name, |step| step.answer = true);
+            }
+            CharterEdit::Lines(paths) => self.workflow.lines.clone_from(paths),
+            CharterEdit::ReviewAfter(before) => self.workflow.review_after.clone_from(before),
+            CharterEdit::Several(edits) => {
+                for edit in edits {
+                    self.change(edit)?;
+                }
+            }
+            CharterEdit::Drop(name) => {
+                drop_step(&mut self.workflow, name);
+                let rules = &mut self.rules;
+                let before = rules.requirements.len() + rules.checks.len();
+                for list in [&mut rules.requirements, &mut rules.checks] {
+                    list.retain(|condition| condition.name != *name);
+                }
+                if rules.requirements.len() + rules.checks.len() == before {
+                    return Err(not_listed("requirement or check", name));
+                }
+            }
+            CharterEdit::Set {
+                own_approval_counts,
+                carry_over,
+                allow_concentrated_domains,
+                patience_seconds,
+            } => {
+                let rules = &mut self.rules;
+                for (rule, value) in [
+                    (&mut rules.own_approval_counts, own_approval_counts),
+                    (&mut rules.carry_over, carry_over),
+                    (
+                        &mut rules.allow_concentrated_domains,
+                        allow_concentrated_domains,
+                    ),
+                ] {
+                    *rule = value.unwrap_or(*rule);
+                }
+                rules.patience_seconds = patience_seconds.unwrap_or(rules.patience_seconds);
+            }
+        }
+        Ok(())
+    }
+
+    fn take_member(&mut self, name: &MemberName) -> Result<Member> {
+        let Some(place) = self.members.iter().position(|member| member.name == *name) else {
+            let message = format!("The charter in force has no member {name}.");
+            return Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter));
+        };
+        Ok(self.members.remove(place))
+    }
+}
+
+impl RulesInput {
+    /// The rules of a charter. Leaves the quorum to its default if it is the smallest one.
+    pub(crate) fn of(charter: &Charter) -> Self {
+        let (rules, threshold) = (charter.rules(), charter.threshold());
+        let is_smallest = Threshold::of(threshold.n).q == threshold.q;
+        Self {
+            quorum: if is_smallest { None } else { Some(threshold.q) },
+            own_approval_counts: rules.own_approval_counts,
+            allow_concentrated_domains: rules.allow_concentrated_domains,
+            carry_over: rules.carry_over,
+            patience_seconds: rules.patience_seconds,
+            requirements: rules.requirements.clone(),
+            checks: rules.checks.clone(),
+        }
+    }
+}
+
+fn replace(list: &mut Vec<Condition>, condition: &Condition) {
+    list.retain(|known| known.name != condition.name);
+    list.push(condition.clone());
+}
+
+fn not_listed(what: &str, name: &impl std::fmt::Display) -> Error {
+    let message = format!("The charter in force has no {what} {name}.");
+    Error::new(Code::NotFound, message).next(NextStep::ShowCharter)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::charter::file::tests::member;
+    use crate::wording::charter_changes;
+
+    fn four() -> Charter {
+        let members = ["alice", "bob", "carol", "dave"].iter().zip(1..);
+        let members = members.map(|(name, seed)| member(name, seed)).collect();
+        let protect = vec!["refs/heads/main".parse().unwrap()];
+        assemble(members, protect, Vec::new(), RulesInput::default()).unwrap()
+    }
+
+    fn changes(edit: &CharterEdit, quorum: Option<usize>) -> Vec<String> {
+        let before = four();
+        let after = edit.apply(&before, quorum, |_| Vec::new()).unwrap();
+        charter_changes(&before, &after)
+    }
+
+    #[test]
+    fn the_smallest_quorum_follows_the_number_of_members() {
+        let add = CharterEdit::AddMember(member("erin", 9));
+        assert!(changes(&add, None)[0].starts_with("the quorum is 4 of 5"));
+        assert!(changes(&add, Some(5))[0].starts_with("the quorum is 5 of 5"));
+        let remove = CharterEdit::RemoveMember("dave".parse().unwrap());
+        assert!(changes(&remove, None)[0].starts_with("the quorum is 2 of 3"));
+    }
+
+    #[test]
+    fn a_new_key_comes_with_a_new_name_and_takes_over_everything_else() {
+        let by_dave = Condition {
+            by: Holders::Member("dave".parse().unwrap()),
+            charter: false,
+            count: 1,
+            name: "docs".parse().unwrap(),
+            not_author: false,
+            paths: vec!["docs/".parse().unwrap()],
+            refs: Vec::new(),
+        };
+        let require = CharterEdit::Require(by_dave);
+        let with_rule = require.apply(&four(), None, |_| Vec::new()).unwrap();
+        let rotate = CharterEdit::Rotate {
+            member: "dave".parse().unwrap(),
+            name: "dave-2".parse().unwrap(),
+            key: member("x", 9).key,
+        };
+        let after = rotate.apply(&with_rule, None, |_| Vec::new()).unwrap();
+        assert_eq!(after.threshold(), with_rule.threshold());
+        let by = &after.rules().requirements[0].by;
+        assert_eq!(*by, Holders::Member("dave-2".parse().unwrap()));
+        assert_eq!(after.members()[3].domain.as_str(), "dave-2");
+        assert!(rotate.apply(&after, None, |_| Vec::new()).is_err());
+    }
+
+    #[test]
+    fn removing_something_that_the_charter_lacks_is_an_error() {
+        let edits = [
+            CharterEdit::RemoveMember("nobody".parse().unwrap()),
+            CharterEdit::Unprotect("refs/heads/x".parse().unwrap()),
+            CharterEdit::Drop("nothing".parse().unwrap()),
+        ];
+        for edit in edits {
+            assert!(edit.apply(&four(), None, |_| Vec::new()).is_err());
+        }
+    }
+}

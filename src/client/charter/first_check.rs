@@ -1,0 +1,97 @@
+//! The first check of a team: tests that its members run for each other.
+
+use std::collections::BTreeSet;
+
+use super::edit::CharterEdit;
+use super::file::{RulesInput, assemble, with_workflow};
+use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern};
+use crate::client::code::Code;
+use crate::client::error::{Error, Result};
+use crate::client::input::parse_name;
+use crate::client::note::Note;
+use crate::repo::Repo;
+
+/// The name of the check.
+const CHECK: &str = "tests";
+/// The role of its holders.
+const ROLE: &str = "tester";
+
+/// Returns the charter with a check `tests` that runs `command` on every change, and with `lines`.
+///
+/// Voting members and CI members get the role `tester`. More than f of them must report a pass.
+/// The author does not count, unless the team has too few fault domains for that.
+///
+/// # Errors
+/// If such a team lists `lines`, or the format version has no workflow.
+pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> Result<Charter> {
+    let (name, role) = (parse_name(CHECK)?, parse_name(ROLE)?);
+    let mut members = charter.members().to_vec();
+    let mut domains = BTreeSet::new();
+    for member in &mut members {
+        if member.vote || member.kind == MemberKind::Ci {
+            member.roles.push(role.clone());
+            domains.insert(member.domain.clone());
+        }
+    }
+    let count = charter.threshold().f + 1;
+    let not_author = domains.len() > count;
+    if !not_author && !lines.is_empty() {
+        let message = format!(
+            "Somebody else than the author must test merged lines. That needs {} fault domains, \
+             and this team has {}.",
+            count + 1,
+            domains.len()
+        );
+        let remedy = "leave out --lines, or add a member that runs the tests: \
+                      --member ci=ci.pub,kind=ci,vote=no";
+        return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+    }
+    let check = Condition {
+        by: Holders::Role(role),
+        charter: false,
+        count: count.min(domains.len()),
+        name: name.clone(),
+        not_author,
+        paths: Vec::new(),
+        refs: Vec::new(),
+    };
+    let edit = CharterEdit::Several(vec![
+        CharterEdit::Check(check),
+        CharterEdit::Run(name, command.to_owned()),
+        CharterEdit::Lines(lines),
+    ]);
+    let protect = charter.protected().to_vec();
+    let with_roles = assemble(members, protect, Vec::new(), RulesInput::of(charter))?;
+    let base = with_workflow(with_roles, charter.version(), charter.workflow().clone())?;
+    edit.apply(&base, None, |_| charter.removed().to_vec())
+}
+
+/// How many folders a note suggests.
+const SUGGESTED: usize = 8;
+
+/// Suggests the folders of `HEAD` for `lines`. Returns `None` if the charter from [`with_tests`]
+/// lists paths already, or cannot list any.
+pub fn note_on_lines(repo: &Repo, charter: &Charter) -> Result<Option<Note>> {
+    let rules = charter.rules();
+    let may_merge = rules.carry_over && rules.checks.iter().any(|check| check.not_author);
+    if !may_merge || !charter.workflow().lines.is_empty() {
+        return Ok(None);
+    }
+    // The note is only advice, so files that cannot be listed are no error.
+    let paths = repo
+        .objects()?
+        .changed_paths(None, repo.resolve("HEAD")?)
+        .unwrap_or_default();
+    let mut folders = BTreeSet::new();
+    for path in paths {
+        // Hidden folders hold settings such as CODEOWNERS, in which the order of lines matters.
+        if let Some((folder, _)) = String::from_utf8_lossy(&path).split_once('/')
+            && !folder.starts_with('.')
+        {
+            folders.insert(format!("/{folder}/"));
+        }
+    }
+    Ok(Some(Note::NoLines(
+        folders.into_iter().take(SUGGESTED).collect(),
+    )))
+}

@@ -1,0 +1,14 @@
+//! The charter: its file form, edits, upgrades, and what follows from it.
+
+pub mod edit;
+pub mod file;
+pub mod first_check;
+pub mod flow;
+pub mod import;
+pub mod incentives;
+pub mod propose;
+pub mod show;
+pub(crate) mod typo;
+pub mod upgrade;
+pub(crate) mod warnings;
+pub mod workflow;

@@ -1,0 +1,207 @@
+//! Proposing the next charter.
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::edit::CharterEdit;
+use super::file::{CharterFile, in_version};
+use super::flow::refuse_dead_steps;
+use super::warnings::all_charter_warnings;
+use crate::charter::{Charter, Member, ProposedCharter, Removal};
+use crate::client::answer::Answer;
+use crate::client::changes::draft::approve;
+use crate::client::changes::propose::{Proposed, check_title};
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::session::missing_refs::missing_refs;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, Note};
+use crate::consensus::{State, own_tips};
+use crate::id::EntryId;
+use crate::ledger::{CharterProposal, Statement};
+use crate::wording::charter_changes;
+
+/// The next charter, as the caller describes it.
+#[derive(Debug)]
+pub enum NextCharter {
+    /// The whole charter. Members that the file leaves out are removed.
+    File {
+        /// The charter file.
+        file: CharterFile,
+        /// The folder from which key files of the charter file are looked up.
+        folder: PathBuf,
+    },
+    /// The charter in force with one change.
+    Edited {
+        /// The change.
+        edit: CharterEdit,
+        /// The quorum afterwards. `None` means the smallest safe one, or the present one if it is
+        /// larger.
+        quorum: Option<usize>,
+    },
+}
+
+/// What a charter would change.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CharterPlan {
+    /// What changes, in words. What decides comes first.
+    pub changes: Vec<String>,
+    /// How many members would vote.
+    pub n: usize,
+    /// How many of them could be faulty.
+    pub f: usize,
+    /// How many would make a quorum.
+    pub q: usize,
+}
+
+/// A charter to propose.
+#[derive(Debug)]
+pub struct ProposeCharter {
+    /// The charter.
+    pub next: NextCharter,
+    /// A title for reviewers: one line, at most 200 bytes.
+    pub title: String,
+    /// A description for reviewers, at most 16384 bytes.
+    pub text: String,
+    /// Whether the proposer approves the proposal at once.
+    pub approve: bool,
+}
+
+/// Says what the next charter would change. Signs nothing.
+pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
+    let (_, in_force) = session.charter()?;
+    let charter = next_charter(session, next)?;
+    let threshold = charter.threshold();
+    let plan = CharterPlan {
+        changes: charter_changes(in_force, &charter),
+        n: threshold.n,
+        f: threshold.f,
+        q: threshold.q,
+    };
+    let notes = notes_about(session, in_force, &charter)?;
+    Ok(Answer::yes(plan).notes(notes))
+}
+
+/// Returns what everyone should know before the next charter is decided.
+fn notes_about(session: &Session, in_force: &Charter, next: &Charter) -> Result<Vec<Note>> {
+    let mut added = next.protected().to_vec();
+    added.retain(|pattern| !in_force.protected().contains(pattern));
+    let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
+    let mut notes: Vec<_> = warnings.collect();
+    notes.extend(missing_refs(&session.repo, &added)?);
+    Ok(notes)
+}
+
+/// Builds the next charter. Fails if it is the one in force.
+fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
+    let (id, in_force) = session.charter()?;
+    if let NextCharter::File { file, .. } = next
+        && let Some(old) = file.follows
+        && old != id
+    {
+        let message = format!(
+            "The file was made from the charter {}, and another one is in force now. The file \
+             would undo what that one changed.",
+            old.short()
+        );
+        let remedy = "start again from `git quorum charter show --toml`; to propose the file all \
+                      the same, delete its line `follows`";
+        return Err(Error::new(Code::Superseded, message).remedied(Some(remedy.to_owned())));
+    }
+    let removed = |members: &[Member]| removals(session, in_force, members);
+    let edited = match next {
+        NextCharter::File { file, folder, .. } => file.charter(folder, removed),
+        NextCharter::Edited { edit, quorum } => edit.apply(in_force, *quorum, removed),
+    }?;
+    let charter = in_version(edited, in_force.version())?;
+    if charter == *in_force {
+        let message = "The charter in force is the same already.";
+        return Err(Error::new(Code::NothingToPropose, message));
+    }
+    refuse_dead_steps(&charter)?;
+    Ok(charter)
+}
+
+/// Proposes the next charter, approves the proposal, and pushes. The same proposal again adds
+/// nothing.
+pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<Answer<Proposed>> {
+    check_title(&request.title)?;
+    let session = writer.session();
+    let (base, in_force) = session.charter()?;
+    let charter = next_charter(session, &request.next)?;
+    let changes = charter_changes(in_force, &charter);
+    let notes = notes_about(session, in_force, &charter)?;
+    let existing = find_existing(writer, base, &charter);
+    let id = match existing {
+        Some(id) => id,
+        None => append_charter_proposal(writer, base, charter, request)?,
+    };
+    if request.approve {
+        approve(writer, id)?;
+    }
+    writer.finish(&[])?;
+    let mut answer = Proposed::answer(writer, id, existing.is_some())?;
+    answer.view.changes = changes;
+    Ok(answer.notes(notes))
+}
+
+fn append_charter_proposal(
+    writer: &mut Writer,
+    base: EntryId,
+    charter: Charter,
+    request: &ProposeCharter,
+) -> Result<EntryId> {
+    let statement = Statement::ProposeCharter(CharterProposal {
+        base,
+        charter: ProposedCharter::Known(Box::new(charter)),
+        text: request.text.clone(),
+        title: request.title.clone(),
+    });
+    let id = writer.append(vec![statement], None)?;
+    id.ok_or_else(|| Error::internal("The proposal was not appended."))
+}
+
+/// The member's own open proposal of the same charter.
+pub(crate) fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<EntryId> {
+    let tally = &writer.session().loaded.tally;
+    for proposal in tally.proposals() {
+        if proposal.proposer == *writer.member()
+            && let Some(change) = tally.charter_change(proposal.id)
+            && let ProposedCharter::Known(proposed) = &change.charter
+            && change.base == base
+            && **proposed == *charter
+            && matches!(
+                tally.state(proposal.id),
+                Some(State::Open | State::Approved)
+            )
+        {
+            return Some(proposal.id);
+        }
+    }
+    None
+}
+
+/// Former members: those of the charter in force, and the members that the new charter leaves out,
+/// each with the last known entry.
+fn removals(session: &Session, in_force: &Charter, members: &[Member]) -> Vec<Removal> {
+    let tally = &session.loaded.tally;
+    let dag = tally.dag();
+    let mut removals = in_force.removed().to_vec();
+    for old in in_force.members() {
+        if members.iter().any(|member| member.name == old.name) {
+            continue;
+        }
+        let latest = own_tips(tally, &old.name)
+            .into_iter()
+            .map(|tip| dag.entry(tip))
+            .max_by_key(|entry| (entry.seq, entry.id));
+        removals.push(Removal {
+            key: old.key,
+            last: latest.map(|entry| entry.id),
+            name: old.name.clone(),
+        });
+    }
+    removals
+}

@@ -1,0 +1,78 @@
+//! Warnings about the members and rules of a charter. Reads a charter and nothing else.
+
+use crate::charter::{Charter, PathPattern};
+use crate::client::note::CharterWarning;
+
+/// Returns what everyone should know about the members and rules of a charter.
+pub fn charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
+    let threshold = charter.threshold();
+    let (n, f, q) = (threshold.n, threshold.f, threshold.q);
+    let mut warnings = Vec::new();
+    if f == 0 {
+        warnings.push(CharterWarning::ToleratesNone { n });
+    }
+    if f > 0 && n - f < q {
+        warnings.push(CharterWarning::QuorumNeedsFaulty { n, f, q });
+    }
+    // The only voter holds every vote, and the first warning says so already.
+    if n > 1
+        && let Some(load) = charter.concentrated_domain()
+    {
+        warnings.push(CharterWarning::ConcentratedDomain {
+            domain: load.domain,
+            votes: load.votes,
+            n,
+            f,
+        });
+    }
+    warnings
+}
+
+/// How many patterns a warning lists.
+const LISTED: usize = 5;
+
+/// Warns about patterns of paths with letters that have several spellings in Unicode.
+///
+/// A pattern ignores the case of ASCII letters only (`ledger-spec/patterns.md`). So `/ä/` does not
+/// cover the folder that some file systems also find as `Ä`, or as `a` with a mark.
+pub fn spelling_warning<'a>(
+    patterns: impl IntoIterator<Item = &'a PathPattern>,
+) -> Option<CharterWarning> {
+    let texts = patterns.into_iter().map(PathPattern::as_str);
+    let mut non_ascii: Vec<_> = texts.filter(|text| !text.is_ascii()).collect();
+    non_ascii.sort_unstable();
+    non_ascii.dedup();
+    let listed = non_ascii.iter().take(LISTED).map(|text| (*text).to_owned());
+    let patterns: Vec<_> = listed.collect();
+    if patterns.is_empty() {
+        return None;
+    }
+    let more = non_ascii.len() - patterns.len();
+    Some(CharterWarning::Spellings { patterns, more })
+}
+
+/// Returns all warnings for those who write, read or propose a charter.
+pub fn all_charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
+    let mut warnings = charter_warnings(charter);
+    if !charter.version().folds_paths {
+        let conditions = charter.rules().conditions();
+        warnings.extend(spelling_warning(conditions.flat_map(|c| &c.paths)));
+    }
+    warnings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn patterns_with_several_spellings_are_named() {
+        let patterns = ["/ä/", "/a/", "/ä/", "/é1", "/é2", "/é3", "/é4", "/é5"];
+        let patterns = patterns.map(|text| text.parse().unwrap());
+        let Some(CharterWarning::Spellings { patterns, more }) = spelling_warning(&patterns) else {
+            panic!("no warning")
+        };
+        assert_eq!((patterns.len(), more), (5, 1));
+        assert_eq!(spelling_warning(&["/src/*".parse().unwrap()]), None);
+    }
+}

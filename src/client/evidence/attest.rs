@@ -1,0 +1,231 @@
+//! An auditor's signed statement that a protected ref holds what was decided.
+
+use std::path::{Path, PathBuf};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::verify::{Verify, audited_values, view_violation};
+use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
+use crate::audit::dsse::{Envelope, EnvelopeSignature};
+use crate::audit::uri::{normal_uri, repository_uri};
+use crate::audit::{Place, Policy, RefAudit};
+use crate::charter::RefName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::file::{json_line, write_new};
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, check_whole, usual_remote};
+use crate::client::time::rfc3339;
+use crate::client::{Code, Context, NextStep};
+use crate::consensus::{PAYLOAD_TYPE, Subject};
+use crate::id::{EntryId, Oid};
+use crate::repo::{Repo, public_address};
+use crate::signer::AuditorKey;
+
+/// A request to attest the source level of a ref.
+#[derive(Debug, Clone)]
+pub struct Attest {
+    /// The protected ref, as a full name or as a branch.
+    pub name: String,
+    /// The private key file of the auditor.
+    pub key: PathBuf,
+    /// The file to write. It must not exist.
+    pub file: PathBuf,
+    /// The SLSA source level that the auditor claims, from 1 to 4.
+    pub level: u8,
+    /// The URI of the repository. `None` means the address of the remote.
+    pub resource: Option<String>,
+    /// The URI of the auditor. `None` means one that names the key.
+    pub verifier: Option<String>,
+}
+
+/// An attestation that was written.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Attested {
+    /// The file.
+    pub file: PathBuf,
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// The commit that it is about.
+    pub commit: Oid,
+    /// The decision that led to the value.
+    pub decision: EntryId,
+    /// The verified levels and properties.
+    pub levels: Vec<String>,
+    /// The URI of the repository. Readers compare it with the place where they fetch.
+    pub resource: String,
+    /// The URI of the auditor. Readers know it together with the key.
+    pub verifier: String,
+    /// The public key in hexadecimal.
+    pub keyid: String,
+}
+
+/// Verifies the present value of a protected ref, and writes a signed summary to a new file.
+pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<Attested>> {
+    check_whole(&repo)?;
+    let session = Session::open_afresh(repo, context, None)?;
+    session.check_complete()?;
+    session.check_pinned()?;
+    let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
+    refuse_member(&session, &key, &request.key)?;
+    let name = choose_ref(&session, Some(&request.name))?;
+    let summary = summary_of(
+        &session,
+        context,
+        request,
+        &key,
+        &backed_value(&session, &name)?,
+    )?;
+    let (statement, signed_data) = summary.to_statement();
+    let signature = EnvelopeSignature::new(&key.public(), &key.sign_attestation(&signed_data)?);
+    let keyid = signature.keyid.clone();
+    let envelope = Envelope::new(PAYLOAD_TYPE, &statement, vec![signature]);
+    write_new(&request.file, json_line(&envelope)?.as_bytes())?;
+    let view = Attested {
+        file: request.file.clone(),
+        levels: summary.levels(),
+        name: summary.name,
+        commit: summary.commit,
+        decision: summary.decision,
+        resource: summary.resource,
+        verifier: summary.verifier,
+        keyid,
+    };
+    Ok(Answer::yes(view).notes(session.notes))
+}
+
+/// Refuses the key of a present or former member. Members would attest to their own decisions, and
+/// an attestation must never look like a vote.
+fn refuse_member(session: &Session, key: &AuditorKey, path: &Path) -> Result<()> {
+    let tally = &session.loaded.tally;
+    let lineage = tally.dag().lineage(tally.charter_in_force());
+    let mut members = lineage.flat_map(|(_, node)| node.charter.members());
+    let Some(member) = members.find(|member| *member.key.bytes() == key.public()) else {
+        return Ok(());
+    };
+    let message = format!(
+        "The key in {} belongs to {}, a member of the ledger. An auditor needs another key.",
+        path.display(),
+        member.name
+    );
+    let next = NextStep::Do("make a key for the auditor: git quorum keygen auditor".to_owned());
+    Err(Error::new(Code::Key, message).next(next))
+}
+
+/// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.
+///
+/// # Errors
+/// If anything in the ledger or about this value would make `verify` fail.
+fn backed_value(session: &Session, name: &RefName) -> Result<RefAudit> {
+    let request = Verify {
+        refs: vec![name.to_string()],
+        at: None,
+        all_backed: true,
+        genesis: None,
+        limit: usize::MAX,
+    };
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let mut values = audited_values(session, &request, &kept)?;
+    // A branch of a clone can hold work that nobody has decided about.
+    if values.iter().any(|audit| audit.place != Place::Here) {
+        values.retain(|audit| audit.place != Place::Here);
+    }
+    let present = session.ref_value(name.as_str())?;
+    let policy = Policy {
+        refs_named: true,
+        all_backed: true,
+    };
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let found = crate::audit::verify(tally, objects, values, policy, |_, _| {});
+    if let Some(violation) = found.violations.first() {
+        let message = view_violation(violation).text;
+        return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
+    }
+    let mut values = found.refs.into_iter();
+    let backed = values.find(|audit| audit.value.is_some() && audit.value == present);
+    backed.ok_or_else(|| {
+        let message = format!("{name} does not exist, so there is nothing to attest.");
+        Error::new(Code::NotFound, message)
+    })
+}
+
+fn summary_of(
+    session: &Session,
+    context: &Context,
+    request: &Attest,
+    key: &AuditorKey,
+    audit: &RefAudit,
+) -> Result<SourceSummary> {
+    let missing = || Error::internal("The decision behind a backed value is not here.");
+    let tally = &session.loaded.tally;
+    let subject = Subject::Ref(audit.name.clone());
+    let chain = tally.chain(&subject).ok_or_else(missing)?.decided;
+    let landed = chain.get(..audit.landed).ok_or_else(missing)?;
+    check_level(request.level, highest_level(tally, landed), &audit.name)?;
+    let (value, id) = audit.value.zip(audit.decision).ok_or_else(missing)?;
+    let decision = tally.decision(id).ok_or_else(missing)?;
+    let charter = tally.dag().charter(decision.charter).ok_or_else(missing)?;
+    let resource = match &request.resource {
+        Some(text) => named_uri(text, "--resource-uri")?,
+        None => resource_of(&session.repo)?,
+    };
+    let verifier = match &request.verifier {
+        Some(text) => named_uri(text, "--verifier")?,
+        None => format!("urn:git-quorum:auditor:{}", hex::encode(key.public())),
+    };
+    Ok(SourceSummary {
+        ledger: session.ledger(),
+        name: audit.name.clone(),
+        value,
+        commit: session.loaded.objects().peel(value)?,
+        decision: id,
+        charter: decision.charter,
+        charter_digest: charter.digest,
+        threshold: charter.charter.threshold(),
+        level: request.level,
+        since: unbroken(tally, landed, request.level).first().copied(),
+        resource,
+        verifier,
+        time: rfc3339(context.clock.entry_time()),
+    })
+}
+
+/// Refuses a level that the decisions contradict.
+fn check_level(asked: u8, highest: u8, name: &RefName) -> Result<()> {
+    if asked <= highest {
+        return Ok(());
+    }
+    let why = if highest < WITHOUT_PERSONS {
+        "the last decision replaced its history, or somebody moved it before without a decision"
+    } else {
+        "the last decision did not have the agreement of two persons of different fault domains"
+    };
+    let message = format!("Source level {asked} does not fit {name}: {why}.");
+    let next = NextStep::Do(format!("claim at most level {highest}"));
+    Err(Error::new(Code::LevelNotMet, message).next(next))
+}
+
+/// Reads a URI of the caller. Readers compare it letter by letter, so it gets its normal form.
+fn named_uri(text: &str, flag: &str) -> Result<String> {
+    normal_uri(text).ok_or_else(|| {
+        let message = format!("{text:?} is no URI, because it does not begin with a scheme.");
+        let next = format!("write it as in {flag} https://example.org/audit");
+        Error::new(Code::Usage, message).next(NextStep::Do(next))
+    })
+}
+
+/// Returns the URI of the repository, in the form that SPDX uses for Git, without secrets.
+fn resource_of(repo: &Repo) -> Result<String> {
+    let address = match usual_remote(repo)? {
+        Some(remote) => public_address(&repo.fetch_address(&remote)?),
+        None => String::new(),
+    };
+    repository_uri(&address).ok_or_else(|| {
+        let message =
+            "The remote has no address that others can use, so the repository has no URI.";
+        let next = "name it: --resource-uri git+https://HOST/PATH".to_owned();
+        Error::new(Code::NoRemote, message).next(NextStep::Do(next))
+    })
+}

@@ -1,0 +1,409 @@
+//! The report for auditors: every decision that this clone knows, what is unusual about them, and
+//! what the report cannot show. Checks every signature again and trusts no cache.
+
+mod period;
+mod questions;
+pub mod report;
+mod rows;
+
+use std::collections::HashMap;
+
+use super::fault::FaultView;
+use super::review_records::review_records;
+use super::sample::draw;
+use super::verify::{Verify, audited_values, view_violation};
+use crate::analysis::flow::Flow;
+use crate::analysis::reviewers::reviewers;
+use crate::audit::{Policy, Verification, decisions_about};
+use crate::charter::{Charter, Member, MemberKind, RefName};
+use crate::client::answer::Answer;
+use crate::client::changes::proposal::ProposalState;
+use crate::client::error::Result;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, check_whole};
+use crate::client::time::rfc3339;
+use crate::client::{Context, NextStep};
+use crate::consensus::{Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::repo::Repo;
+use crate::wording::charter_changes;
+use period::{History, Moment, Period};
+use questions::{approval_matrix, delays, exceptions};
+use report::Question::AgentsOnly;
+use report::{
+    CharterMember, CharterPeriod, DecisionRow, LaneEnd, Population, Report, Sample, SubjectCount,
+    Undecided, UnexplainedMove, changes,
+};
+use rows::{RowMaker, carrying_batch, decided, was_brought};
+
+/// What to report.
+#[derive(Debug, Clone, Default)]
+pub struct Audit {
+    /// The start of the period: a date, a time, or the first digits of an entry's id.
+    pub from: Option<String>,
+    /// The end of the period, which belongs to it.
+    pub to: Option<String>,
+    /// Only this protected ref, as a full name or as a branch. `None` means all, and the charter.
+    pub name: Option<String>,
+    /// How many decisions to sample, and the seed.
+    pub sample: Option<(usize, String)>,
+    /// Whether to add the certificate of each decision.
+    pub certificates: bool,
+}
+
+/// What the report cannot show, whatever it lists.
+const NOT_SHOWN: [&str; 7] = [
+    "Times are claims of whoever signed an entry. They can be wrong, and nobody can prove them.",
+    "Kinds, domains and roles are what the charter declares. A key can be in other hands, and one \
+     person or machine can hold several keys.",
+    "An approval shows that a key signed it. It does not show that anybody read the change.",
+    "Only what servers showed to this clone is here. A server can hide entries and proposals. \
+     Compare the ends of the lanes with those of another clone.",
+    "A move of a ref that was undone before anybody fetched it left nothing here.",
+    "Evidence and logs are named in the ledger, and kept elsewhere. The report did not check them.",
+    "Branches that the charter does not protect are not part of the report.",
+];
+
+/// The caveat that the report adds if nobody vouched for the ledger id.
+const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its founder for the id.";
+
+/// The caveat that the report adds if the charter lists no person. Members are agents unless
+/// somebody names their kind.
+const NO_PERSON: &str = "The charter calls no member a person, so all decisions are by agents only. \
+     If members are people, change their kinds: git quorum charter edit --title TEXT";
+
+/// The caveat of the measures of reviewers.
+pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look, and no proof. \
+     A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
+
+/// Makes the report. A violation is a part of the report, not a negative answer.
+pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
+    let session = open_whole(repo, context)?;
+    let report = report_of(&session, request)?;
+    answer(session, report)
+}
+
+/// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
+/// proposed in the period.
+pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
+    let session = open_whole(repo, context)?;
+    let mut report = report_of(&session, request)?;
+    let history = History::new(&session.loaded.tally);
+    let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
+    let records = review_records(&session, |change, name| {
+        report.name.as_ref().is_none_or(|asked| asked == name)
+            && belongs_to(&period, history.of_entry(change))
+    });
+    report.reviewers = Some(reviewers(&records));
+    report.not_shown.push(REVIEWERS_NOT_SHOWN);
+    answer(session, report)
+}
+
+fn open_whole(repo: Repo, context: &Context) -> Result<Session> {
+    check_whole(&repo)?;
+    Session::open_afresh(repo, context, None)
+}
+
+fn answer(session: Session, report: Report) -> Result<Answer<Report>> {
+    let next = if report.violations.is_empty() {
+        None
+    } else {
+        Some(NextStep::Verify)
+    };
+    let earlier = session.note_on_earlier_ledger()?;
+    let notes = session.notes.into_iter().chain(earlier);
+    Ok(Answer::yes(report).next(next).notes(notes))
+}
+
+/// Makes the report of a ledger that was read afresh.
+pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
+    session.check_complete()?;
+    let name = match &request.name {
+        Some(asked) => Some(choose_ref(session, Some(asked))?),
+        None => None,
+    };
+    let tally = &session.loaded.tally;
+    let history = History::new(tally);
+    let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
+    let verified = verified(session)?;
+
+    let all = decided(tally, &history, &verified.decisions);
+    let unexplained = unexplained_moves(tally);
+    let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
+    let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
+    let mut rows = Vec::new();
+    let (mut other_refs, mut outside_period) = (0, 0);
+    for (place, found) in all.iter().enumerate() {
+        let proposal = tally.proposal(found.proposal);
+        if !proposal.is_some_and(|proposal| is_asked(&proposal.slot.subject)) {
+            other_refs += 1;
+        } else if !belongs_to(&period, found.moment) {
+            outside_period += 1;
+        } else if let Some(row) = maker.row(place.saturating_add(1), found) {
+            rows.push(row);
+        }
+    }
+
+    let undecided = undecided(session, |id, subject| {
+        is_asked(subject) && belongs_to(&period, history.of_entry(id))
+    })?;
+    let changes: Vec<_> = changes(&rows).map(|row| row.dossier.proposal).collect();
+    let sample = request.sample.as_ref().map(|(size, seed)| Sample {
+        seed: seed.clone(),
+        of: changes.len(),
+        drawn: draw(&changes, *size, seed),
+    });
+    let is_about = |other: &RefName| name.as_ref().is_none_or(|name| name == other);
+    let violations = verified.violations.iter().map(view_violation);
+    let exceptions = exceptions(&rows);
+    let mut not_shown = Vec::new();
+    if !session.pinned {
+        not_shown.push(UNPINNED);
+    }
+    let mut found = exceptions.iter();
+    if has_no_person(tally)
+        && found.any(|found| found.question == AgentsOnly && !found.decisions.is_empty())
+    {
+        not_shown.push(NO_PERSON);
+    }
+    not_shown.extend(NOT_SHOWN);
+    Ok(Report {
+        ledger: session.ledger(),
+        pinned: session.pinned,
+        from: request.from.clone(),
+        to: request.to.clone(),
+        population: Population {
+            listed: rows.len(),
+            outside_period,
+            other_refs,
+            unexplained: unexplained
+                .into_iter()
+                .filter(|moved| is_about(&moved.name))
+                .collect(),
+            values: verified
+                .refs
+                .iter()
+                .filter(|value| is_about(&value.name))
+                .cloned()
+                .collect(),
+            ..population(tally, &rows)
+        }
+        .checked(),
+        violations: violations
+            .filter(|found| found.name.as_ref().is_none_or(is_about))
+            .collect(),
+        faults: verified.faults.iter().map(FaultView::new).collect(),
+        exceptions,
+        undecided,
+        delays: delays(&rows),
+        matrix: approval_matrix(&rows),
+        reviewers: None,
+        charters: charters(tally, &history),
+        flow: Flow::of(session.charter()?.1).steps().to_vec(),
+        sample,
+        decisions: rows,
+        not_shown,
+        name,
+    })
+}
+
+/// A decision without a moment cannot be placed, so it belongs to every period.
+fn belongs_to(period: &Period, moment: Option<Moment>) -> bool {
+    moment.is_none_or(|moment| period.contains(moment))
+}
+
+/// Whether the charter in force calls none of its members a person.
+fn has_no_person(tally: &Tally) -> bool {
+    let charter = tally.dag().charter(tally.charter_in_force());
+    charter.is_some_and(|node| {
+        let mut members = node.charter.members().iter();
+        members.all(|member| member.kind != MemberKind::Human)
+    })
+}
+
+/// Verifies the whole ledger and all known values, as `verify` does without arguments.
+fn verified(session: &Session) -> Result<Verification> {
+    let request = Verify {
+        refs: Vec::new(),
+        at: None,
+        all_backed: false,
+        genesis: None,
+        limit: usize::MAX,
+    };
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let refs = audited_values(session, &request, &kept)?;
+    let watcher = session.repo.watcher();
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    Ok(crate::audit::verify(
+        tally,
+        objects,
+        refs,
+        Policy::default(),
+        |done, of| watcher.at("Auditing decisions", done, Some(of)),
+    ))
+}
+
+impl Population {
+    /// Sets `is_complete` according to whether the counts add up.
+    fn checked(self) -> Self {
+        let counted = self.listed + self.outside_period + self.other_refs;
+        let by_subject: usize = self.subjects.iter().map(|count| count.decided).sum();
+        Self {
+            is_complete: counted == self.decided && by_subject == self.decided,
+            ..self
+        }
+    }
+}
+
+/// Counts what the ledger has, apart from the list of rows.
+fn population(tally: &Tally, rows: &[DecisionRow]) -> Population {
+    let mut decided: HashMap<&Subject, usize> = HashMap::new();
+    for proposal in tally.proposals() {
+        if tally.is_decided(proposal.id) || carrying_batch(tally, proposal.id).is_some() {
+            *decided.entry(&proposal.slot.subject).or_default() += 1;
+        }
+    }
+    let mut listed: HashMap<&Subject, usize> = HashMap::new();
+    for row in rows {
+        *listed.entry(&row.dossier.subject).or_default() += 1;
+    }
+    let subjects = tally.subjects().map(|subject| SubjectCount {
+        subject: subject.clone(),
+        decided: decided.get(subject).copied().unwrap_or_default(),
+        listed: listed.get(subject).copied().unwrap_or_default(),
+    });
+    let dag = tally.dag();
+    let ends = dag.authors().flat_map(|member| dag.tips(member));
+    let lanes = ends.map(|tip| {
+        let entry = dag.entry(tip);
+        LaneEnd {
+            member: entry.member.clone(),
+            seq: entry.seq,
+            entry: entry.id,
+        }
+    });
+    Population {
+        decided: decided.values().sum(),
+        listed: 0,
+        outside_period: 0,
+        other_refs: 0,
+        is_complete: false,
+        entries: dag.entries().len(),
+        lanes: lanes.collect(),
+        subjects: subjects.collect(),
+        values: Vec::new(),
+        unexplained: Vec::new(),
+    }
+}
+
+/// Finds decisions that start at another value than the one decided before them.
+fn unexplained_moves(tally: &Tally) -> Vec<UnexplainedMove> {
+    let mut found = Vec::new();
+    for subject in tally.subjects() {
+        let Some(name) = subject.ref_name() else {
+            continue;
+        };
+        let mut values: HashMap<EntryId, Option<Oid>> = HashMap::new();
+        for id in decisions_about(tally, subject) {
+            let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id)) else {
+                continue;
+            };
+            let before = values.get(&proposal.slot.base).copied();
+            values.insert(id, change.to);
+            if let Some(decided) = before
+                && decided != change.from
+            {
+                found.push(UnexplainedMove {
+                    name: name.clone(),
+                    decided,
+                    found: change.from,
+                    before: id,
+                });
+            }
+        }
+    }
+    found
+}
+
+/// Lists proposals that were not decided, the earliest first. Leaves out those whose change was
+/// decided by a renewal or a batch.
+fn undecided(
+    session: &Session,
+    is_wanted: impl Fn(EntryId, &Subject) -> bool,
+) -> Result<Vec<Undecided>> {
+    let tally = &session.loaded.tally;
+    let mut all = Vec::new();
+    for proposal in tally.proposals() {
+        if let Some(state) = tally.state(proposal.id)
+            && !was_brought(tally, proposal.id)
+            && is_wanted(proposal.id, &proposal.slot.subject)
+        {
+            all.push((proposal, state));
+        }
+    }
+    let standing = session.ref_standing(all.iter().map(|(proposal, _)| proposal.id))?;
+    let mut found: Vec<_> = all
+        .into_iter()
+        .map(|(proposal, state)| {
+            let state = if tally.is_withdrawn(proposal.id) {
+                ProposalState::Withdrawn
+            } else {
+                session.proposal_state(proposal.id, state, &standing)
+            };
+            Undecided {
+                proposal: proposal.id,
+                subject: proposal.slot.subject.clone(),
+                title: tally.content(proposal).title().to_owned(),
+                proposer: proposal.proposer.clone(),
+                proposed: rfc3339(tally.dag().entry(proposal.place.entry).time),
+                state,
+            }
+        })
+        .collect();
+    found.sort_by(|a, b| (&a.proposed, a.proposal).cmp(&(&b.proposed, b.proposal)));
+    Ok(found)
+}
+
+/// The charters that were in force, the first one first.
+pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
+    charters(tally, &History::new(tally))
+}
+
+/// Lists the charters that were in force, the first one first.
+fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
+    let mut lineage: Vec<_> = tally.dag().lineage(tally.charter_in_force()).collect();
+    lineage.reverse();
+    let mut before: Option<&Charter> = None;
+    let mut found = Vec::new();
+    for (id, node) in lineage {
+        let charter = &node.charter;
+        let decision = tally.decision(id);
+        let since = match &decision {
+            Some(decision) => history.of_decision(decision),
+            None => history.of_entry(id),
+        };
+        let change = tally.charter_change(id);
+        found.push(CharterPeriod {
+            charter: id,
+            since: rfc3339(since.map_or(0, |moment| moment.time)),
+            title: change.map(|change| change.title.clone()),
+            quorum: charter.threshold().q,
+            voters: charter.threshold().n,
+            members: charter.members().iter().map(view_member).collect(),
+            protects: charter.protected().to_vec(),
+            changes: before.map_or(Vec::new(), |before| charter_changes(before, charter)),
+        });
+        before = Some(charter);
+    }
+    found
+}
+
+fn view_member(member: &Member) -> CharterMember {
+    CharterMember {
+        name: member.name.clone(),
+        kind: member.kind,
+        domain: member.domain.clone(),
+        vote: member.vote,
+        roles: member.roles.clone(),
+    }
+}

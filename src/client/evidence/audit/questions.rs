@@ -1,0 +1,119 @@
+//! Answers the questions of an auditor about each decision. Pure functions over dossiers.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::report::{ApprovalPair, DecisionRow, Delays, Exception, Question, changes};
+use crate::charter::{MemberKind, MemberName};
+use crate::client::evidence::decision_record::{Dossier, ReviewFact};
+use crate::ledger::Verdict;
+
+/// Members that an auditor wants to know about.
+#[derive(Debug, Default)]
+pub(super) struct Suspects {
+    /// Members that a later charter removed for good.
+    pub removed: BTreeSet<MemberName>,
+    /// Members that faults convict.
+    pub convicted: BTreeSet<MemberName>,
+}
+
+/// Returns the questions that the dossier alone answers with yes.
+pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Question> {
+    let Some(decision) = &dossier.decision else {
+        return Vec::new();
+    };
+    let approvals = &decision.approvals;
+    let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
+    let votes = decision.votes.iter().map(|vote| &vote.member.name);
+    let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
+    let mut approving = dossier.reviews.iter().filter(|r| is_approval(r));
+    let has_no_text = approving.all(ReviewFact::is_silent);
+    let mut questions = Question::ALL.to_vec();
+    questions.retain(|question| match question {
+        Question::OwnDomainOnly => {
+            !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
+        }
+        Question::AgentsOnly => {
+            !approvals.is_empty() && approvals.iter().all(|s| s.kind == Some(MemberKind::Agent))
+        }
+        Question::OneDomainOnly => domains.len() == 1,
+        Question::NoReviewText => has_no_text,
+        Question::Objection => last_reviews(dossier).any(|r| r.verdict == Verdict::Reject),
+        Question::TakenBack => !dossier.taken_back_by().is_empty(),
+        Question::RemovedLater => names.iter().any(|name| suspects.removed.contains(*name)),
+        Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
+        Question::Rewrite => dossier.rewrite,
+        // These need more than the dossier.
+        Question::NotCompared | Question::UnexplainedStart => false,
+    });
+    questions
+}
+
+fn is_approval(review: &ReviewFact) -> bool {
+    review.verdict == Verdict::Approve
+}
+
+/// The last review of each member.
+fn last_reviews(dossier: &Dossier) -> impl Iterator<Item = &ReviewFact> {
+    let by_member: BTreeMap<_, _> = dossier
+        .reviews
+        .iter()
+        .map(|review| (&review.member.name, review))
+        .collect();
+    by_member.into_values()
+}
+
+/// Lists the decisions that each question finds.
+pub(super) fn exceptions(rows: &[DecisionRow]) -> Vec<Exception> {
+    let mut exceptions = Vec::new();
+    for question in Question::ALL {
+        let affected = rows.iter().filter(|row| row.exceptions.contains(&question));
+        exceptions.push(Exception {
+            question,
+            text: question.meaning(),
+            decisions: affected.map(|row| row.dossier.proposal).collect(),
+        });
+    }
+    exceptions
+}
+
+/// Counts who approved whose proposals. Several approvals of one proposal count once.
+pub(super) fn approval_matrix(rows: &[DecisionRow]) -> Vec<ApprovalPair> {
+    let mut pairs: BTreeMap<(MemberName, MemberName), (usize, usize)> = BTreeMap::new();
+    for dossier in rows.iter().map(|row| &row.dossier) {
+        let mut silent: BTreeMap<&MemberName, bool> = BTreeMap::new();
+        for review in dossier.reviews.iter().filter(|r| is_approval(r)) {
+            let known = silent.entry(&review.member.name).or_insert(true);
+            *known = *known && review.is_silent();
+        }
+        for (approver, is_silent) in silent {
+            let pair = (approver.clone(), dossier.proposer.name.clone());
+            let (approved, silent) = pairs.entry(pair).or_default();
+            *approved += 1;
+            *silent += usize::from(is_silent);
+        }
+    }
+    pairs
+        .into_iter()
+        .map(|((approver, author), (approved, silent))| ApprovalPair {
+            approver,
+            author,
+            approved,
+            silent,
+        })
+        .collect()
+}
+
+/// Sums up the time from proposals to decisions. `None` without decisions.
+///
+/// Leaves out batches. They are made when everybody has approved their parts.
+pub(super) fn delays(rows: &[DecisionRow]) -> Option<Delays> {
+    let decided = changes(rows).filter_map(|row| row.dossier.decision.as_ref());
+    let mut seconds: Vec<_> = decided.map(|decision| decision.seconds).collect();
+    seconds.sort_unstable();
+    let middle = seconds.len().saturating_sub(1) / 2;
+    Some(Delays {
+        shortest: *seconds.first()?,
+        median: *seconds.get(middle)?,
+        longest: *seconds.last()?,
+    })
+}

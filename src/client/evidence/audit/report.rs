@@ -1,0 +1,355 @@
+//! The report for auditors as one plain data structure. Every format is made from it.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::analysis::flow::FlowStep;
+use crate::analysis::reviewers::Reviewer;
+use crate::audit::RefAudit;
+use crate::charter::{MemberKind, MemberName, RefName, RefPattern};
+use crate::client::changes::merged::MergeFact;
+use crate::client::changes::proposal::ProposalState;
+use crate::client::evidence::decision_record::{Dossier, Signer};
+use crate::client::evidence::fault::FaultView;
+use crate::client::evidence::verify::ViolationView;
+use crate::consensus::Subject;
+use crate::id::{EntryId, Oid};
+
+/// What this clone knows about the decisions of a period.
+///
+/// The lists are complete. The same entries and refs give the same report, byte for byte.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Report {
+    /// The ledger.
+    pub ledger: EntryId,
+    /// Whether this clone pins the ledger id.
+    pub pinned: bool,
+    /// The start of the period, as it was asked for. `None` for the start of the ledger.
+    pub from: Option<String>,
+    /// The end of the period, as it was asked for. `None` for everything until now.
+    pub to: Option<String>,
+    /// The one ref that was asked about. `None` for all.
+    #[serde(rename = "ref")]
+    pub name: Option<RefName>,
+    /// What there is, and the counts that show that nothing was left out.
+    pub population: Population,
+    /// Why the repository does not hold what was decided. Empty if it does.
+    pub violations: Vec<ViolationView>,
+    /// What members did against the rules, in the whole ledger.
+    pub faults: Vec<FaultView>,
+    /// What an auditor looks at first. Every question is listed, also without findings.
+    pub exceptions: Vec<Exception>,
+    /// Proposals of the period that were not decided.
+    pub undecided: Vec<Undecided>,
+    /// The time from proposals to decisions. `None` if nothing was decided.
+    pub delays: Option<Delays>,
+    /// Who approved whose proposals, among the listed decisions.
+    pub matrix: Vec<ApprovalPair>,
+    /// What each member did as a reviewer. Absent unless it was asked for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reviewers: Option<Vec<Reviewer>>,
+    /// All charters that were in force, the first one first.
+    pub charters: Vec<CharterPeriod>,
+    /// The steps of a change under the charter in force.
+    pub flow: Vec<FlowStep>,
+    /// Decisions drawn by lot. `None` if none were asked for.
+    pub sample: Option<Sample>,
+    /// The decisions of the period, in the order in which they were made. The parts of a batch
+    /// follow it. Their `decision` names the batch.
+    pub decisions: Vec<DecisionRow>,
+    /// What the report cannot show.
+    pub not_shown: Vec<&'static str>,
+}
+
+/// The decisions and refs that this clone knows.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Population {
+    /// How many proposals were decided. The parts of a decided batch count too.
+    pub decided: usize,
+    /// How many of them the report lists.
+    pub listed: usize,
+    /// How many of them are outside of the period.
+    pub outside_period: usize,
+    /// How many of them are about other refs than the one that was asked about.
+    pub other_refs: usize,
+    /// Whether these counts add up.
+    pub is_complete: bool,
+    /// How many entries the ledger has. Every signature was checked.
+    pub entries: usize,
+    /// The last entries of every lane. Compare them with those of another clone.
+    pub lanes: Vec<LaneEnd>,
+    /// The decisions of each subject.
+    pub subjects: Vec<SubjectCount>,
+    /// The known values of protected refs, and whether a decision backs them.
+    pub values: Vec<RefAudit>,
+    /// Moves of protected refs that no decision made.
+    pub unexplained: Vec<UnexplainedMove>,
+}
+
+/// An end of a lane.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct LaneEnd {
+    /// Whose lane it is.
+    pub member: MemberName,
+    /// The number of its last entry, from 0.
+    pub seq: u64,
+    /// The last entry.
+    pub entry: EntryId,
+}
+
+/// How much was decided about a subject.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct SubjectCount {
+    /// The subject.
+    pub subject: Subject,
+    /// How many proposals about it were decided, as in the population.
+    pub decided: usize,
+    /// How many of them the report lists.
+    pub listed: usize,
+}
+
+/// A protected ref had another value than the one decided last.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct UnexplainedMove {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// The value that was decided last.
+    pub decided: Option<Oid>,
+    /// The value that the ref had instead.
+    pub found: Option<Oid>,
+    /// The next decision, which starts at `found`.
+    pub before: EntryId,
+}
+
+/// What an auditor asks about every decision.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Question {
+    /// Only members of the author's fault domain approved it.
+    OwnDomainOnly,
+    /// Only agents approved it.
+    AgentsOnly,
+    /// Only members of one fault domain approved it.
+    OneDomainOnly,
+    /// No approval has a text or evidence.
+    NoReviewText,
+    /// A member rejected it last.
+    Objection,
+    /// A member approved it, and then gave another answer.
+    TakenBack,
+    /// A member that approved it or voted for it was removed later.
+    RemovedLater,
+    /// A member that approved it or voted for it is convicted of a fault.
+    Convicted,
+    /// It replaces history.
+    Rewrite,
+    /// Its commits differ from what was decided, or could not be read.
+    NotCompared,
+    /// It starts at a value that nothing decided.
+    UnexplainedStart,
+}
+
+impl Question {
+    /// Every question, in the order of the report.
+    pub const ALL: [Question; 11] = [
+        Self::OwnDomainOnly,
+        Self::AgentsOnly,
+        Self::OneDomainOnly,
+        Self::NoReviewText,
+        Self::Objection,
+        Self::TakenBack,
+        Self::RemovedLater,
+        Self::Convicted,
+        Self::Rewrite,
+        Self::NotCompared,
+        Self::UnexplainedStart,
+    ];
+
+    /// The name, as it is in JSON.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::OwnDomainOnly => "own-domain-only",
+            Self::AgentsOnly => "agents-only",
+            Self::OneDomainOnly => "one-domain-only",
+            Self::NoReviewText => "no-review-text",
+            Self::Objection => "objection",
+            Self::TakenBack => "taken-back",
+            Self::RemovedLater => "removed-later",
+            Self::Convicted => "convicted",
+            Self::Rewrite => "rewrite",
+            Self::NotCompared => "not-compared",
+            Self::UnexplainedStart => "unexplained-start",
+        }
+    }
+
+    /// What is true of the decisions that the question finds.
+    pub fn meaning(self) -> &'static str {
+        match self {
+            Self::OwnDomainOnly => "approved only by the author's own fault domain",
+            Self::AgentsOnly => "approved by agents only",
+            Self::OneDomainOnly => "approved by members of one fault domain only",
+            Self::NoReviewText => "approved without any text or evidence",
+            Self::Objection => "decided although a member rejected it",
+            Self::TakenBack => "decided although a member took its approval back",
+            Self::RemovedLater => "approved or voted for by a member that was removed later",
+            Self::Convicted => "approved or voted for by a member that broke the rules",
+            Self::Rewrite => "replaces history",
+            Self::NotCompared => "its commits differ from what was decided, or are not here",
+            Self::UnexplainedStart => "starts at a value that nothing decided",
+        }
+    }
+}
+
+/// A question, and the decisions that it finds.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Exception {
+    /// The question.
+    pub question: Question,
+    /// What is true of these decisions.
+    pub text: &'static str,
+    /// The decisions.
+    pub decisions: Vec<EntryId>,
+}
+
+/// A proposal that was not decided.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Undecided {
+    /// The proposal.
+    pub proposal: EntryId,
+    /// What it is about.
+    pub subject: Subject,
+    /// The title.
+    pub title: String,
+    /// Who made it.
+    pub proposer: MemberName,
+    /// When it was made, as the proposer claims.
+    pub proposed: String,
+    /// What became of it.
+    pub state: ProposalState,
+}
+
+/// The time from proposals to decisions, in seconds. Members claim these times.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Delays {
+    /// The shortest time.
+    pub shortest: i64,
+    /// Half of the decisions took at most this time.
+    pub median: i64,
+    /// The longest time.
+    pub longest: i64,
+}
+
+/// How often one member approved proposals of another one.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct ApprovalPair {
+    /// The member that approved.
+    pub approver: MemberName,
+    /// The author of the proposals.
+    pub author: MemberName,
+    /// How many proposals were approved.
+    pub approved: usize,
+    /// How many of them were approved without a text and without evidence.
+    pub silent: usize,
+}
+
+/// A charter, and who could approve under it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CharterPeriod {
+    /// The charter.
+    pub charter: EntryId,
+    /// The time of its decision, or of the founding, as members claim it.
+    pub since: String,
+    /// The title of its proposal. `None` for the first charter.
+    pub title: Option<String>,
+    /// How many members made a quorum.
+    pub quorum: usize,
+    /// How many members could vote.
+    pub voters: usize,
+    /// The members.
+    pub members: Vec<CharterMember>,
+    /// The protected refs.
+    pub protects: Vec<RefPattern>,
+    /// What it changed, in words. Empty for the first charter.
+    pub changes: Vec<String>,
+}
+
+/// A member of a charter.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CharterMember {
+    /// The name.
+    pub name: MemberName,
+    /// Whether it is a person or a program, as the charter declares.
+    pub kind: MemberKind,
+    /// The fault domain.
+    pub domain: MemberName,
+    /// Whether the member votes.
+    pub vote: bool,
+    /// The roles.
+    pub roles: Vec<MemberName>,
+}
+
+/// Decisions drawn by lot. Whoever knows the seed can draw the same ones.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Sample {
+    /// The seed.
+    pub seed: String,
+    /// From how many decisions they were drawn.
+    pub of: usize,
+    /// The drawn decisions, in the order of the report.
+    pub drawn: Vec<EntryId>,
+}
+
+/// A decision, or a part of a decided batch.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct DecisionRow {
+    /// The place among everything that was decided in the ledger, from 1.
+    pub number: usize,
+    /// How it was judged and decided.
+    #[serde(flatten)]
+    pub dossier: Dossier,
+    /// Whether a known value of the ref contains the decision. `None` for a charter, and for refs
+    /// that are no longer protected.
+    pub landed: Option<bool>,
+    /// How many commits it let into the ref.
+    pub commits: usize,
+    /// How its commits differ from what was decided, or why they could not be read.
+    pub problem: Option<String>,
+    /// The questions that find it.
+    pub exceptions: Vec<Question>,
+    /// The text of its certificate's file. `None` unless the request asks for certificates. JSON
+    /// leaves it out.
+    #[serde(skip)]
+    pub certificate: Option<String>,
+}
+
+impl DecisionRow {
+    /// What a tool merged for this decision. Empty for a part, because its batch lists all merges.
+    pub fn merges(&self) -> &[MergeFact] {
+        if self.batch().is_some() {
+            &[]
+        } else {
+            &self.dossier.merges
+        }
+    }
+
+    /// The decided batch of which this is a part. `None` if it was decided itself.
+    pub fn batch(&self) -> Option<EntryId> {
+        self.dossier.decision.as_ref()?.batch
+    }
+
+    /// The members whose approvals counted.
+    pub fn approvals(&self) -> &[Signer] {
+        let decision = self.dossier.decision.as_ref();
+        decision.map_or(&[], |decision| decision.approvals.as_slice())
+    }
+}
+
+/// Returns the rows of all changes. Leaves out batches, because their parts have rows of their own.
+pub fn changes(rows: &[DecisionRow]) -> impl Iterator<Item = &DecisionRow> {
+    let batches: BTreeSet<_> = rows.iter().filter_map(DecisionRow::batch).collect();
+    let rows = rows.iter();
+    rows.filter(move |row| !batches.contains(&row.dossier.proposal))
+}

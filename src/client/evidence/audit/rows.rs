@@ -1,0 +1,192 @@
+//! The rows of the report: every decision, and every change that a decided batch brought.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use super::period::{History, Moment};
+use super::questions::{Suspects, questions_about};
+use super::report::{DecisionRow, Question, UnexplainedMove};
+use crate::audit::{DecisionAudit, ObjectCheck, RefAudit, Verification, commits_let_in};
+use crate::charter::{Charter, MemberName};
+use crate::client::evidence::certificate::certificate_text;
+use crate::client::evidence::decision_record::dossier;
+use crate::client::evidence::fault::convicted;
+use crate::client::evidence::verify::problem_of;
+use crate::client::session::Session;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::repo::Objects;
+
+/// A proposal that was decided, by votes for itself or as a part of a batch.
+pub(super) struct Decided<'a> {
+    /// The proposal.
+    pub proposal: EntryId,
+    /// The decision, which is the batch for a part of one.
+    decision: &'a DecisionAudit,
+    /// When it was decided.
+    pub moment: Option<Moment>,
+}
+
+/// Returns the decided batch that carries a proposal. Returns `None` for a proposal that was decided
+/// itself, and for renewals, because a batch carries the first version.
+pub(super) fn carrying_batch(tally: &Tally, id: EntryId) -> Option<EntryId> {
+    if tally.is_decided(id) || tally.first_version(id) != id {
+        return None;
+    }
+    tally.deciding_batch(id)
+}
+
+/// Whether the change of a proposal was decided: in this version, in another one, or in a batch.
+pub(super) fn was_brought(tally: &Tally, id: EntryId) -> bool {
+    let mut versions = tally.versions(id);
+    versions.any(|version| tally.is_decided(version)) || tally.deciding_batch(id).is_some()
+}
+
+/// Lists what was decided, the earliest first. The parts of a batch follow the batch.
+pub(super) fn decided<'a>(
+    tally: &Tally,
+    history: &History<'_>,
+    decisions: &'a [DecisionAudit],
+) -> Vec<Decided<'a>> {
+    let mut all = Vec::new();
+    for decision in decisions {
+        let found = tally.decision(decision.proposal);
+        let moment = found.and_then(|found| history.of_decision(&found));
+        all.push((moment, decision));
+    }
+    all.sort_by_key(|(moment, decision)| (*moment, decision.proposal));
+    let mut listed = Vec::new();
+    for (moment, decision) in all {
+        let batch = decision.proposal;
+        let mut proposals = vec![batch];
+        for part in tally.parts(batch) {
+            if carrying_batch(tally, *part) == Some(batch) {
+                proposals.push(*part);
+            }
+        }
+        listed.extend(proposals.into_iter().map(|proposal| Decided {
+            proposal,
+            decision,
+            moment,
+        }));
+    }
+    listed
+}
+
+/// Makes the rows of the report.
+pub(super) struct RowMaker<'a> {
+    tally: &'a Tally,
+    objects: &'a Objects,
+    suspects: Suspects,
+    refs: &'a [RefAudit],
+    /// The place of each decision on the present chain of its ref, from 0.
+    places: HashMap<EntryId, usize>,
+    commits: BTreeMap<EntryId, usize>,
+    unexplained: BTreeSet<EntryId>,
+    with_certificates: bool,
+}
+
+impl<'a> RowMaker<'a> {
+    pub fn new(
+        session: &'a Session,
+        verified: &'a Verification,
+        unexplained: &[UnexplainedMove],
+        with_certificates: bool,
+    ) -> Self {
+        let tally = &session.loaded.tally;
+        let mut places = HashMap::new();
+        for subject in tally.subjects() {
+            if subject.ref_name().is_none() {
+                continue;
+            }
+            let chain = tally.chain(subject).map(|chain| chain.decided);
+            let numbered = chain.into_iter().flatten().enumerate();
+            places.extend(numbered.map(|(place, id)| (id, place)));
+        }
+        Self {
+            tally,
+            objects: session.loaded.objects(),
+            suspects: Suspects {
+                removed: removed_members(tally),
+                convicted: convicted(&verified.faults),
+            },
+            refs: &verified.refs,
+            places,
+            commits: commits_let_in(tally, session.loaded.objects()),
+            unexplained: unexplained.iter().map(|moved| moved.before).collect(),
+            with_certificates,
+        }
+    }
+
+    /// The row of a proposal. `None` if the proposal is not known.
+    pub fn row(&self, number: usize, found: &Decided<'_>) -> Option<DecisionRow> {
+        let id = found.proposal;
+        let mut dossier = dossier(self.tally, self.objects, id)?;
+        // Commits that differ are no merge, and no approval covers them.
+        if !matches!(found.decision.objects, ObjectCheck::Same) {
+            dossier.merges.clear();
+        }
+        let mut problem = None;
+        // The commits of a batch are those of its parts, and merges of them.
+        if found.decision.proposal == id {
+            let (differs, unchecked) = problem_of(&found.decision.objects);
+            problem = differs.or(unchecked);
+        }
+        let mut exceptions = Vec::new();
+        // Members review the parts of a batch, not the batch itself.
+        if self.tally.parts(id).is_empty() {
+            exceptions = questions_about(&dossier, &self.suspects);
+        }
+        if problem.is_some() {
+            exceptions.push(Question::NotCompared);
+        }
+        if self.unexplained.contains(&id) {
+            exceptions.push(Question::UnexplainedStart);
+        }
+        exceptions.sort_unstable();
+        let certificate = if self.with_certificates {
+            certificate_text(self.tally, id)
+        } else {
+            None
+        };
+        Some(DecisionRow {
+            number,
+            landed: self.has_landed(found.decision.proposal),
+            commits: self.commits.get(&id).copied().unwrap_or_default(),
+            problem,
+            exceptions,
+            certificate,
+            dossier,
+        })
+    }
+
+    /// Whether a known value of the ref contains the decision.
+    fn has_landed(&self, id: EntryId) -> Option<bool> {
+        let name = &self.tally.ref_change(id)?.name;
+        let place = self.places.get(&id)?;
+        let mut values = self.refs.iter().filter(|value| value.name == *name);
+        Some(values.any(|value| value.landed > *place))
+    }
+}
+
+/// Returns the members that charters removed for good. A member that only got another key is not
+/// among them, unless a charter removed it after that.
+fn removed_members(tally: &Tally) -> BTreeSet<MemberName> {
+    let lineage = tally.dag().lineage(tally.charter_in_force());
+    let mut removed = BTreeSet::new();
+    let mut after: Option<&Charter> = None;
+    // The latest charter comes first. So what became of the new name is known before the old one.
+    for (_, node) in lineage {
+        let before = &node.charter;
+        for member in before.members() {
+            let Some(after) = after.filter(|after| after.member(&member.name).is_none()) else {
+                continue;
+            };
+            let new = after.renamed(before, &member.name);
+            if new.is_none_or(|new| removed.contains(new)) {
+                removed.insert(member.name.clone());
+            }
+        }
+        after = Some(before);
+    }
+    removed
+}

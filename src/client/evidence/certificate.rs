@@ -1,0 +1,171 @@
+//! Certificates of decisions: files for people and programs that have no copy of the ledger.
+
+use std::path::{Path, PathBuf};
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::audit::certificate::{Agreed, Certificate, certify, check};
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::file::{json_line, read_json, write_new};
+use crate::client::session::{Session, check_whole};
+use crate::client::{Code, Context, NextStep};
+use crate::consensus::{Subject, Tally};
+use crate::id::{Digest, EntryId};
+use crate::repo::Repo;
+
+/// What comes before an ed25519 key in the DER form that PEM files hold (RFC 8410).
+const KEY_HEADER: [u8; 12] = [
+    0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00,
+];
+
+/// A certificate that was written.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Certified {
+    /// The file.
+    pub file: PathBuf,
+    /// The proposal that was asked for. It can be another version of the decided one, or a part of
+    /// the decided batch.
+    pub asked: EntryId,
+    /// The decided proposal, which the certificate names.
+    pub proposal: EntryId,
+    /// What was decided about.
+    pub subject: Subject,
+    /// The title of the decided proposal.
+    pub title: String,
+    /// The digest of the charter, by which a reader recognises it.
+    pub charter: Digest,
+    /// How many members make a quorum.
+    pub quorum: usize,
+    /// The keys of all voting members, for other tools.
+    pub keys: Vec<SignerKey>,
+}
+
+/// The key of a voting member, in the forms that other tools read.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct SignerKey {
+    /// The member.
+    pub member: MemberName,
+    /// The key in hexadecimal. The certificate names its signers by this.
+    pub keyid: String,
+    /// The key as a PEM file.
+    pub pem: String,
+}
+
+/// A certificate to check.
+#[derive(Debug, Clone)]
+pub struct CheckCertificate {
+    /// The file.
+    pub file: PathBuf,
+    /// The digest of the charter, as the caller knows it from elsewhere.
+    pub charter: Option<String>,
+}
+
+/// What a certificate says.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CheckedCertificate {
+    /// What the signers agreed on.
+    #[serde(flatten)]
+    pub agreed: Agreed,
+    /// Whether the caller named this charter.
+    pub pinned: bool,
+}
+
+/// Writes the certificate of a decision to a new file. A part of a batch, and a proposal that was
+/// renewed, have the certificate of the decision that brought their change.
+pub fn write_certificate(
+    repo: Repo,
+    context: &Context,
+    typed: &str,
+    file: &Path,
+) -> Result<Answer<Certified>> {
+    check_whole(&repo)?;
+    let session = Session::open_afresh(repo, context, None)?;
+    let tally = &session.loaded.tally;
+    let asked = session.proposal(typed)?;
+    let proposal = tally.current_version(asked);
+    let (Some(decision), Some(decided)) = (tally.decision(proposal), tally.proposal(proposal))
+    else {
+        let message = format!("Proposal {} is not decided.", asked.short());
+        return Err(Error::new(Code::NotDecided, message).next(NextStep::Status(asked)));
+    };
+    let missing = || Error::internal("The entries of a decision are not here.");
+    let certificate = certify(tally, &decision).ok_or_else(missing)?;
+    let digest = tally
+        .dag()
+        .charter(decision.charter)
+        .map(|node| node.digest);
+    write_new(file, json_line(&certificate)?.as_bytes())?;
+    let keys = certificate.charter.voters().map(|member| SignerKey {
+        member: member.name.clone(),
+        keyid: member.key.hex(),
+        pem: pem(member.key.bytes()),
+    });
+    let view = Certified {
+        file: file.to_owned(),
+        asked,
+        proposal,
+        subject: decided.slot.subject.clone(),
+        title: tally.content(decided).title().to_owned(),
+        charter: digest.ok_or_else(missing)?,
+        quorum: certificate.charter.threshold().q,
+        keys: keys.collect(),
+    };
+    Ok(Answer::yes(view).notes(session.notes))
+}
+
+/// What the file with the certificate of a decision holds. `None` if the proposal is not decided,
+/// or if the entries that decided it are not here.
+pub(crate) fn certificate_text(tally: &Tally, proposal: EntryId) -> Option<String> {
+    let certificate = certify(tally, &tally.decision(proposal)?)?;
+    json_line(&certificate).ok()
+}
+
+fn pem(key: &[u8; 32]) -> String {
+    let body = STANDARD.encode([&KEY_HEADER[..], key].concat());
+    format!("-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n")
+}
+
+/// Checks a certificate. Needs no repository. Answers no if the caller does not name the charter.
+pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCertificate>> {
+    let asked = request.charter.as_deref().map(parse_digest).transpose()?;
+    let text = read_json(&request.file)?;
+    let certificate: Certificate = serde_json::from_str(&text)
+        .map_err(|error| bad_proof(format!("this is no certificate: {error}")))?;
+    let agreed = check(&certificate).map_err(|error| bad_proof(error.to_string()))?;
+    if let Some(asked) = asked
+        && asked != agreed.charter
+    {
+        let message = format!(
+            "It was signed under charter {}, not {asked}",
+            agreed.charter
+        );
+        return Err(bad_proof(message));
+    }
+    let view = CheckedCertificate {
+        agreed,
+        pinned: asked.is_some(),
+    };
+    if view.pinned {
+        return Ok(Answer::yes(view));
+    }
+    let next = NextStep::CheckCertificate {
+        file: request.file.clone(),
+    };
+    Ok(Answer::no(Code::Unpinned, view).next(next))
+}
+
+fn parse_digest(text: &str) -> Result<Digest> {
+    text.parse::<Digest>().map_err(|error| {
+        let next = NextStep::Do("give the whole digest of the charter".to_owned());
+        Error::new(Code::BadId, error.to_string()).next(next)
+    })
+}
+
+fn bad_proof(reason: String) -> Error {
+    Error::new(Code::BadProof, reason + ".").next(NextStep::DistrustFile)
+}

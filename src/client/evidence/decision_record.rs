@@ -1,0 +1,308 @@
+//! Everything that the ledger knows about how one proposal was judged and decided.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::{MemberKind, MemberName};
+use crate::client::changes::merged::{MergeFact, merges};
+use crate::client::time::rfc3339;
+use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::{Entry, Round, Statement, Verdict};
+use crate::repo::Objects;
+
+/// A member, as a charter lists it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Signer {
+    /// The name.
+    pub name: MemberName,
+    /// The kind that the charter declares. `None` if the charter does not list the member.
+    pub kind: Option<MemberKind>,
+    /// The fault domain. `None` if the charter does not list the member.
+    pub domain: Option<MemberName>,
+}
+
+/// A proposal, with what members said about it and how it was decided.
+///
+/// All times are claims of whoever signed the entry.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Dossier {
+    /// The proposal.
+    pub proposal: EntryId,
+    /// What it is about: a ref, or the charter.
+    pub subject: Subject,
+    /// The title.
+    pub title: String,
+    /// The description.
+    pub text: String,
+    /// The member that made the proposal.
+    pub proposer: Signer,
+    /// When it was made. For a renewal, when its first version was made.
+    pub proposed: String,
+    /// The ref's value before. `None` if the ref was absent, or for a charter.
+    pub from: Option<Oid>,
+    /// The proposed value. `None` to delete the ref, or for a charter.
+    pub to: Option<Oid>,
+    /// Whether the value replaces history.
+    pub rewrite: bool,
+    /// All reviews, the earliest first. A member may have reviewed several times.
+    pub reviews: Vec<ReviewFact>,
+    /// All reports on checks, the earliest first. For a part of a decided batch, those on the batch.
+    pub checks: Vec<CheckFact>,
+    /// The quorum, and the requirements and checks that the change touches.
+    pub conditions: Vec<ConditionReport>,
+    /// What a tool merged line by line. Absent if it merged nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub merges: Vec<MergeFact>,
+    /// How it was decided. `None` if it is not.
+    pub decision: Option<DecisionFact>,
+}
+
+impl Dossier {
+    /// Whether a review is an approval, and the last answer of its member is another one.
+    pub fn is_taken_back(&self, review: &ReviewFact) -> bool {
+        let mut reviews = self.reviews.iter();
+        let last = reviews.rfind(|other| other.member.name == review.member.name);
+        review.verdict == Verdict::Approve
+            && last.is_some_and(|last| last.verdict != Verdict::Approve)
+    }
+
+    /// Returns the members that took back their approval, each once.
+    pub fn taken_back_by(&self) -> Vec<&Signer> {
+        let mut members = BTreeMap::new();
+        for review in &self.reviews {
+            if self.is_taken_back(review) {
+                members.insert(&review.member.name, &review.member);
+            }
+        }
+        members.into_values().collect()
+    }
+}
+
+/// A review.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ReviewFact {
+    /// The member that signed it.
+    pub member: Signer,
+    /// The answer.
+    pub verdict: Verdict,
+    /// The reasons. Empty if the member gave none.
+    pub text: String,
+    /// What the answer rests on.
+    pub evidence: Vec<String>,
+    /// When it was made.
+    pub time: String,
+    /// The entry that contains it.
+    pub entry: EntryId,
+}
+
+impl ReviewFact {
+    /// Whether the review gives neither a reason nor evidence.
+    pub fn is_silent(&self) -> bool {
+        self.text.trim().is_empty() && self.evidence.is_empty()
+    }
+}
+
+/// A report on a check.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CheckFact {
+    /// The member that signed it.
+    pub member: Signer,
+    /// The name of the check.
+    pub name: MemberName,
+    /// Whether the check passed.
+    pub passed: bool,
+    /// What happened.
+    pub text: String,
+    /// What the report rests on.
+    pub evidence: Vec<String>,
+    /// The SHA-256 of the log. `None` if there is none.
+    pub log: Option<Digest>,
+    /// When it was made.
+    pub time: String,
+    /// The entry that contains it.
+    pub entry: EntryId,
+}
+
+/// How a proposal was decided.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct DecisionFact {
+    /// The batch that was decided, if the proposal was a part of one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub batch: Option<EntryId>,
+    /// The charter that was in force.
+    pub charter: EntryId,
+    /// How many members made a quorum.
+    pub quorum: usize,
+    /// How many members could vote.
+    pub voters: usize,
+    /// The members whose approvals counted for the quorum.
+    pub approvals: Vec<Signer>,
+    /// The round of voting.
+    pub round: Round,
+    /// The precommits that decided it, by member.
+    pub votes: Vec<VoteFact>,
+    /// The earliest time at which a quorum had precommitted.
+    pub time: String,
+    /// The seconds from the proposal to the decision. Negative if the clocks of members disagree.
+    pub seconds: i64,
+}
+
+/// A precommit that decided a proposal.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct VoteFact {
+    /// The member that signed it.
+    pub member: Signer,
+    /// When it was made.
+    pub time: String,
+    /// The entry that contains it.
+    pub entry: EntryId,
+}
+
+/// The dossier of a valid proposal. `None` if there is no such proposal.
+pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Dossier> {
+    let proposal = tally.proposal(id)?;
+    let content = tally.content(proposal);
+    let change = content.as_ref_change();
+    // A renewal brings the reviews of the first version, which are older than the renewal.
+    let first = tally.proposal(tally.first_version(id))?;
+    let entry = tally.dag().entry(first.place.entry);
+    let checked = checked_as(tally, id);
+    let mut conditions = tally.report(id)?.conditions;
+    if checked != id {
+        let of_batch = tally.report(checked)?.conditions.into_iter();
+        conditions.retain(|condition| condition.kind != ConditionKind::Check);
+        conditions.extend(of_batch.filter(|condition| condition.kind == ConditionKind::Check));
+    }
+    let mut dossier = Dossier {
+        proposal: id,
+        subject: proposal.slot.subject.clone(),
+        title: content.title().to_owned(),
+        text: content.text().to_owned(),
+        proposer: signer(tally, proposal.charter, &proposal.proposer),
+        proposed: rfc3339(entry.time),
+        from: change.and_then(|change| change.from),
+        to: change.and_then(|change| change.to),
+        rewrite: change.is_some_and(|change| change.rewrite),
+        reviews: Vec::new(),
+        checks: Vec::new(),
+        conditions,
+        merges: merges(tally, objects, id),
+        decision: decision(tally, id, entry.time),
+    };
+    for entry in judging(tally, id) {
+        add_judgements(tally, &mut dossier, entry);
+    }
+    Some(dossier)
+}
+
+/// The proposal on which the checks of a proposal count: its decided batch, or else itself.
+fn checked_as(tally: &Tally, id: EntryId) -> EntryId {
+    tally.deciding_batch(id).unwrap_or(id)
+}
+
+/// The entries that judge a proposal in any version, by the time that they claim. Entries of one
+/// time come after their ancestors. Those of a member stay in the order in which the member made
+/// them, even if its clock was set back.
+pub(crate) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
+    let dag = tally.dag();
+    let judged = tally.versions(id).chain(tally.deciding_batch(id));
+    let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();
+    let mut indices = Vec::from_iter(distinct);
+    indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
+    let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
+    let mut timed = Vec::new();
+    for index in indices {
+        let entry = dag.entry(index);
+        let time = latest.entry(&entry.member).or_default();
+        *time = entry.time.max(*time);
+        timed.push((*time, entry));
+    }
+    timed.sort_by_key(|(time, _)| *time);
+    timed.into_iter().map(|(_, entry)| entry).collect()
+}
+
+/// Adds what an entry says about the proposal. Reviews count for all versions, and reports on
+/// checks for one only.
+fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
+    let first = tally.first_version(dossier.proposal);
+    let checked = checked_as(tally, dossier.proposal);
+    let member = signer(tally, entry.charter, &entry.member);
+    for statement in &entry.statements {
+        match statement {
+            Statement::Review(review) if tally.first_version(review.proposal) == first => {
+                dossier.reviews.push(ReviewFact {
+                    member: member.clone(),
+                    verdict: review.verdict,
+                    text: review.text.clone(),
+                    evidence: review.evidence.clone(),
+                    time: rfc3339(entry.time),
+                    entry: entry.id,
+                });
+            }
+            Statement::Check(check) if check.proposal == checked => {
+                dossier.checks.push(CheckFact {
+                    member: member.clone(),
+                    name: check.name.clone(),
+                    passed: check.passed,
+                    text: check.text.clone(),
+                    evidence: check.evidence.clone(),
+                    log: check.log,
+                    time: rfc3339(entry.time),
+                    entry: entry.id,
+                });
+            }
+            _ => {}
+        }
+    }
+}
+
+fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
+    let batch = tally.deciding_batch(id);
+    let decision = tally.decision(batch.unwrap_or(id))?;
+    let dag = tally.dag();
+    let charter = &dag.charter(decision.charter)?.charter;
+    let time_of = |entry| dag.find(entry).map_or(0, |index| dag.entry(index).time);
+    let mut times: Vec<_> = decision
+        .precommits
+        .values()
+        .map(|id| time_of(*id))
+        .collect();
+    times.sort_unstable();
+    let quorum = charter.threshold().q;
+    let time_of_quorum = times.get(quorum.saturating_sub(1)).or(times.last());
+    let time = time_of_quorum.copied().unwrap_or_default();
+    let votes = decision.precommits.iter().map(|(member, entry)| VoteFact {
+        member: signer(tally, decision.charter, member),
+        time: rfc3339(time_of(*entry)),
+        entry: *entry,
+    });
+    let approvals = tally.approvers(decision.charter, id).into_iter();
+    Some(DecisionFact {
+        batch,
+        charter: decision.charter,
+        quorum,
+        voters: charter.threshold().n,
+        approvals: approvals
+            .map(|name| signer(tally, decision.charter, name))
+            .collect(),
+        round: decision.round,
+        votes: votes.collect(),
+        time: rfc3339(time),
+        seconds: i64::try_from(i128::from(time) - i128::from(proposed)).unwrap_or_default(),
+    })
+}
+
+/// A member as this charter lists it.
+fn signer(tally: &Tally, charter: EntryId, name: &MemberName) -> Signer {
+    let node = tally.dag().charter(charter);
+    let member = node.and_then(|node| node.charter.member(name));
+    Signer {
+        name: name.clone(),
+        kind: member.map(|member| member.kind),
+        domain: member.map(|member| member.domain.clone()),
+    }
+}

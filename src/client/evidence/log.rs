@@ -1,0 +1,97 @@
+//! The entries of the ledger, newest first.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::entry::{EntryView, view_entries};
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::input::parse_name;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::ledger::Dag;
+
+/// Which entries to list.
+#[derive(Debug, Clone)]
+pub struct Log {
+    /// How many entries at most.
+    pub count: usize,
+    /// Only entries of this member.
+    pub member: Option<String>,
+    /// Only entries that say something about the proposal whose id begins with these digits.
+    pub proposal: Option<String>,
+    /// Only entries whose proposals were decided.
+    pub decisions: bool,
+}
+
+/// Entries of the ledger.
+///
+/// An entry stands before everything that it cites. Entries that do not cite each other are in the
+/// order of the times that their authors claim, the newest first.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct LogView {
+    /// The entries.
+    pub entries: Vec<EntryView>,
+    /// How many older ones were left out.
+    pub more: usize,
+}
+
+/// Lists entries, newest first.
+pub fn log(session: &Session, request: &Log) -> Result<Answer<LogView>> {
+    let tally = &session.loaded.tally;
+    let dag = tally.dag();
+    let mut indices = dag.history();
+    indices.reverse();
+    if let Some(typed) = &request.member {
+        let name = known_author(dag, typed)?;
+        indices.retain(|index| dag.entry(*index).member == name);
+    }
+    if let Some(typed) = &request.proposal {
+        let versions: Vec<_> = tally.versions(session.proposal(typed)?).collect();
+        indices.retain(|index| {
+            let entry = dag.entry(*index);
+            let mut statements = entry.statements.iter();
+            statements.any(|statement| {
+                let about = statement.proposal_in(entry.id);
+                about.is_some_and(|id| versions.contains(&id))
+            })
+        });
+    }
+    if request.decisions {
+        indices.retain(|index| was_decided(tally, dag.entry(*index).id));
+    }
+    let more = indices.len().saturating_sub(request.count);
+    indices.truncate(request.count);
+    let view = LogView {
+        entries: view_entries(tally, &indices),
+        more,
+    };
+    Ok(Answer::yes(view).notes(session.notes.clone()))
+}
+
+/// Whether a proposal was decided, by votes for itself or as a part of a batch.
+fn was_decided(tally: &Tally, id: EntryId) -> bool {
+    let is_part = tally.first_version(id) == id && tally.deciding_batch(id).is_some();
+    tally.is_decided(id) || is_part
+}
+
+/// Parses a name, which must have entries here or be in a charter. Otherwise a misspelled name
+/// would look like a member without entries.
+pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
+    let name = parse_name(typed)?;
+    for (_, entry) in dag.entries() {
+        if entry.member == name {
+            return Ok(name);
+        }
+        if let Some(node) = dag.charter(entry.charter)
+            && node.charter.member(&name).is_some()
+        {
+            return Ok(name);
+        }
+    }
+    let message = format!("No member {name} is known here.");
+    Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))
+}

@@ -1,0 +1,19 @@
+//! What the ledger proves: verification, audits, certificates and faults.
+
+pub mod attest;
+pub mod audit;
+pub mod certificate;
+pub mod checkpoint;
+pub mod compare;
+pub mod decision_record;
+pub mod entry;
+pub mod export;
+pub mod fault;
+pub mod faults;
+pub mod log;
+pub mod proof;
+pub(crate) mod review_records;
+pub(crate) mod sample;
+pub mod spot_checks;
+pub mod verify;
+pub mod why;

@@ -1,0 +1,224 @@
+//! Reads from the ledger what the measures of reviewers need: each change, its reviews and its fate.
+
+use std::collections::{HashMap, HashSet};
+
+use super::decision_record::judging;
+use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
+use crate::audit::decisions_about;
+use crate::charter::RefName;
+use crate::client::session::Session;
+use crate::consensus::{Proposal, Tally};
+use crate::id::EntryId;
+use crate::ledger::{Dag, EntryIndex, Statement, Verdict};
+use crate::repo::Objects;
+
+/// Returns the wanted changes of refs, each by its first version. Leaves out batches, because members
+/// review their parts.
+pub(crate) fn review_records(
+    session: &Session,
+    is_wanted: impl Fn(EntryId, &RefName) -> bool,
+) -> Vec<ChangeRecord<'_>> {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let history = History {
+        tally,
+        objects,
+        withdrawals: withdrawals(tally),
+        reverted: reverted(tally, objects),
+    };
+    let mut records = Vec::new();
+    for proposal in tally.proposals() {
+        if let Some(name) = proposal.slot.subject.ref_name()
+            && tally.first_version(proposal.id) == proposal.id
+            && tally.parts(proposal.id).is_empty()
+            && is_wanted(proposal.id, name)
+        {
+            records.extend(history.record(proposal));
+        }
+    }
+    records
+}
+
+struct History<'a> {
+    tally: &'a Tally,
+    objects: &'a Objects,
+    /// The entries in which authors gave up changes, by change id.
+    withdrawals: HashMap<EntryId, Vec<EntryIndex>>,
+    /// The change ids of decided changes that a later decision took back.
+    reverted: HashSet<EntryId>,
+}
+
+impl<'a> History<'a> {
+    fn record(&self, first: &'a Proposal) -> Option<ChangeRecord<'a>> {
+        let (tally, dag) = (self.tally, self.tally.dag());
+        let change = tally.ref_change(first.id)?;
+        let proposed = dag.entry(first.place.entry).time;
+        let precommits = self.deciding_precommits(first.id);
+        let mut reviews = Vec::new();
+        for entry in judging(tally, first.id) {
+            let index = dag.find(entry.id)?;
+            for statement in &entry.statements {
+                if let Statement::Review(review) = statement
+                    && tally.first_version(review.proposal) == first.id
+                    && entry.member != first.proposer
+                {
+                    // Clocks of members can disagree.
+                    let seconds = entry.time.saturating_sub(proposed);
+                    reviews.push(ReviewRecord {
+                        member: &entry.member,
+                        verdict: review.verdict,
+                        seconds: i64::try_from(seconds).unwrap_or(i64::MAX),
+                        text: &review.text,
+                        has_evidence: !review.evidence.is_empty(),
+                        is_spot_check: review.verdict != Verdict::Approve
+                            && precommits
+                                .as_ref()
+                                .is_some_and(|votes| votes.are_known_to(dag, index)),
+                    });
+                }
+            }
+        }
+        let members = dag.charter(first.charter)?.charter.members();
+        Some(ChangeRecord {
+            author: &first.proposer,
+            members: members.iter().map(|member| &member.name).collect(),
+            // Only approved changes are measured, and anybody can propose a huge one.
+            lines: if reviews
+                .iter()
+                .any(|review| review.verdict == Verdict::Approve)
+            {
+                self.objects.changed_lines(change.from, change.to).ok()
+            } else {
+                None
+            },
+            fate: match precommits {
+                Some(_) => self.fate_of_decided(first.id, &reviews),
+                None => self.fate_of_undecided(first),
+            },
+            reviews,
+        })
+    }
+
+    /// Returns the votes that decided a change, in any version or in a batch.
+    fn deciding_precommits(&self, id: EntryId) -> Option<Precommits> {
+        let (tally, dag) = (self.tally, self.tally.dag());
+        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
+        let decision = carriers.find_map(|carrier| tally.decision(carrier))?;
+        let entries = decision.precommits.values();
+        Some(Precommits {
+            entries: entries.filter_map(|entry| dag.find(*entry)).collect(),
+            quorum: dag.charter(decision.charter)?.charter.threshold().q,
+        })
+    }
+
+    fn fate_of_decided(&self, id: EntryId, reviews: &[ReviewRecord<'_>]) -> Fate {
+        let is_rejected = reviews.iter().any(|review| {
+            review.is_spot_check && self.tally.opinion(review.member, id) == Some(Verdict::Reject)
+        });
+        if self.reverted.contains(&id) {
+            Fate::Reverted
+        } else if is_rejected {
+            Fate::RejectedLater
+        } else {
+            Fate::Decided
+        }
+    }
+
+    /// A rejection counts only if the author knew it when it gave up. Otherwise anybody could reject
+    /// withdrawn changes, to put their reviewers in a bad light.
+    fn fate_of_undecided(&self, first: &Proposal) -> Fate {
+        let dag = self.tally.dag();
+        let withdrawals = self
+            .withdrawals
+            .get(&first.id)
+            .map_or(&[][..], Vec::as_slice);
+        for opinion in self.tally.opinions(first.id) {
+            if opinion.verdict == Verdict::Reject
+                && opinion.member != first.proposer
+                && let Some(rejection) = dag.find(opinion.entry)
+                && withdrawals.iter().any(|end| dag.reaches(rejection, *end))
+            {
+                return Fate::Faulty;
+            }
+        }
+        Fate::Undecided
+    }
+}
+
+/// The entries with the precommits of a decision, and how many of them decide.
+struct Precommits {
+    entries: Vec<EntryIndex>,
+    quorum: usize,
+}
+
+impl Precommits {
+    /// Returns whether an entry builds on enough of them to know the decision.
+    fn are_known_to(&self, dag: &Dag, entry: EntryIndex) -> bool {
+        let votes = self.entries.iter();
+        let known = votes.filter(|vote| **vote != entry && dag.reaches(**vote, entry));
+        known.count() >= self.quorum
+    }
+}
+
+/// Finds the entries in which authors gave up changes. An entry that proposes the same contents again
+/// gives up nothing.
+fn withdrawals(tally: &Tally) -> HashMap<EntryId, Vec<EntryIndex>> {
+    let mut found: HashMap<_, Vec<_>> = HashMap::new();
+    for (index, entry) in tally.dag().entries() {
+        for statement in &entry.statements {
+            if let Statement::Withdraw(withdraw) = statement
+                && let Some(proposal) = tally.proposal(withdraw.proposal)
+                && let Some(old) = tally.ref_change(proposal.id)
+                && proposal.proposer == entry.member
+                && tally
+                    .ref_change(entry.id)
+                    .is_none_or(|new| new.change != old.change)
+            {
+                let change_id = tally.first_version(proposal.id);
+                found.entry(change_id).or_default().push(index);
+            }
+        }
+    }
+    found
+}
+
+/// Finds the decided changes that a later one takes back. The later change is the exact inverse, or
+/// its last commit says `This reverts commit` about the last commit of the earlier one.
+fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
+    let mut reverted = HashSet::new();
+    for subject in tally.subjects() {
+        let (mut by_inverse, mut by_commit) = (HashMap::new(), HashMap::new());
+        for decision in decisions_about(tally, subject) {
+            for id in changes_of(tally, decision) {
+                let change_id = tally.first_version(id);
+                let (Some(change), Some(first)) =
+                    (tally.ref_change(id), tally.ref_change(change_id))
+                else {
+                    continue;
+                };
+                reverted.extend(by_inverse.remove(&change.change));
+                let named = first.to.and_then(|to| objects.reverted_by(to).ok());
+                for commit in named.into_iter().flatten() {
+                    reverted.extend(by_commit.remove(&commit));
+                }
+                // An empty change is its own inverse.
+                if let Ok(inverse) = objects.change_digest(change.to, change.from)
+                    && inverse != change.change
+                {
+                    by_inverse.insert(inverse, change_id);
+                }
+                for commit in change.to.into_iter().chain(first.to) {
+                    by_commit.insert(commit, change_id);
+                }
+            }
+        }
+    }
+    reverted
+}
+
+/// Returns the changes that a decision lets in: the parts of a batch, or else the decision itself.
+pub(crate) fn changes_of(tally: &Tally, decision: EntryId) -> Vec<EntryId> {
+    match tally.parts(decision) {
+        [] => vec![decision],
+        parts => parts.to_vec(),
+    }
+}

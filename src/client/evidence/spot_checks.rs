@@ -1,0 +1,118 @@
+//! Spot checks: a lot draws decided changes, and a member that did not review one looks at it.
+//!
+//! The seed is a setting of the clone, and not a part of the charter. A careless reviewer that knew
+//! it could take care with just the changes that will be drawn.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::review_records::changes_of;
+use super::sample::is_drawn;
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::list::{Bounded, SHOWN};
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::id::EntryId;
+
+/// The setting with the percentage of decided changes that are drawn.
+pub(crate) const PERCENT_KEY: &str = "quorum.spotChecks";
+
+/// The setting with the seed of the lot.
+pub(crate) const SEED_KEY: &str = "quorum.spotSeed";
+
+/// How many of the last decisions of each ref take part. So `next` stays fast in a long ledger.
+const LAST_DECISIONS: usize = 50;
+
+/// The spot checks of a member.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct SpotChecks {
+    /// The percentage of decided changes that this clone draws.
+    pub percent: u8,
+    /// The drawn changes that the member has neither proposed nor reviewed: ref by ref, the latest
+    /// decision first.
+    pub due: Bounded<Drawn>,
+}
+
+/// A decided change that the lot has drawn.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Drawn {
+    /// The proposal that was decided, itself or in a batch.
+    pub proposal: EntryId,
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// Its title.
+    pub title: String,
+    /// Who made it.
+    pub proposer: MemberName,
+}
+
+/// Lists the spot checks of this clone's member. An observer has none.
+pub fn spot_checks(session: &Session) -> Result<Answer<SpotChecks>> {
+    let due = match session.member()? {
+        Some(member) => session.due_spot_checks(&member)?,
+        None => Vec::new(),
+    };
+    let next = due.first().map(|due| NextStep::ReadPatch(due.change_id));
+    let view = SpotChecks {
+        percent: session.spot_check_percent()?,
+        due: Bounded::first(due, SHOWN),
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+impl Session {
+    /// Returns the drawn changes that a member has neither proposed nor reviewed.
+    pub(crate) fn due_spot_checks(&self, member: &MemberName) -> Result<Vec<Drawn>> {
+        let percent = self.spot_check_percent()?;
+        if percent == 0 {
+            return Ok(Vec::new());
+        }
+        let Some(seed) = self.repo.config(SEED_KEY)? else {
+            return Err(bad_setting(format!(
+                "{PERCENT_KEY} is set, but {SEED_KEY} is not."
+            )));
+        };
+        let tally = &self.loaded.tally;
+        let mut due = Vec::new();
+        for slot in tally.next_ref_slots() {
+            let decisions = tally.decisions_back(&slot.subject).into_iter().flatten();
+            for id in decisions
+                .take(LAST_DECISIONS)
+                .flat_map(|decision| changes_of(tally, decision.id))
+            {
+                if is_drawn(id, percent, &seed)
+                    && let Some(proposal) = tally.proposal(id)
+                    && proposal.proposer != *member
+                    && tally.opinion(member, id).is_none()
+                {
+                    due.push(Drawn {
+                        proposal: id,
+                        change_id: self.change_id(id),
+                        title: tally.content(proposal).title().to_owned(),
+                        proposer: proposal.proposer.clone(),
+                    });
+                }
+            }
+        }
+        Ok(due)
+    }
+
+    fn spot_check_percent(&self) -> Result<u8> {
+        let Some(text) = self.repo.config(PERCENT_KEY)? else {
+            return Ok(0);
+        };
+        match text.parse() {
+            Ok(percent @ 0..=100) => Ok(percent),
+            _ => Err(bad_setting(format!(
+                "{PERCENT_KEY} is {text:?}, which is not a number from 0 to 100."
+            ))),
+        }
+    }
+}
+
+fn bad_setting(message: String) -> Error {
+    let next = NextStep::Do("set both: git quorum spot-checks 10".to_owned());
+    Error::new(Code::BadConfig, message).next(next)
+}

@@ -1,0 +1,629 @@
+//! Whether protected refs hold what was decided. Checks every signature again and trusts no cache.
+
+use std::collections::BTreeMap;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::fault::{FaultView, evidence_of, first_faults};
+use crate::audit::{
+    Backing, DecisionAudit, Holder, ObjectCheck, Place, Policy, ProtectedValue, RefAudit,
+    Verification, Violation, audit_ref, known_values, set_back_from, values_of,
+};
+use crate::charter::{MemberName, RefName};
+use crate::client::answer::Answer;
+use crate::client::changes::merged::{MergeFact, merges};
+use crate::client::error::{Error, Result};
+use crate::client::list::Bounded;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, check_whole, find_id, pinned_ledger, usual_remote};
+use crate::client::{Code, Context, NextStep};
+use crate::consensus::{Evidence, Subject, Tally};
+use crate::id::{EntryId, Oid};
+use crate::ledger::Round;
+use crate::repo::{Objects, Repo};
+use crate::store::{BindingError, BoundField, KeptRemotes, LaneProblem};
+use crate::wording::broken_slot;
+
+/// What to verify.
+#[derive(Debug, Clone)]
+pub struct Verify {
+    /// Protected refs, as full names or as branches. `origin/main` means the value that this remote
+    /// has. Empty means every known value of all of them.
+    pub refs: Vec<String>,
+    /// Verify this commit as the value of the one ref that is named.
+    pub at: Option<String>,
+    /// Whether a decision must back every value.
+    pub all_backed: bool,
+    /// The ledger id, or its first digits.
+    pub genesis: Option<String>,
+    /// How many items of each list the view has.
+    pub limit: usize,
+}
+
+/// What a verification found.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Verified {
+    /// The ledger.
+    pub ledger: EntryId,
+    /// Whether this clone, or the request, names the whole ledger id.
+    pub pinned: bool,
+    /// The values of protected refs.
+    pub refs: Bounded<RefAudit>,
+    /// The latest decisions. All were checked.
+    pub decisions: Bounded<AuditedDecision>,
+    /// The pairs of votes that convict members.
+    pub evidence: Bounded<Evidence>,
+    /// What members did against the rules. Faults alone are no violation.
+    pub faults: Bounded<FaultView>,
+    /// Why the repository does not hold what was decided. Empty if it does.
+    pub violations: Bounded<ViolationView>,
+    /// How many entries the ledger has.
+    pub entries: usize,
+    /// The charter in force.
+    pub charter: EntryId,
+    /// Refs of the ledger in this clone that do not lead to entries of their owners.
+    pub lane_problems: Bounded<LaneProblemView>,
+}
+
+/// A decision, compared with the commits that it is about.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct AuditedDecision {
+    /// The proposal.
+    pub proposal: EntryId,
+    /// What the decision is about.
+    pub subject: Subject,
+    /// The proposal's title.
+    pub title: String,
+    /// Who made the proposal.
+    pub proposer: MemberName,
+    /// The charter under which the proposal was decided.
+    pub charter: EntryId,
+    /// The round in which the proposal was decided.
+    pub round: Round,
+    /// The entries with the precommits that decided it, by member.
+    pub precommits: BTreeMap<MemberName, EntryId>,
+    /// Members whose approvals counted.
+    pub approvals: Vec<MemberName>,
+    /// What a tool merged line by line. Absent if it merged nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub merges: Vec<MergeFact>,
+    /// The ref's value before the decision.
+    pub from: Option<Oid>,
+    /// The ref's value after the decision.
+    pub to: Option<Oid>,
+    /// How the commits differ from what was decided. `None` if they agree or could not be read.
+    pub problem: Option<String>,
+    /// Why the commits could not be read. After a rewrite or a deletion, old commits may be gone.
+    pub unchecked: Option<String>,
+}
+
+impl AuditedDecision {
+    /// Returns `None` if the proposal is not decided.
+    fn of(tally: &Tally, objects: &Objects, audit: &DecisionAudit) -> Option<Self> {
+        let id = audit.proposal;
+        let (proposal, decision) = (tally.proposal(id)?, tally.decision(id)?);
+        let content = tally.content(proposal);
+        let change = content.as_ref_change();
+        let approvals = tally.approvers(decision.charter, id);
+        let (problem, unchecked) = problem_of(&audit.objects);
+        Some(Self {
+            proposal: id,
+            subject: proposal.slot.subject.clone(),
+            title: content.title().to_owned(),
+            proposer: proposal.proposer.clone(),
+            charter: decision.charter,
+            round: decision.round,
+            precommits: decision.precommits,
+            approvals: approvals.into_iter().cloned().collect(),
+            merges: match audit.objects {
+                ObjectCheck::Same => merges(tally, objects, id),
+                ObjectCheck::Differs(_) | ObjectCheck::Unreadable(_) => Vec::new(),
+            },
+            from: change.and_then(|change| change.from),
+            to: change.and_then(|change| change.to),
+            problem,
+            unchecked,
+        })
+    }
+}
+
+/// Returns how the commits of a decision differ from what was decided, and why they could not be read.
+pub(crate) fn problem_of(objects: &ObjectCheck) -> (Option<String>, Option<String>) {
+    match objects {
+        ObjectCheck::Same => (None, None),
+        ObjectCheck::Differs(field) => (Some(differs(*field)), None),
+        ObjectCheck::Unreadable(why) => (None, Some(why.to_string())),
+    }
+}
+
+fn differs(field: BoundField) -> String {
+    BindingError::Differs(field).to_string()
+}
+
+/// What kind of violation was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum ViolationKind {
+    /// No decision backs a value of a protected ref.
+    NotBacked,
+    /// A protected ref is at an earlier decision than before.
+    SetBack,
+    /// A decision must back the value of a ref, and nothing was decided about the ref yet.
+    NothingDecided,
+    /// A decision must back the value of a ref, and none has landed there yet.
+    NothingLanded,
+    /// The commits of a decision are not what was decided.
+    DecisionDiffers,
+    /// The commits of a decision cannot be read, although a ref has its value.
+    DecisionUnreadable,
+    /// A slot has several decisions.
+    AgreementBroken,
+}
+
+/// One reason why a repository does not hold what was decided.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ViolationView {
+    /// What kind of violation it is.
+    pub kind: ViolationKind,
+    /// The ref whose value is not backed.
+    #[serde(rename = "ref", skip_serializing_if = "Option::is_none")]
+    pub name: Option<RefName>,
+    /// Where the value was found.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub place: Option<String>,
+    /// The value. Absent if the ref is absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<Oid>,
+    /// The decisions that it is about.
+    pub decisions: Vec<EntryId>,
+    /// The violation in a sentence.
+    pub text: String,
+}
+
+/// A ref of the ledger that does not lead to an entry of its owner.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct LaneProblemView {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: String,
+    /// The stable reason code.
+    pub code: &'static str,
+    /// What is wrong.
+    pub message: String,
+    /// The last well-formed entry of the lane.
+    pub last_good: Option<EntryId>,
+}
+
+impl From<&LaneProblem> for LaneProblemView {
+    fn from(problem: &LaneProblem) -> Self {
+        Self {
+            name: problem.name.clone(),
+            code: problem.reject.reason.code(),
+            message: problem.reject.to_string(),
+            last_good: problem.last_good,
+        }
+    }
+}
+
+/// Verifies protected refs. Answers no if there is a violation, or if nothing says that this is the
+/// right ledger.
+pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
+    check_whole(&repo)?;
+    let pin = pinned_ledger(&repo)?;
+    let session = Session::open_afresh(repo, context, request.genesis.as_deref())?;
+    session.check_complete()?;
+    let ledger = session.ledger();
+    let asked = request.genesis.as_deref();
+    if let Some(asked) = asked
+        && find_id(asked, "ledger", std::iter::once(ledger)).is_err()
+    {
+        let message = format!("The ledger here is {ledger}, not {asked}.");
+        return Err(Error::new(Code::OtherLedger, message));
+    }
+    let names_whole_id = asked.is_some_and(|asked| asked == ledger.to_string());
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let refs = audited_values(&session, request, &kept)?;
+    let policy = Policy {
+        refs_named: !request.refs.is_empty(),
+        all_backed: request.all_backed,
+    };
+    let watcher = session.repo.watcher();
+    let loaded = &session.loaded;
+    let found = crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
+        watcher.at("Auditing decisions", done, Some(of));
+    });
+    let next = match found.violations.as_slice() {
+        [] => old_branch(&found, policy)
+            .map(|(name, value)| follow(&session, &name, value))
+            .transpose()?,
+        _ => Some(next_after(&session, &found)?),
+    };
+    let code = match found.violations.as_slice() {
+        [] => None,
+        all if all.iter().all(is_behind) => Some(Code::NotLanded),
+        _ => Some(Code::VerificationFailed),
+    };
+    let view = view(
+        &session,
+        found,
+        pin.is_some() || names_whole_id,
+        request.limit,
+    );
+    let answer = if let Some(code) = code {
+        Answer::no(code, view).next(next)
+    } else if view.pinned {
+        Answer::yes(view).next(next)
+    } else {
+        Answer::no(Code::Unpinned, view).next(NextStep::VerifyGenesis(ledger))
+    };
+    let former = session.former_remotes(&kept)?;
+    Ok(answer.notes(session.notes).notes(former))
+}
+
+/// The values to check, with the decisions that they were moved back from.
+pub(crate) fn audited_values(
+    session: &Session,
+    request: &Verify,
+    kept: &KeptRemotes,
+) -> Result<Vec<RefAudit>> {
+    let mut refs = audit_refs(session, request, kept)?;
+    mark_older(session, &mut refs)?;
+    let holder = holder(&session.repo)?;
+    for audit in &mut refs {
+        audit.set_back_from = set_back_from(&session.loaded, holder, audit)?;
+    }
+    Ok(refs)
+}
+
+/// Marks branches of this clone that are older than all decisions, if a decision backs the remote's
+/// value. Nobody needs to update a branch that they do not use.
+fn mark_older(session: &Session, refs: &mut [RefAudit]) -> Result<()> {
+    let mut backed = Vec::new();
+    for audit in refs.iter() {
+        if let Some(value) = audit.value
+            && audit.place != Place::Here
+            && audit.backing == Backing::Backed
+        {
+            backed.push((audit.name.clone(), value));
+        }
+    }
+    let objects = session.loaded.objects();
+    for audit in refs {
+        let Some(value) = audit.value else {
+            continue;
+        };
+        if audit.place != Place::Here || audit.backing != Backing::NotBacked {
+            continue;
+        }
+        for (name, later) in &backed {
+            if *name == audit.name && objects.is_ancestor(value, *later)? {
+                audit.backing = Backing::Older;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Whether the gate of this repository moves its refs.
+fn holder(repo: &Repo) -> Result<Holder> {
+    let is_gated = repo.is_bare() && repo.config("receive.procReceiveRefs")?.is_some();
+    Ok(if is_gated {
+        Holder::Server
+    } else {
+        Holder::Clone
+    })
+}
+
+/// The values to check: of the named refs, or of all protected refs that are known.
+fn audit_refs(session: &Session, request: &Verify, kept: &KeptRemotes) -> Result<Vec<RefAudit>> {
+    let tally = &session.loaded.tally;
+    if let Some(commit) = &request.at {
+        let [name] = request.refs.as_slice() else {
+            let message = "A commit can be verified as the value of one ref only.";
+            return Err(Error::new(Code::Usage, message));
+        };
+        let name = choose_ref(session, Some(name))?;
+        let value = session.repo.resolve(commit)?.ok_or_else(|| {
+            let message = format!("{commit:?} does not name a commit here.");
+            Error::new(Code::NotFound, message)
+        })?;
+        let place = Place::Named(commit.clone());
+        let audit = audit_ref(tally, &name, place, Some(value));
+        return Ok(audit.into_iter().collect());
+    }
+    let remote = usual_remote(&session.repo)?;
+    let known = known_values(&session.loaded, kept, remote.as_deref())?;
+    let mut values = Vec::new();
+    if request.refs.is_empty() {
+        values = known;
+    } else {
+        for asked in &request.refs {
+            match ref_of_remote(session, asked)? {
+                Some((remote, name)) => {
+                    values.extend(values_at(session, &known, &remote, &name)?);
+                }
+                None => {
+                    let name = choose_ref(session, Some(asked))?;
+                    values.extend(values_of(&known, &name));
+                }
+            }
+        }
+    }
+    let audits = values
+        .into_iter()
+        .filter_map(|found| audit_ref(tally, &found.name, found.place, found.value));
+    Ok(audits.collect())
+}
+
+/// Reads `REMOTE/BRANCH`, as Git writes it. Returns `None` for any other name, and if the charter
+/// protects a branch of this very name.
+fn ref_of_remote(session: &Session, asked: &str) -> Result<Option<(String, RefName)>> {
+    if choose_ref(session, Some(asked)).is_ok() {
+        return Ok(None);
+    }
+    let below_refs = asked.strip_prefix("refs/").unwrap_or(asked);
+    let short = below_refs.strip_prefix("remotes/").unwrap_or(below_refs);
+    for remote in session.repo.remotes()? {
+        if let Some(rest) = short.strip_prefix(&remote)
+            && let Some(branch) = rest.strip_prefix('/')
+        {
+            let name = choose_ref(session, Some(branch))?;
+            return Ok(Some((remote, name)));
+        }
+    }
+    Ok(None)
+}
+
+/// Returns the known values that a ref has at one remote: as the last exchange showed it, and as Git
+/// fetched it since.
+fn values_at(
+    session: &Session,
+    known: &[ProtectedValue],
+    remote: &str,
+    name: &RefName,
+) -> Result<Vec<ProtectedValue>> {
+    let mut tracking = Vec::new();
+    for found in session.repo.tracking_refs(remote, name.as_str())? {
+        tracking.push(found.name);
+    }
+    let mut values = Vec::new();
+    for found in known {
+        let is_there = match &found.place {
+            Place::Remote(other) => other == remote,
+            Place::Tracking(full_name) => tracking.contains(full_name),
+            Place::Here | Place::Named(_) => false,
+        };
+        if is_there && found.name == *name {
+            values.push(found.clone());
+        }
+    }
+    if !values.is_empty() {
+        return Ok(values);
+    }
+    // No lanes came from this remote, but Git may have fetched its branches.
+    for full_name in tracking {
+        if let Some(value) = session.repo.read(&full_name)? {
+            values.push(ProtectedValue {
+                name: name.clone(),
+                place: Place::Tracking(full_name),
+                value: Some(value),
+            });
+        }
+    }
+    if values.is_empty() {
+        values.push(ProtectedValue {
+            name: name.clone(),
+            place: Place::Remote(remote.to_owned()),
+            value: None,
+        });
+    }
+    Ok(values)
+}
+
+fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> Verified {
+    let tally = &session.loaded.tally;
+    let problems = session.loaded.problems.iter().map(LaneProblemView::from);
+    let violations = found.violations.iter().map(view_violation);
+    let last = Bounded::last(found.decisions, limit);
+    let decisions = last
+        .shown
+        .iter()
+        .filter_map(|audit| AuditedDecision::of(tally, session.loaded.objects(), audit));
+    Verified {
+        ledger: session.ledger(),
+        pinned,
+        evidence: evidence_of(&found.faults, limit),
+        faults: first_faults(&found.faults, limit),
+        violations: Bounded::first(violations.collect(), limit),
+        refs: Bounded::first(found.refs, limit),
+        decisions: Bounded {
+            shown: decisions.collect(),
+            more: last.more,
+        },
+        entries: tally.dag().entries().len(),
+        charter: tally.charter_in_force(),
+        lane_problems: Bounded::first(problems.collect(), limit),
+    }
+}
+
+pub(crate) fn view_violation(violation: &Violation) -> ViolationView {
+    match violation {
+        Violation::NotBacked {
+            name,
+            place,
+            value,
+            backing,
+        } => {
+            let shown = value.map_or("absent".to_owned(), |oid| oid.to_string());
+            let (kind, why) = match backing {
+                Backing::NothingDecided => (
+                    ViolationKind::NothingDecided,
+                    "and nothing was decided about it yet",
+                ),
+                Backing::NothingLanded => (
+                    ViolationKind::NothingLanded,
+                    "where its decisions start: none has landed there",
+                ),
+                Backing::Backed
+                | Backing::NotBacked
+                | Backing::Older
+                | Backing::AgreementBroken => (ViolationKind::NotBacked, "which no decision backs"),
+            };
+            ViolationView {
+                kind,
+                name: Some(name.clone()),
+                place: Some(place.to_string()),
+                value: *value,
+                decisions: Vec::new(),
+                text: format!("{name} ({place}) is {shown}, {why}."),
+            }
+        }
+        Violation::SetBack {
+            name,
+            place,
+            value,
+            from,
+        } => {
+            let short = from.short();
+            let why = match place {
+                Place::Here => format!(
+                    "decision {short} seems to have landed here: its commit is here, and its \
+                     proposal ref is gone"
+                ),
+                _ => format!("{place} had shown decision {short}"),
+            };
+            ViolationView {
+                kind: ViolationKind::SetBack,
+                name: Some(name.clone()),
+                place: Some(place.to_string()),
+                value: *value,
+                decisions: vec![*from],
+                text: format!("{name} ({place}) was moved back to an older value: {why}."),
+            }
+        }
+        Violation::DecisionDiffers { proposal, field } => {
+            let text = format!("decision {}: {}", proposal.short(), differs(*field));
+            about_decisions(ViolationKind::DecisionDiffers, vec![*proposal], text)
+        }
+        Violation::DecisionUnreadable { proposal, why } => {
+            let id = proposal.short();
+            let text = format!("decision {id}: its commits cannot be read: {why}");
+            about_decisions(ViolationKind::DecisionUnreadable, vec![*proposal], text)
+        }
+        Violation::AgreementBroken(slot) => about_decisions(
+            ViolationKind::AgreementBroken,
+            slot.decisions.clone(),
+            broken_slot(slot),
+        ),
+    }
+}
+
+/// A violation that concerns decisions, and no value of a ref.
+fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -> ViolationView {
+    ViolationView {
+        kind,
+        name: None,
+        place: None,
+        value: None,
+        decisions,
+        text,
+    }
+}
+
+/// Whether a violation is only that no decision has landed at a place.
+fn is_behind(violation: &Violation) -> bool {
+    matches!(
+        violation,
+        Violation::NotBacked {
+            backing: Backing::NothingLanded,
+            ..
+        }
+    )
+}
+
+/// Returns the first named branch of this clone that has not followed its remote, and the value that
+/// the remote has.
+fn old_branch(found: &Verification, policy: Policy) -> Option<(RefName, Option<Oid>)> {
+    if !policy.refs_named {
+        return None;
+    }
+    let old = found.refs.iter().find(|audit| {
+        audit.place == Place::Here
+            && matches!(audit.backing, Backing::NothingLanded | Backing::Older)
+    })?;
+    let later = found.refs.iter().find(|audit| {
+        audit.name == old.name && audit.place != Place::Here && audit.backing == Backing::Backed
+    })?;
+    Some((old.name.clone(), later.value))
+}
+
+/// What to do about the violations.
+fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
+    let may_be_old = found.refs.iter().any(|audit| {
+        matches!(audit.place, Place::Tracking(_)) && audit.backing == Backing::NotBacked
+    });
+    if may_be_old {
+        return Ok(NextStep::FetchAndVerify);
+    }
+    if found.refs.iter().any(|audit| audit.set_back_from.is_some()) {
+        return Ok(NextStep::Land(None));
+    }
+    let convicted = crate::client::evidence::fault::convicted(&found.faults);
+    if !convicted.is_empty() {
+        return Ok(NextStep::Convicted(convicted.into_iter().collect()));
+    }
+    let Some(Violation::NotBacked {
+        name,
+        place,
+        backing,
+        ..
+    }) = found.violations.first()
+    else {
+        return Ok(NextStep::FindWhoMovedIt);
+    };
+    let elsewhere = found
+        .refs
+        .iter()
+        .find(|audit| audit.name == *name && audit.place != Place::Here);
+    let is_here = *place == Place::Here;
+    Ok(match (backing, elsewhere) {
+        (Backing::NothingDecided, _) => NextStep::Sync,
+        (Backing::NothingLanded, _) => NextStep::Land(None),
+        // No gate guards a branch of a clone, so the commits on it are work of this clone.
+        (Backing::NotBacked, Some(_)) if is_here => NextStep::ProposeOwnWork(name.clone()),
+        (Backing::NotBacked, _) if !is_here => restore(session, name),
+        _ => NextStep::FindWhoMovedIt,
+    })
+}
+
+/// How members give a ref of a remote its decided value again.
+fn restore(session: &Session, name: &RefName) -> NextStep {
+    let tally = &session.loaded.tally;
+    let chain = tally.chain(&Subject::from(name.clone()));
+    let last = chain.and_then(|chain| tally.ref_change(*chain.decided.last()?)?.to);
+    match last {
+        Some(to) => NextStep::ProposeDecidedValue {
+            name: name.clone(),
+            to,
+        },
+        // A deletion was decided.
+        None => NextStep::FindWhoMovedIt,
+    }
+}
+
+/// How a branch of this clone gets the value that the remote shows.
+fn follow(session: &Session, name: &RefName, value: Option<Oid>) -> Result<NextStep> {
+    let is_checked_out = session.repo.head()?.as_deref() == Some(name.as_str());
+    Ok(match value {
+        Some(to) if !is_checked_out => match session.repo.checked_out()?.remove(name.as_str()) {
+            Some(worktree) => NextStep::FastForwardIn(worktree, Some(to)),
+            None => NextStep::MoveBranch {
+                branch: name.clone(),
+                to,
+            },
+        },
+        to => NextStep::FastForward(to),
+    })
+}

@@ -1,0 +1,526 @@
+//! Why a protected ref has a line or a commit: the decision that let it in.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::panic::resume_unwind;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::decision_record::{Dossier, dossier};
+use crate::audit::{Arrival, History, arrivals, known_values};
+use crate::charter::{RefName, RefPattern};
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::list::Bounded;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::session::{Session, check_whole, usual_remote};
+use crate::client::{Code, NextStep, SHOWN};
+use crate::consensus::Tally;
+use crate::id::{EntryId, Oid};
+use crate::quote;
+use crate::repo::{BlamedLine, FileLines, Objects};
+
+/// What to explain.
+#[derive(Debug, Clone)]
+pub struct Why {
+    /// `PATH`, `PATH:LINE`, `PATH:LINE,LINE`, a commit, or the first digits of a proposal's id.
+    pub asked: String,
+    /// The folder of the working tree that paths are relative to. Empty for the top folder.
+    pub folder: String,
+    /// The protected ref, as a full name or as a branch. `None` means the first one that exists.
+    pub name: Option<String>,
+}
+
+/// Where something comes from, and what was decided about it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct WhyView {
+    /// The protected ref. `None` if a proposal was asked about.
+    #[serde(rename = "ref")]
+    pub name: Option<RefName>,
+    /// The value of the ref, as the remote showed it last.
+    pub value: Option<Oid>,
+    /// The file that was asked about, from the top folder. `None` if no file was.
+    pub path: Option<String>,
+    /// The commits that were asked about, or that the lines come from.
+    pub origins: Bounded<Origin>,
+    /// The decisions that let them in, and proposals that were asked about.
+    pub decisions: Bounded<Dossier>,
+}
+
+/// How something came into the protected ref.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum OriginState {
+    /// A decision let it in.
+    Decided,
+    /// The ref had it before the first decision about the ref. Nobody decided about it.
+    OlderThanDecisions,
+    /// It came in between two decisions. Somebody moved the ref without a decision.
+    Unexplained,
+    /// The ref has it, and no decision contains it.
+    NotDecided,
+    /// The ref does not have it. It is not committed, or not decided yet.
+    NotInRef,
+}
+
+/// A commit, or lines without one, and how it came into the protected ref.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Origin {
+    /// How it came in.
+    pub state: OriginState,
+    /// The commit. `None` for lines that the ref does not have.
+    pub commit: Option<Oid>,
+    /// The first line of the commit's message.
+    pub title: String,
+    /// The author, as the commit names it. Nothing proves it.
+    pub author: String,
+    /// The lines that come from it, as they were asked about. Empty if no lines were.
+    pub lines: Vec<LineRange>,
+    /// The text of the first of these lines.
+    pub text: Option<String>,
+    /// The path that the file had in the commit, if it was another one.
+    pub moved_from: Option<String>,
+    /// The decision that let it in, or the part of a decided batch. If there is none, the first
+    /// decision after it came in, if one did.
+    pub decision: Option<EntryId>,
+}
+
+/// Lines that follow each other.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct LineRange {
+    /// The first line, from 1.
+    pub first: usize,
+    /// The last line.
+    pub last: usize,
+}
+
+/// The commit or file that the caller asks about.
+enum Asked {
+    Commit(Oid),
+    /// A file, and lines of it if any were named.
+    File(String, Option<LineRange>),
+}
+
+/// Explains lines of a file, a commit or a proposal. Answers no if a part of it was not decided.
+pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
+    check_whole(&session.repo)?;
+    if let Some(id) = proposal_called(session, &request.asked)? {
+        return explain_proposal(session, id);
+    }
+    let (name, value) = match &request.name {
+        Some(asked) => {
+            let name = choose_ref(session, Some(asked))?;
+            let value = existing_value(session, &name)?;
+            (name, value)
+        }
+        None => first_ref(session)?,
+    };
+    let mut history = History::new(&session.loaded.tally, session.loaded.objects(), &name);
+    let (path, origins) = match parse_asked(session, request, value)? {
+        Asked::Commit(commit) => (None, vec![Origin::of(Some(commit))]),
+        Asked::File(path, lines) => {
+            let origins = origins_of_lines(session, value, &path, lines, &mut history)?;
+            (Some(path), origins)
+        }
+    };
+    explain(session, (name, value), path, origins, history)
+}
+
+/// Finds the decisions behind the origins.
+fn explain(
+    session: &Session,
+    (name, value): (RefName, Oid),
+    path: Option<String>,
+    mut origins: Vec<Origin>,
+    history: History<'_>,
+) -> Result<Answer<WhyView>> {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let commits = origins.iter().filter_map(|origin| origin.commit);
+    let arrivals = arrivals(history, commits);
+    for origin in &mut origins {
+        let Some(commit) = origin.commit else {
+            continue;
+        };
+        let head = objects.commit_head(commit)?;
+        (origin.title, origin.author) = (head.title, head.author);
+        (origin.state, origin.decision) = match arrivals.found.get(&commit).copied() {
+            Some(Arrival::Decided(id)) => {
+                let part = part_with(tally, objects, id, commit)?;
+                (OriginState::Decided, Some(part.unwrap_or(id)))
+            }
+            Some(Arrival::OlderThan(id)) => (OriginState::OlderThanDecisions, Some(id)),
+            Some(Arrival::Unexplained(id)) => (OriginState::Unexplained, Some(id)),
+            // A part of the history is missing, so nothing can be said about the rest.
+            None if arrivals.unread.is_some() => {
+                let message = format!(
+                    "Some commits of the decisions about {name} are not here, so nobody can tell \
+                     which one contains {}.",
+                    commit.short()
+                );
+                return Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch));
+            }
+            None if objects.is_ancestor(commit, value)? => {
+                let state = if arrivals.has_decisions {
+                    OriginState::NotDecided
+                } else {
+                    OriginState::OlderThanDecisions
+                };
+                (state, None)
+            }
+            None => (OriginState::NotInRef, None),
+        };
+    }
+    let decided = origins
+        .iter()
+        .filter(|origin| origin.state == OriginState::Decided);
+    let ids: BTreeSet<_> = decided.filter_map(|origin| origin.decision).collect();
+    let decisions: Vec<_> = ids
+        .iter()
+        .filter_map(|id| dossier(tally, session.loaded.objects(), *id))
+        .collect();
+    let is_decided = origins
+        .iter()
+        .all(|origin| origin.state == OriginState::Decided);
+    let next = match decisions.as_slice() {
+        [_, second, ..] => Some(NextStep::Why(session.change_id(second.proposal))),
+        _ => None,
+    };
+    let has_older = origins
+        .iter()
+        .any(|origin| origin.state == OriginState::OlderThanDecisions);
+    let earlier = if has_older {
+        session.note_on_earlier_ledger()?
+    } else {
+        None
+    };
+    let view = WhyView {
+        name: Some(name),
+        value: Some(value),
+        path,
+        origins: Bounded::first(origins, SHOWN),
+        decisions: Bounded::first(decisions, SHOWN),
+    };
+    let answer = if is_decided {
+        Answer::yes(view).next(next)
+    } else {
+        Answer::no(Code::NoDecision, view)
+    };
+    Ok(answer.notes(session.notes.iter().cloned().chain(earlier)))
+}
+
+/// The part of a decided batch that brought a commit. `None` if the decision is no batch, or if the
+/// commit is one of the merges that join the parts.
+fn part_with(
+    tally: &Tally,
+    objects: &Objects,
+    decided: EntryId,
+    commit: Oid,
+) -> Result<Option<EntryId>> {
+    for part in tally.parts(decided) {
+        if let Some(change) = tally.ref_change(*part)
+            && let Some(to) = change.to
+            && objects.is_ancestor(commit, to)?
+        {
+            return Ok(Some(*part));
+        }
+    }
+    Ok(None)
+}
+
+/// Explains a proposal that was asked about by its id.
+fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<WhyView>> {
+    let Some(found) = dossier(&session.loaded.tally, session.loaded.objects(), id) else {
+        return Err(Error::internal(format!("Proposal {id} is not known.")));
+    };
+    let is_decided = found.decision.is_some();
+    let view = WhyView {
+        name: None,
+        value: None,
+        path: None,
+        origins: Bounded::default(),
+        decisions: Bounded::first(vec![found], 1),
+    };
+    let answer = if is_decided {
+        Answer::yes(view)
+    } else {
+        Answer::no(Code::NoDecision, view).next(NextStep::Status(session.change_id(id)))
+    };
+    Ok(answer.notes(session.notes.clone()))
+}
+
+/// The proposal whose id begins with these digits. `None` if there is none.
+///
+/// # Errors
+/// If several proposals, or a proposal and a commit, begin with them.
+fn proposal_called(session: &Session, typed: &str) -> Result<Option<EntryId>> {
+    let id = match session.change(typed) {
+        Ok(id) => id,
+        Err(error) if error.code == Code::Ambiguous => return Err(error),
+        Err(_) => return Ok(None),
+    };
+    if id.to_string() != typed && session.repo.resolve(typed)?.is_some() {
+        let message = format!("Both a proposal and a commit are called {typed}.");
+        return Err(Error::new(Code::Ambiguous, message).next(NextStep::MoreDigits));
+    }
+    Ok(Some(id))
+}
+
+fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
+    session.ref_value(name.as_str())?.ok_or_else(|| {
+        let message = format!("{name} is absent, so it has no lines and no commits.");
+        Error::new(Code::NotFound, message).next(NextStep::Sync)
+    })
+}
+
+/// The first protected ref that exists, in the order of the charter, and its value.
+fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
+    let (_, charter) = session.charter()?;
+    // Only a pattern needs a look at all refs.
+    let named: Vec<_> = charter
+        .protected()
+        .iter()
+        .map_while(RefPattern::exact)
+        .collect();
+    let values = session.ref_values(named.iter().map(|name| name.as_str()))?;
+    for name in &named {
+        if let Some(value) = values.get(name.as_str()) {
+            return Ok((name.clone(), *value));
+        }
+    }
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let remote = usual_remote(&session.repo)?;
+    let known = known_values(&session.loaded, &kept, remote.as_deref())?;
+    let names: BTreeSet<_> = known
+        .into_iter()
+        .filter(|found| found.value.is_some())
+        .map(|found| found.name)
+        .collect();
+    for pattern in charter.protected() {
+        if let Some(name) = names.iter().find(|name| pattern.matches(name.as_str())) {
+            return Ok((name.clone(), existing_value(session, name)?));
+        }
+    }
+    let message = "No protected ref exists here, so there are no lines and no commits.";
+    Err(Error::new(Code::NotFound, message).next(NextStep::Sync))
+}
+
+/// Interprets the request: first as lines of a file, then as a file, then as a commit.
+fn parse_asked(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
+    let asked = request.asked.as_str();
+    if let Some((path, lines)) = split_lines(asked)? {
+        return Ok(Asked::File(in_tree(&request.folder, path), Some(lines)));
+    }
+    let path = in_tree(&request.folder, asked);
+    let is_here = !session.repo.is_bare() && session.repo.work_dir().join(&path).is_file();
+    if is_here || session.loaded.objects().file_lines(value, &path)? != FileLines::Missing {
+        return Ok(Asked::File(path, None));
+    }
+    match session.repo.resolve(asked)? {
+        Some(commit) => Ok(Asked::Commit(commit)),
+        None => {
+            let message = format!("No file, commit or proposal here is called {asked:?}.");
+            Err(Error::new(Code::NotFound, message))
+        }
+    }
+}
+
+/// Splits `PATH:LINE` or `PATH:LINE,LINE`. `None` if the text does not end so.
+fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
+    let Some((path, lines)) = text.rsplit_once(':') else {
+        return Ok(None);
+    };
+    if path.is_empty() {
+        return Ok(None);
+    }
+    let (first, last) = lines.split_once(',').unwrap_or((lines, lines));
+    let (Ok(first), Ok(last)) = (first.parse::<usize>(), last.parse::<usize>()) else {
+        return Ok(None);
+    };
+    if first == 0 || last < first {
+        let message = format!("{lines} names no lines: they count from 1, the first one first.");
+        return Err(Error::new(Code::Usage, message).next(NextStep::Do(
+            "write it as src/main.rs:12 or src/main.rs:12,20".to_owned(),
+        )));
+    }
+    Ok(Some((path, LineRange { first, last })))
+}
+
+/// The path from the top folder of the working tree.
+fn in_tree(folder: &str, path: &str) -> String {
+    let mut names: Vec<&str> = Vec::new();
+    for name in folder.split('/').chain(path.split('/')) {
+        match name {
+            "" | "." => {}
+            ".." => {
+                names.pop();
+            }
+            name => names.push(name),
+        }
+    }
+    names.join("/")
+}
+
+/// Finds the commits that lines of a file come from.
+///
+/// Line numbers are those of the file that is checked out here. Without such a file, and without
+/// line numbers, the file of the protected ref is meant.
+fn origins_of_lines(
+    session: &Session,
+    value: Oid,
+    path: &str,
+    lines: Option<LineRange>,
+    history: &mut History<'_>,
+) -> Result<Vec<Origin>> {
+    let count = match session.loaded.objects().file_lines(value, path)? {
+        FileLines::Lines(count) => count,
+        FileLines::NotText => {
+            let name = quote::path(path);
+            let message = format!("{name} is binary or very large, so it has no lines to explain.");
+            let next = "name the commit that changed it last: git log -1 -- PATH";
+            return Err(Error::new(Code::NotText, message).next(NextStep::Do(next.to_owned())));
+        }
+        FileLines::Missing if lines.is_none() => {
+            return Ok(vec![Origin::of(None)]);
+        }
+        FileLines::Missing => 0,
+    };
+    // Maps a line's number in the commit to the number that was asked about.
+    let mut wanted = BTreeMap::new();
+    let mut unknown = Vec::new();
+    match lines {
+        None => wanted.extend((1..=count).map(|line| (line, line))),
+        Some(LineRange { first, last }) => {
+            let here = match session.repo.lines_here(value, path)? {
+                None if last > count => {
+                    let name = quote::path(path);
+                    let message = format!("{name} has {count} lines in the protected ref.");
+                    return Err(Error::new(Code::NotFound, message));
+                }
+                found => found.unwrap_or_default(),
+            };
+            // The range can be huge, so the file's length limits the work.
+            for line in (first..=last).take(count.saturating_add(SHOWN)) {
+                if let Some(number) = here.in_commit(line)
+                    && number <= count
+                {
+                    wanted.insert(number, line);
+                } else {
+                    unknown.push(line);
+                }
+            }
+        }
+    }
+    let mut found: Vec<Origin> = Vec::new();
+    if let (Some((first, _)), Some((last, _))) = (wanted.first_key_value(), wanted.last_key_value())
+    {
+        let range = LineRange {
+            first: *first,
+            last: *last,
+        };
+        for line in blame_and_read_ahead(session, value, path, range, history)? {
+            if let Some(asked) = wanted.get(&line.number) {
+                add_line(&mut found, path, *asked, line);
+            }
+        }
+    }
+    if !unknown.is_empty() {
+        let mut origin = Origin::of(None);
+        for line in unknown {
+            origin.add(line);
+        }
+        found.push(origin);
+    }
+    Ok(found)
+}
+
+/// Runs `git blame`, and reads the history of decisions meanwhile. A slow blame means old lines,
+/// and old lines need more of the history.
+fn blame_and_read_ahead(
+    session: &Session,
+    value: Oid,
+    path: &str,
+    lines: LineRange,
+    history: &mut History<'_>,
+) -> Result<Vec<BlamedLine>> {
+    let is_done = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        let reader = scope.spawn(|| history.read_ahead(|| is_done.load(Relaxed)));
+        let blamed = session.repo.blame(value, path, lines.first, lines.last);
+        is_done.store(true, Relaxed);
+        // A damaged snapshot unwinds the stack with a value that the caller has to see.
+        reader.join().unwrap_or_else(|cause| resume_unwind(cause));
+        Ok(blamed?)
+    })
+}
+
+/// Adds a line to the origin with its commit.
+fn add_line(origins: &mut Vec<Origin>, path: &str, asked: usize, line: BlamedLine) {
+    let known = origins.iter_mut().find(|o| o.commit == Some(line.commit));
+    if let Some(known) = known {
+        known.add(asked);
+        return;
+    }
+    let mut origin = Origin::of(Some(line.commit));
+    origin.add(asked);
+    if line.path != path {
+        origin.moved_from = Some(line.path);
+    }
+    origin.text = Some(line.text);
+    origins.push(origin);
+}
+
+impl Origin {
+    /// An origin of which nothing else is known yet.
+    fn of(commit: Option<Oid>) -> Self {
+        Self {
+            state: OriginState::NotInRef,
+            commit,
+            title: String::new(),
+            author: String::new(),
+            lines: Vec::new(),
+            text: None,
+            moved_from: None,
+            decision: None,
+        }
+    }
+
+    /// Adds a line that comes after those that are there.
+    fn add(&mut self, line: usize) {
+        match self.lines.last_mut() {
+            Some(range) if range.last.checked_add(1) == Some(line) => range.last = line,
+            _ => self.lines.push(LineRange {
+                first: line,
+                last: line,
+            }),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_are_split_from_the_path() {
+        let split = |text| {
+            split_lines(text)
+                .unwrap()
+                .map(|(path, l)| (path, l.first, l.last))
+        };
+        assert_eq!(split("src/a.rs:12"), Some(("src/a.rs", 12, 12)));
+        assert_eq!(split("a:b:3,5"), Some(("a:b", 3, 5)));
+        for text in ["src/a.rs", "a:", ":3", "HEAD:a", "a:3,", "a:-1"] {
+            assert_eq!(split(text), None, "{text}");
+        }
+        for text in ["a:0", "a:5,3"] {
+            assert_eq!(split_lines(text).unwrap_err().code, Code::Usage);
+        }
+    }
+
+    #[test]
+    fn a_path_is_read_in_the_folder_of_the_caller() {
+        assert_eq!(in_tree("", "./a//b"), "a/b");
+        assert_eq!(in_tree("src/cli", "../lib.rs"), "src/lib.rs");
+    }
+}

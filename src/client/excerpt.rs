@@ -1,0 +1,14 @@
+//! The beginning of a text that can be long.
+
+/// The longest reason, in characters. A review can be much longer.
+pub(crate) const REASON: usize = 100;
+
+/// The first line of a text, cut to this many characters.
+pub fn start_of(text: &str, limit: usize) -> String {
+    let line = text.lines().next().unwrap_or_default();
+    if line.chars().count() <= limit {
+        return line.to_owned();
+    }
+    let start = line.chars().take(limit.saturating_sub(1));
+    start.chain(['…']).collect()
+}

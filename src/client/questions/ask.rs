@@ -1,0 +1,250 @@
+//! Asking a question, and proposing its answer.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::closed::WITHDRAWN;
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::changes::draft::approve;
+use crate::client::changes::propose::{Proposed, check_title};
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep};
+use crate::consensus::{Slot, State, Subject};
+use crate::id::EntryId;
+use crate::ledger::{AnswerProposal, Ask, Statement};
+
+/// A question that was asked.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Asked {
+    /// The question.
+    pub id: EntryId,
+    /// Its short name.
+    pub slug: MemberName,
+    /// Whether the member had asked the same before.
+    pub existing: bool,
+}
+
+/// An answer to propose.
+#[derive(Debug, Clone)]
+pub struct ProposeAnswer {
+    /// The short name of the question, or the first digits of its id.
+    pub question: String,
+    /// The answer: one line, at most 200 bytes.
+    pub answer: String,
+    /// The reasons, at most 16384 bytes.
+    pub text: String,
+    /// Whether the proposer approves the answer at once.
+    pub approve: bool,
+}
+
+/// What a new question would meet.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct AskPlan {
+    /// The short name.
+    pub slug: MemberName,
+    /// Questions that have this short name already. One answer can settle all of them.
+    pub same_slug: Vec<EntryId>,
+}
+
+/// What a new answer would change.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct AnswerPlan {
+    /// The question.
+    pub question: EntryId,
+    /// The question in one line.
+    pub title: String,
+    /// The answer that the new one would supersede. `None` if nothing was decided yet.
+    pub supersedes: Option<EntryId>,
+    /// Open proposals that rest on that answer. They could not be renewed any more.
+    pub outdated: Vec<EntryId>,
+    /// How many members must approve the answer.
+    pub q: usize,
+}
+
+/// Lists the questions that have the same short name as a new one. Signs nothing.
+pub fn plan_question(session: &Session, question: &Ask) -> Result<Answer<AskPlan>> {
+    check_title(&question.title)?;
+    let known = session.loaded.tally.questions();
+    let same_slug = known.filter(|(_, asked)| asked.slug == question.slug);
+    let plan = AskPlan {
+        slug: question.slug.clone(),
+        same_slug: same_slug.map(|(id, _)| id).collect(),
+    };
+    Ok(Answer::yes(plan).notes(session.notes.clone()))
+}
+
+/// Says what a new answer would change. Signs nothing.
+pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<AnswerPlan>> {
+    let (_, proposal) = next_answer(session, request)?;
+    let tally = &session.loaded.tally;
+    let question = proposal.question;
+    let Some(asked) = tally.question(question) else {
+        return Err(Error::internal("A question was found and lost."));
+    };
+    let supersedes = if proposal.base == question {
+        None
+    } else {
+        Some(proposal.base)
+    };
+    let mut outdated = Vec::new();
+    for other in tally.unsettled() {
+        if let Some(change) = tally.ref_change(other.id)
+            && change.because.contains(&proposal.base)
+            && let Some(State::Open | State::Approved | State::Queued) = tally.state(other.id)
+        {
+            outdated.push(other.id);
+        }
+    }
+    let plan = AnswerPlan {
+        question,
+        title: asked.title.clone(),
+        supersedes,
+        outdated,
+        q: session.charter()?.1.threshold().q,
+    };
+    Ok(Answer::yes(plan).notes(session.notes.clone()))
+}
+
+/// Asks a question, and pushes. The same question again adds nothing.
+pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
+    check_title(&question.title)?;
+    let existing = find_question(writer, &question);
+    let slug = question.slug.clone();
+    let id = match existing {
+        Some(id) => id,
+        None => {
+            let appended = writer.append(vec![Statement::Ask(question)], None)?;
+            appended.ok_or_else(|| Error::internal("The question was not appended."))?
+        }
+    };
+    writer.finish(&[])?;
+    let view = Asked {
+        id,
+        slug,
+        existing: existing.is_some(),
+    };
+    let session = writer.session();
+    let mut questions = session.loaded.tally.questions();
+    let has_twin = questions.any(|(other, asked)| other != id && asked.slug == view.slug);
+    // One answer settles all questions with one name, so the asker should read the others first.
+    let next = if has_twin {
+        NextStep::ListQuestions
+    } else {
+        NextStep::Answer(id)
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+}
+
+/// The member's own question that asks for the same.
+fn find_question(writer: &Writer, question: &Ask) -> Option<EntryId> {
+    let tally = &writer.session().loaded.tally;
+    let dag = tally.dag();
+    for (id, asked) in tally.questions() {
+        if asked == question
+            && let Some(index) = dag.find(id)
+            && dag.entry(index).member == *writer.member()
+        {
+            return Some(id);
+        }
+    }
+    None
+}
+
+/// Withdraws a question of the member, and pushes. Nobody is asked to answer it any more, but others
+/// may still do so. Withdrawing it again adds nothing.
+pub fn withdraw_question(writer: &mut Writer, question: EntryId) -> Result<Answer<ProposalAnswer>> {
+    let session = writer.session();
+    let short = question.short();
+    if let Some(asker) = session.asker(question)
+        && asker != writer.member()
+    {
+        let message = format!("Question {short} is by {asker}, so only {asker} can withdraw it.");
+        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions));
+    }
+    if session.has_answer(question) {
+        let message = format!("Question {short} has a decided answer.");
+        return Err(Error::new(Code::AlreadyDecided, message).next(NextStep::ListQuestions));
+    }
+    let id = match session.question_withdrawal(question) {
+        Some(id) => id,
+        None => {
+            let proposal = AnswerProposal {
+                base: question,
+                question,
+                // Older programs take the withdrawal for an answer, and ask for approvals.
+                text: "The question is withdrawn. Do not approve this.".to_owned(),
+                title: WITHDRAWN.to_owned(),
+            };
+            let appended = writer.append(vec![Statement::ProposeAnswer(proposal)], None)?;
+            appended.ok_or_else(|| Error::internal("The withdrawal was not appended."))?
+        }
+    };
+    writer.finish(&[])?;
+    let mut answer = ProposalAnswer::of(writer, id)?;
+    answer.next = None;
+    Ok(answer)
+}
+
+/// Proposes the answer to a question, approves the proposal, and pushes. The same proposal again
+/// adds nothing. A later answer supersedes the one before.
+pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<Answer<Proposed>> {
+    let (slot, proposal) = next_answer(writer.session(), request)?;
+    let existing = find_answer(writer, &slot, &proposal);
+    let id = match existing {
+        Some(id) => id,
+        None => {
+            let appended = writer.append(vec![Statement::ProposeAnswer(proposal)], None)?;
+            appended.ok_or_else(|| Error::internal("The proposal was not appended."))?
+        }
+    };
+    if request.approve {
+        approve(writer, id)?;
+    }
+    writer.finish(&[])?;
+    Proposed::answer(writer, id, existing.is_some())
+}
+
+/// The next answer to a question, and its slot. Fails if it repeats the last decided answer.
+fn next_answer(session: &Session, request: &ProposeAnswer) -> Result<(Slot, AnswerProposal)> {
+    check_title(&request.answer)?;
+    let question = session.find_question(&request.question)?;
+    let tally = &session.loaded.tally;
+    let Some(chain) = tally.chain(&Subject::Question(question)) else {
+        return Err(Error::internal("The question has no chain of answers."));
+    };
+    if !chain.rivals.is_empty() {
+        let message = "The question has two decided answers, so nothing can follow.";
+        return Err(Error::new(Code::AgreementBroken, message).next(NextStep::Verify));
+    }
+    let proposal = AnswerProposal {
+        base: chain.next.base,
+        question,
+        text: request.text.clone(),
+        title: request.answer.clone(),
+    };
+    let last_decided = tally.content_of(proposal.base);
+    if last_decided.is_some_and(|answer| answer.title() == proposal.title) {
+        let message = "This is the answer that was decided last.";
+        return Err(Error::new(Code::NothingToPropose, message));
+    }
+    Ok((chain.next, proposal))
+}
+
+/// The member's own open proposal of the same answer.
+fn find_answer(writer: &Writer, slot: &Slot, wanted: &AnswerProposal) -> Option<EntryId> {
+    let tally = &writer.session().loaded.tally;
+    for rival in tally.rivals(slot) {
+        if rival.proposer == *writer.member()
+            && let Some(content) = tally.content_of(rival.id)
+            && content.as_answer() == Some(wanted)
+            && matches!(tally.state(rival.id), Some(State::Open | State::Approved))
+        {
+            return Some(rival.id);
+        }
+    }
+    None
+}

@@ -1,0 +1,67 @@
+//! The paths under which earlier releases had the modules of the client. New code does not use them.
+
+pub use crate::client::changes::pending as owed;
+pub use crate::client::charter::edit as charter_edit;
+pub use crate::client::charter::file as charter_file;
+pub use crate::client::charter::first_check as charter_first_check;
+pub use crate::client::charter::workflow as charter_workflow;
+
+/// What a member or an observer can do.
+pub mod actions {
+    pub use crate::client::changes::check;
+    pub use crate::client::changes::comment;
+    pub use crate::client::changes::land;
+    pub use crate::client::changes::propose;
+    pub use crate::client::changes::response::ProposalAnswer;
+    pub use crate::client::changes::review;
+    pub use crate::client::charter::propose as charter;
+    pub use crate::client::charter::upgrade;
+    pub use crate::client::evidence::checkpoint;
+    pub use crate::client::questions::ask as question;
+    pub use crate::client::runtime::inbox;
+    pub use crate::client::runtime::jobs as run;
+    pub use crate::client::runtime::sync;
+    pub use crate::client::runtime::watch;
+    pub use crate::client::setup::doctor;
+    pub use crate::client::setup::init;
+    pub use crate::client::setup::install;
+    pub use crate::client::setup::join;
+    pub use crate::client::setup::keygen;
+    pub use crate::client::setup::spot_checks;
+    pub use crate::client::setup::switch_ledger as succeed;
+    pub use crate::client::setup::team;
+}
+
+/// What is known, as plain data.
+pub mod views {
+    pub use crate::client::changes::diff;
+    pub use crate::client::changes::lost;
+    pub use crate::client::changes::merged;
+    pub use crate::client::changes::next;
+    pub use crate::client::changes::objection;
+    pub use crate::client::changes::open_steps;
+    pub use crate::client::changes::overview as status;
+    pub use crate::client::changes::proposal;
+    pub use crate::client::changes::queue;
+    pub use crate::client::changes::show;
+    pub use crate::client::changes::since;
+    pub use crate::client::charter::flow;
+    pub use crate::client::charter::import as charter_import;
+    pub use crate::client::charter::incentives;
+    pub use crate::client::charter::show as charter;
+    pub use crate::client::evidence::attest;
+    pub use crate::client::evidence::audit;
+    pub use crate::client::evidence::certificate;
+    pub use crate::client::evidence::compare;
+    pub use crate::client::evidence::decision_record as dossier;
+    pub use crate::client::evidence::entry;
+    pub use crate::client::evidence::export;
+    pub use crate::client::evidence::fault;
+    pub use crate::client::evidence::faults;
+    pub use crate::client::evidence::log;
+    pub use crate::client::evidence::proof;
+    pub use crate::client::evidence::spot_checks;
+    pub use crate::client::evidence::verify;
+    pub use crate::client::evidence::why;
+    pub use crate::client::questions::list as question;
+}

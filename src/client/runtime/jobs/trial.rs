@@ -1,0 +1,221 @@
+//! Trying a proposal: in a reused folder, or in the member's own working tree. Signs nothing.
+
+use std::ffi::OsString;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::command::{RunOptions, runner};
+use crate::client::answer::Answer;
+use crate::client::changes::check::{outcome_of, proposed_commit, refuse_lacking};
+use crate::client::changes::diff::{check_fetched, step_after_look};
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep, SHOWN};
+use crate::consensus::Subject;
+use crate::id::{Digest, EntryId, Oid};
+use crate::quote;
+use crate::repo::{Ident, MergeOutcome, ReusedFolder};
+
+/// A command to try on a proposal.
+#[derive(Debug, Clone)]
+pub struct Trial {
+    /// The program and its arguments.
+    pub command: Vec<OsString>,
+    /// How the command runs.
+    pub options: RunOptions,
+    /// Whether to remove the ignored files of earlier trials first.
+    pub clean: bool,
+    /// Whether to run even if this clone lacks submodules or files of Git LFS.
+    pub incomplete: bool,
+}
+
+/// How a trial ended.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Tried {
+    /// The proposal.
+    pub id: EntryId,
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// The value of the ref that the proposal was merged with. `None` if no merge was needed.
+    pub merged_with: Option<Oid>,
+    /// Whether the command ended with status 0 in time.
+    pub passed: bool,
+    /// How the command ended, in a sentence.
+    pub text: String,
+    /// The SHA-256 of everything that the command printed.
+    pub log: Digest,
+    /// The folder in which it ran.
+    pub folder: String,
+    /// Whether ignored files of earlier trials could be there.
+    pub reused: bool,
+    /// The submodules and files of Git LFS that were missing, in words. Empty if none was.
+    pub lacking: String,
+}
+
+impl Tried {
+    /// Returns the lines of evidence for a review. `command` is the command as it was typed.
+    pub fn evidence(&self, command: &str) -> Vec<String> {
+        let mut place = if self.reused {
+            "reused folder"
+        } else {
+            "clean folder"
+        }
+        .to_owned();
+        if let Some(value) = self.merged_with {
+            place.push_str(&format!(", merged with {value}"));
+        }
+        if !self.lacking.is_empty() {
+            place.push_str(", with files missing");
+        }
+        let ending = if self.passed {
+            "Exit status 0."
+        } else {
+            &self.text
+        };
+        vec![
+            format!("$ {command}"),
+            format!("{ending} Output sha256:{} ({place})", self.log),
+        ]
+    }
+}
+
+/// A proposal that was checked out.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Switched {
+    /// The proposal.
+    pub id: EntryId,
+    /// The id of its first version.
+    pub change_id: EntryId,
+    /// The commit that HEAD is at now.
+    pub commit: Oid,
+}
+
+/// Checks the proposed commit out in the working tree of the session, with a detached HEAD.
+pub fn checkout(session: &Session, id: EntryId) -> Result<Answer<Switched>> {
+    let commit = fetched_commit(session, id)?;
+    let change_id = session.change_id(id);
+    session.repo.switch_to(commit).map_err(|error| {
+let next = format!("commit or move your own files first, or leave them alone: git quorum try {} -- COMMAND", change_id.short());
+Error::from(error).next(NextStep::Do(next))
+})?;
+    let next = NextStep::Do("to go back: git checkout -".to_owned());
+    Ok(Answer::yes(Switched {
+        id,
+        change_id,
+        commit,
+    })
+    .next(next)
+    .notes(session.notes.clone()))
+}
+
+/// Runs a command on a proposal, merged with the latest value of its branch. `output` receives what
+/// the command prints. The answer is no ([`Code::CommandFailed`]) if the command fails.
+pub fn try_proposal(
+    session: &Session,
+    id: EntryId,
+    trial: &Trial,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<Answer<Tried>> {
+    let proposed = fetched_commit(session, id)?;
+    let merged_with = value_to_merge(session, id, proposed)?;
+    let commit = match merged_with {
+        Some(value) => merge(session, id, value, proposed)?,
+        None => proposed,
+    };
+    let Some(folder) = ReusedFolder::lock(&session.repo)? else {
+        let message = "Another command is trying a proposal in the folder of this working tree.";
+        let next = NextStep::Do("run this command again when that one has ended".to_owned());
+        return Err(Error::new(Code::Locked, message).next(next));
+    };
+    if trial.clean {
+        folder.clear()?;
+    }
+    let reused = folder.path().exists();
+    let lacking = folder.fill(commit)?;
+    if !trial.incomplete {
+        refuse_lacking(session, id, &lacking)?;
+    }
+    let request = trial.options.request(&session.repo, &trial.command)?;
+    let outcome = outcome_of(&request, folder.run(&request, output))?;
+    let change_id = session.change_id(id);
+    let view = Tried {
+        id,
+        change_id,
+        merged_with,
+        passed: outcome.passed,
+        text: outcome.text,
+        log: outcome.log,
+        folder: folder.path().display().to_string(),
+        reused,
+        lacking: lacking.to_string(),
+    };
+    let mut answer = if view.passed {
+        Answer::yes(view).next(step_after_look(session, id)?)
+    } else {
+        let next = format!(
+            "if the change is at fault: git quorum reject {} -m WHY",
+            change_id.short()
+        );
+        Answer::no(Code::CommandFailed, view).next(NextStep::Do(next))
+    };
+    if !reused && runner(&session.repo)?.is_none() {
+        answer.notes.push(Note::NoRunner);
+    }
+    Ok(answer)
+}
+
+fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {
+    let value = proposed_commit(session, id)?;
+    check_fetched(session, value)?;
+    session.check_bound(id)?;
+    Ok(session.loaded.objects().peel(value)?)
+}
+
+/// The latest decided value of the branch. `None` if the proposal contains or replaces it.
+fn value_to_merge(session: &Session, id: EntryId, proposed: Oid) -> Result<Option<Oid>> {
+    let tally = &session.loaded.tally;
+    let Some(change) = tally.ref_change(id) else {
+        return Ok(None);
+    };
+    if change.rewrite || !change.name.as_str().starts_with("refs/heads/") {
+        return Ok(None);
+    }
+    let slot = tally.next_slot(&Subject::Ref(change.name.clone()));
+    let latest = match slot.and_then(|slot| tally.ref_change(slot.base)) {
+        Some(decision) => decision.to,
+        None => session.ref_value(change.name.as_str())?,
+    };
+    let Some(value) = latest else {
+        return Ok(None);
+    };
+    check_fetched(session, value)?;
+    if session.loaded.objects().is_ancestor(value, proposed)? {
+        return Ok(None);
+    }
+    Ok(Some(value))
+}
+
+fn merge(session: &Session, id: EntryId, value: Oid, proposed: Oid) -> Result<Oid> {
+    // The same commit each time, so that builds which embed its id stay cached.
+    let by = Ident {
+        name: "git-quorum".to_owned(),
+        email: "try@git-quorum.invalid".to_owned(),
+        seconds: 1_000_000_000,
+    };
+    match session.repo.merge(value, proposed, "Try a proposal", &by)? {
+        MergeOutcome::Commit(commit) => Ok(commit),
+        MergeOutcome::Conflict(paths) => {
+            let message = format!(
+                "The proposal conflicts with its branch in {}, so nothing was run.",
+                quote::paths(paths.iter().take(SHOWN))
+            );
+            let next = format!(
+                "its author resolves that; to see it unmerged: git quorum checkout {}",
+                session.change_id(id).short()
+            );
+            Err(Error::new(Code::MergeConflict, message).next(NextStep::Do(next)))
+        }
+    }
+}

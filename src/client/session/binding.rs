@@ -1,0 +1,48 @@
+//! Makes sure that a member reads, runs and approves the change that a proposal names
+//! (`ledger-spec/change.md`, "Checks").
+
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::id::EntryId;
+use crate::store::{BindingError, check_binding};
+
+impl Session {
+    /// Compares a proposal and its first version with their objects.
+    ///
+    /// Why both: an approval of one version counts for all. A gate does not look at a version whose
+    /// slot is decided.
+    pub(crate) fn compare_versions(&self, id: EntryId) -> std::result::Result<(), BindingError> {
+        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let first = tally.first_version(id);
+        if first != id {
+            check_binding(tally, objects, first)?;
+        }
+        check_binding(tally, objects, id)
+    }
+
+    /// Fails unless a proposal and its first version match their objects.
+    pub(crate) fn check_bound(&self, id: EntryId) -> Result<()> {
+        self.compare_versions(id)
+            .map_err(|error| binding_failed(id, error))
+    }
+}
+
+fn binding_failed(proposal: EntryId, error: BindingError) -> Error {
+    match error {
+        BindingError::Objects(error) => {
+            let message = format!(
+                "Some of the proposed commits are not in this repository, so it cannot check \
+                 them: {error}"
+            );
+            Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch)
+        }
+        BindingError::Differs(field) => {
+            let message = format!(
+                "The proposal's {field} is not what its commits say. Its proposer lies, or its \
+                 program has a bug."
+            );
+            Error::new(Code::FalseProposal, message).next(NextStep::RejectFalse { proposal, field })
+        }
+    }
+}

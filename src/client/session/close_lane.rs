@@ -1,0 +1,57 @@
+//! What a member owes between an upgrade and its first entry of the new version
+//! (`ledger-spec/version-2.md`, "Closing a lane"). Signs and pushes nothing.
+
+use crate::charter::MemberName;
+use crate::client::error::Error;
+use crate::client::{Code, NextStep};
+use crate::consensus::{Tally, own_tips};
+use crate::id::EntryId;
+use crate::ledger::EntryIndex;
+use crate::store::{Home, Upgrade, is_upgraded};
+
+/// The next step that closes a member's `lane/` ref.
+pub(crate) enum Closing {
+    /// Nothing is owed.
+    Done,
+    /// The lane needs an empty entry of the old version that knows the upgrade.
+    Sign {
+        charter: EntryId,
+        parents: Vec<EntryIndex>,
+    },
+    /// The last entry knows the upgrade, and the home remote lacks it.
+    Push,
+}
+
+pub(crate) fn closing(tally: &Tally, member: &MemberName, home: Home) -> Closing {
+    let dag = tally.dag();
+    let Some(upgrade) = Upgrade::of(tally) else {
+        return Closing::Done;
+    };
+    let tips = own_tips(tally, member);
+    let has_upgraded_entry = tips
+        .iter()
+        .any(|tip| is_upgraded(dag, dag.entry(*tip).charter));
+    let was_member = upgrade.old_charter.member(member).is_some();
+    let is_member = dag
+        .charter(tally.charter_in_force())
+        .is_some_and(|node| node.charter.member(member).is_some());
+    if has_upgraded_entry || !was_member || !is_member {
+        return Closing::Done;
+    }
+    match tips[..] {
+        [tip] if upgrade.is_shown_by(&tips) => match home {
+            Home::Remote(end) if end != Some(dag.entry(tip).oid) => Closing::Push,
+            _ => Closing::Done,
+        },
+        _ => Closing::Sign {
+            charter: upgrade.base,
+            parents: upgrade.closing_parents(&tips),
+        },
+    }
+}
+
+pub(crate) fn not_closed() -> Error {
+    let message = "The ledger was upgraded, and the member's first entry after that must reach its \
+                   home remote. This command does not reach it, so nothing was signed.";
+    Error::new(Code::ExchangeIncomplete, message).next(NextStep::Sync)
+}

@@ -1,0 +1,140 @@
+//! Finds the member that writes, and its key. Never reads or writes `user.signingkey`, because that
+//! is the key for commits.
+
+use std::path::{Path, PathBuf};
+
+use crate::charter::{Charter, MemberName, PublicKey};
+use crate::client::context::{Context, WriteOptions};
+use crate::client::error::{Error, Result};
+use crate::client::input::parse_name;
+use crate::client::session::{MEMBER_KEY, Session, configured_member};
+use crate::client::{Code, NextStep};
+use crate::repo::Repo;
+use crate::signer::{Signer, SignerError, read_public};
+
+/// A member, and where its key is.
+#[derive(Debug, Clone)]
+pub struct Identity {
+    /// The name.
+    pub member: MemberName,
+    key: Option<NamedKey>,
+    agent: bool,
+}
+
+/// The path of a key file, and where the path comes from.
+#[derive(Debug, Clone)]
+enum NamedKey {
+    /// An option of the command.
+    Asked(PathBuf),
+    /// The setting `quorum.key`.
+    Configured(PathBuf),
+}
+
+impl Identity {
+    /// Returns the member that the options name or, without that option, the member of this clone.
+    /// It is an error if neither is set.
+    pub fn resolve(repo: &Repo, options: &WriteOptions) -> Result<Identity> {
+        let configured = match &options.member {
+            Some(name) => Some(name.clone()),
+            None => configured_member(repo)?,
+        };
+        let name = configured.ok_or_else(|| {
+            Error::new(
+                Code::NoMember,
+                "This clone does not say which member writes here.",
+            )
+            .next(NextStep::Join)
+        })?;
+        let member = parse_name(&name)?;
+        let key = match &options.key {
+            Some(path) => Some(NamedKey::Asked(path.clone())),
+            None => repo.config_path("quorum.key")?.map(NamedKey::Configured),
+        };
+        let stored_agent = repo.is_on("quorum.agent")?;
+        let agent = options.agent || (options.key.is_none() && stored_agent);
+        Ok(Identity { member, key, agent })
+    }
+
+    /// Returns the member's key, and a signer for it. Also works for a former member, because its
+    /// tool must still publish what the member signed before.
+    pub fn signer(&self, session: &Session, context: &Context) -> Result<(PublicKey, Signer)> {
+        let (_, charter) = session.charter()?;
+        let member = charter.member(&self.member).map(|member| member.key);
+        let mut removals = charter.removed().iter();
+        let former = removals.find(|removal| removal.name == self.member);
+        let key = member.or(former.map(|removal| removal.key));
+        let Some(key) = key else {
+            let file = session.repo.own_file_with(MEMBER_KEY);
+            return Err(not_a_member(charter, &self.member, file));
+        };
+        let signer = self.open(key, context)?;
+        if signer.public() != *key.bytes() {
+            let message = format!(
+                "The given key is not the key of {}. The charter lists {key}.",
+                self.member
+            );
+            return Err(Error::new(Code::WrongKey, message));
+        }
+        Ok((key, signer))
+    }
+
+    fn open(&self, key: PublicKey, context: &Context) -> Result<Signer> {
+        if self.agent {
+            if let Some(NamedKey::Asked(path)) = &self.key {
+                check_key_file(path, key, &self.member)?;
+            }
+            return agent_signer(key, context);
+        }
+        match &self.key {
+            Some(NamedKey::Asked(path)) => Ok(Signer::from_file(path, &context.passphrase)?),
+            Some(NamedKey::Configured(path)) if !path.exists() => {
+                let message = format!(
+                    "The setting quorum.key of this clone names {}, which does not exist.",
+                    path.display()
+                );
+                let next = NextStep::FindKey(self.member.clone());
+                Err(Error::new(Code::NoKey, message).next(next))
+            }
+            Some(NamedKey::Configured(path)) => Ok(Signer::from_file(path, &context.passphrase)?),
+            None => {
+                let message = format!("No key is configured for {}.", self.member);
+                let next = NextStep::JoinAs(self.member.clone());
+                Err(Error::new(Code::NoKey, message).next(next))
+            }
+        }
+    }
+}
+
+/// Refuses a key file that does not hold this key of a member. The ssh-agent signs with the key
+/// that the charter lists, so a wrong file would go unnoticed.
+pub(crate) fn check_key_file(path: &Path, key: PublicKey, member: &MemberName) -> Result<()> {
+    if read_public(path)? == *key.bytes() {
+        return Ok(());
+    }
+    let message = format!(
+        "The key in {} is not the key of {member}. The charter lists {key}.",
+        path.display()
+    );
+    Err(Error::new(Code::WrongKey, message))
+}
+
+/// Returns a signer that uses this key in the ssh-agent.
+pub(crate) fn agent_signer(key: PublicKey, context: &Context) -> Result<Signer> {
+    let socket = context.agent_socket.as_ref().ok_or(SignerError::NoAgent)?;
+    Ok(Signer::from_agent(socket, *key.bytes())?)
+}
+
+/// Returns the error for a name that was removed from the charter, or that was never in it.
+///
+/// `file` is the settings file that names the member for one linked working tree alone.
+pub(crate) fn not_a_member(charter: &Charter, member: &MemberName, file: Option<PathBuf>) -> Error {
+    if charter.removed().iter().any(|gone| gone.name == *member) {
+        let message = format!(
+            "The charter in force has removed {member}, so {member} signs no more entries."
+        );
+        let next = file.map_or(NextStep::Observe, NextStep::ObserveHere);
+        return Error::new(Code::MemberRemoved, message).next(next);
+    }
+    let message = format!("The charter in force does not list a member {member}.");
+    Error::new(Code::NotAMember, message).next(NextStep::ShowCharter)
+}

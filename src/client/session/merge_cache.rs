@@ -1,0 +1,93 @@
+//! Remembers what merges have shown, so that each command and each look need not repeat them.
+//!
+//! A file in the git directory has a line for each finding. A finding depends only on entries and
+//! objects, so it stays true. The file can be deleted at any time. Gates and `verify` do not use it.
+
+use std::fmt;
+use std::path::PathBuf;
+
+use crate::client::session::Session;
+use crate::id::{Digest, EntryId};
+use crate::store::{Soundness, examine};
+
+/// How many findings the file keeps.
+const KEPT: usize = 1024;
+
+/// A claim that takes merges to prove or refute.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Claim {
+    /// A renewal or batch matches its objects.
+    Matches(EntryId),
+    /// Under a charter, a first version conflicts with the decisions up to `base`.
+    Conflicts {
+        first: EntryId,
+        base: EntryId,
+        charter: EntryId,
+    },
+}
+
+impl fmt::Display for Claim {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Matches(id) => write!(f, "matches {id}"),
+            Self::Conflicts {
+                first,
+                base,
+                charter,
+            } => {
+                let digest = Digest::of(format!("{first} {base} {charter}").as_bytes());
+                write!(f, "conflicts {digest}")
+            }
+        }
+    }
+}
+
+impl Session {
+    /// Compares a renewal or batch with its objects, unless this clone has done so before.
+    pub(crate) fn soundness(&self, id: EntryId) -> Soundness {
+        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let commit = tally.ref_change(id).and_then(|change| change.to);
+        // Git prunes a merge that no ref keeps.
+        let is_here = commit.is_some_and(|to| matches!(objects.contains(to), Ok(true)));
+        match self.recall(Claim::Matches(id)) {
+            Some(true) if is_here => return Soundness::Sound,
+            Some(false) if is_here => return Soundness::Mismatched,
+            _ => {}
+        }
+        let found = examine(tally, objects, id);
+        if is_here && found != Soundness::Unknown {
+            self.remember(Claim::Matches(id), found == Soundness::Sound);
+        }
+        found
+    }
+
+    /// Returns whether a claim holds. `None` if that is not remembered.
+    pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
+        let text = std::fs::read_to_string(self.findings_path()?).ok()?;
+        let start = format!("{claim} ");
+        text.lines()
+            .find_map(|line| line.strip_prefix(&start)?.parse().ok())
+    }
+
+    /// Remembers whether a claim holds. Ignores failures: then it is computed again.
+    pub(crate) fn remember(&self, claim: Claim, holds: bool) {
+        let (Some(path), Ok(sharing)) = (self.findings_path(), self.repo.sharing()) else {
+            return;
+        };
+        let known = std::fs::read_to_string(&path).unwrap_or_default();
+        let mut text = format!("{claim} {holds}\n");
+        text.extend(known.split_inclusive('\n').take(KEPT - 1));
+        let _ = sharing.write(&path, text.as_bytes());
+    }
+
+    /// `None` if the charter merges no lines. Then findings are cheap.
+    fn findings_path(&self) -> Option<PathBuf> {
+        let (_, charter) = self.charter().ok()?;
+        if charter.workflow().lines.is_empty() {
+            return None;
+        }
+        // Another version of the program may find something else.
+        let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
+        Some(self.repo.git_dir().join("quorum").join(name))
+    }
+}

@@ -1,0 +1,203 @@
+//! Who exchanges entries with a remote: a member that casts the votes that are due, or an observer
+//! without a key. An observer can do whatever needs no signature: watch, and land what is decided.
+
+use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote as _};
+use super::writer::Writer;
+use crate::charter::MemberName;
+use crate::client::context::{Context, WriteOptions};
+use crate::client::error::Result;
+use crate::client::note::Note;
+use crate::client::session::{Session, check_whole, configured_member};
+use crate::consensus::Waiting;
+use crate::id::{EntryId, Oid};
+use crate::store::{PushOutcome, RefUpdate};
+
+/// A member, or an observer.
+pub enum Participant {
+    /// Signs what is due.
+    Member(Box<Writer>),
+    /// Signs nothing.
+    Observer(Box<Observer>),
+}
+
+/// A session that reads, fetches, and pushes what needs no signature.
+pub struct Observer {
+    session: Session,
+    remote: Option<GitRemote>,
+}
+
+impl Participant {
+    /// Opens a member if the options or the clone name one, else an observer. Fetches.
+    pub fn open(
+        mut session: Session,
+        context: &Context,
+        options: &WriteOptions,
+    ) -> Result<Participant> {
+        let configured = configured_member(&session.repo)?;
+        if options.member.is_some() || configured.is_some() {
+            let writer = Writer::open(session, context, options)?;
+            return Ok(Participant::Member(Box::new(writer)));
+        }
+        if options.key.is_some() || options.agent {
+            session.notes.push(Note::KeyWithoutMember);
+        }
+        let remote = session.exchange_remote(options)?.map(GitRemote::new);
+        let mut observer = Observer { session, remote };
+        observer.refresh()?;
+        Ok(Participant::Observer(Box::new(observer)))
+    }
+
+    /// Returns the session, which holds the loaded ledger.
+    pub fn session(&self) -> &Session {
+        match self {
+            Participant::Member(writer) => writer.session(),
+            Participant::Observer(observer) => &observer.session,
+        }
+    }
+
+    /// Fetches again if the last push may have landed a decision, so that answers show it.
+    pub fn fetch_landings(&mut self) -> Result<()> {
+        match self {
+            Participant::Member(writer) => writer.fetch_landings(),
+            Participant::Observer(_) => Ok(()),
+        }
+    }
+
+    /// Forgets what former remotes showed.
+    pub(crate) fn forget_former_remotes(&mut self) -> Result<()> {
+        match self {
+            Participant::Member(writer) => writer.workspace_mut().session.forget_former_remotes(),
+            Participant::Observer(observer) => observer.session.forget_former_remotes(),
+        }
+    }
+
+    /// Whether there is a remote to exchange entries with.
+    pub fn has_remote(&self) -> bool {
+        match self {
+            Participant::Member(writer) => writer.remote().is_some(),
+            Participant::Observer(observer) => observer.remote.is_some(),
+        }
+    }
+
+    /// The member that signs. `None` for an observer.
+    pub fn member(&self) -> Option<&MemberName> {
+        match self {
+            Participant::Member(writer) => Some(writer.member()),
+            Participant::Observer(_) => None,
+        }
+    }
+
+    /// Ids of the entries that were appended.
+    pub fn appended(&self) -> &[EntryId] {
+        match self {
+            Participant::Member(writer) => writer.appended(),
+            Participant::Observer(_) => &[],
+        }
+    }
+
+    /// Returns why the member's pending votes are not cast yet. Empty for an observer.
+    pub fn waiting(&self) -> &[Waiting] {
+        match self {
+            Participant::Member(writer) => writer.waiting(),
+            Participant::Observer(_) => &[],
+        }
+    }
+
+    /// The value of a ref on the remote. Without a remote, its value here.
+    pub fn current(&self, name: &str) -> Result<Option<Oid>> {
+        match self {
+            Participant::Member(writer) => writer.current(name),
+            Participant::Observer(observer) => match &observer.remote {
+                Some(remote) => Ok(remote.value(name)),
+                None => Ok(observer.session.repo.read(name)?),
+            },
+        }
+    }
+
+    /// Refuses a clone that cannot be checked whole.
+    pub fn check_whole(&self) -> Result<()> {
+        check_whole(&self.session().repo)
+    }
+
+    fn remote(&self) -> Option<&GitRemote> {
+        match self {
+            Participant::Member(writer) => writer.remote(),
+            Participant::Observer(observer) => observer.remote.as_ref(),
+        }
+    }
+
+    /// The name of the remote. Empty without one.
+    pub(crate) fn remote_name(&self) -> &str {
+        self.remote().map_or("", |remote| remote.name())
+    }
+
+    /// The names of the refs that the remote showed last.
+    pub(crate) fn remote_ref_names(&self) -> Vec<String> {
+        let shown = self
+            .remote()
+            .into_iter()
+            .flat_map(|remote| remote.refs().keys());
+        shown.cloned().collect()
+    }
+
+    /// Fetches again.
+    pub(crate) fn fetch_again(&mut self) -> Result<()> {
+        match self {
+            Participant::Member(writer) => writer.refresh(),
+            Participant::Observer(observer) => observer.refresh(),
+        }
+    }
+
+    /// Pushes updates of refs, without another try.
+    pub(crate) fn push_once(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        match self {
+            Participant::Member(writer) => writer.push(updates),
+            Participant::Observer(observer) => match &mut observer.remote {
+                Some(remote) => remote.push_from(&mut observer.session, None, updates),
+                None => Ok(PushOutcome::Done),
+            },
+        }
+    }
+
+    /// Casts the votes that are due, if there is a key for them, and pushes them with these
+    /// updates.
+    pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {
+        match self {
+            Participant::Member(writer) => writer.finish(updates),
+            Participant::Observer(observer) => observer.push_updates(updates),
+        }
+    }
+}
+
+impl Observer {
+    fn refresh(&mut self) -> Result<()> {
+        match &mut self.remote {
+            Some(remote) => remote.fetch_into(&mut self.session),
+            None => Ok(()),
+        }
+    }
+
+    fn push_updates(&mut self, updates: &[RefUpdate]) -> Result<()> {
+        if updates.is_empty() {
+            return Ok(());
+        }
+        let Some(remote) = &mut self.remote else {
+            return Ok(());
+        };
+        let name = remote.name().to_owned();
+        let mut last = PushReply::default();
+        for _ in 0..PUSH_TRIES {
+            match remote.push_from(&mut self.session, None, updates)? {
+                PushOutcome::Done => return Ok(()),
+                PushOutcome::Behind { reasons, lines } => {
+                    last = PushReply::new(reasons, lines);
+                    remote.fetch_into(&mut self.session)?;
+                }
+                outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
+                    return PushReply::require_done(outcome, &name);
+                }
+            }
+        }
+        Err(last.busy(&name))
+    }
+}

@@ -1,0 +1,231 @@
+//! What a [`Writer`](crate::client::Writer) needs from a remote, and the real one that git talks to.
+
+use std::collections::BTreeMap;
+
+use super::workspace::{MemberClone, Workspace};
+use crate::charter::MemberName;
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::id::Oid;
+use crate::store::{Detour, PushOutcome, RefUpdate, push_others, push_own};
+
+/// How often a push is tried again because something moved on the remote.
+pub(crate) const PUSH_TRIES: usize = 8;
+
+/// Another place that holds the ledger. `W` is the workspace that exchanges entries with it.
+pub trait Remote<W: Workspace> {
+    /// Its name, for messages.
+    fn name(&self) -> &str;
+
+    /// Fetches what the workspace lacks, checks it, and adds what is well formed.
+    fn fetch(&mut self, workspace: &mut W) -> Result<()>;
+
+    /// The value of a ref as the remote showed it last. `None` if the ref is absent there.
+    fn value(&self, name: &str) -> Option<Oid>;
+
+    /// Pushes the member's own lane and proposals, and updates of protected refs with them:
+    /// everything or nothing. The lane moves only if its new end builds on the end that the remote
+    /// has. After that, the workspace shows the lane too.
+    fn push(&mut self, workspace: &mut W, updates: &[RefUpdate]) -> Result<PushOutcome>;
+
+    /// Pushes entries of other members that the remote lacks. A failure is only worth a note.
+    fn pass_on(&mut self, workspace: &mut W);
+}
+
+/// A remote that git reaches by name or address.
+pub struct GitRemote {
+    name: String,
+    /// Its refs, as it showed them last.
+    refs: BTreeMap<String, Oid>,
+    /// Whether something was pushed since the last fetch.
+    has_pushed: bool,
+}
+
+impl GitRemote {
+    /// A remote that nobody has asked for its refs yet.
+    pub fn new(name: String) -> Self {
+        Self {
+            name,
+            refs: BTreeMap::new(),
+            has_pushed: false,
+        }
+    }
+
+    /// The refs of the remote, as it showed them last.
+    pub fn refs(&self) -> &BTreeMap<String, Oid> {
+        &self.refs
+    }
+
+    /// Whether the last push may have landed a decision. A gate can move protected refs in the
+    /// push that decides about them, and does not report that.
+    pub(crate) fn may_have_landed(&self, session: &Session) -> bool {
+        self.has_pushed && session.can_land(|name| self.refs.get(name).copied())
+    }
+
+    /// Fetches into a session that has no member.
+    pub(crate) fn fetch_into(&mut self, session: &mut Session) -> Result<()> {
+        self.refs = session.fetch(&self.name)?;
+        self.has_pushed = false;
+        Ok(())
+    }
+
+    /// Pushes updates of refs and the genesis. With a `member`, also pushes its lane and proposals.
+    pub(crate) fn push_from(
+        &mut self,
+        session: &mut Session,
+        member: Option<&MemberName>,
+        updates: &[RefUpdate],
+    ) -> Result<PushOutcome> {
+        let Session { repo, loaded, .. } = session;
+        let before = self.refs.clone();
+        let outcome = push_own(repo, loaded, &self.name, &mut self.refs, member, updates)?;
+        self.has_pushed |= self.refs != before;
+        Ok(outcome)
+    }
+}
+
+impl Remote<MemberClone> for GitRemote {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn fetch(&mut self, workspace: &mut MemberClone) -> Result<()> {
+        self.fetch_into(&mut workspace.session)
+    }
+
+    fn value(&self, name: &str) -> Option<Oid> {
+        self.refs.get(name).copied()
+    }
+
+    fn push(&mut self, workspace: &mut MemberClone, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        let MemberClone {
+            session, author, ..
+        } = workspace;
+        let outcome = self.push_from(session, Some(&author.member), updates)?;
+        if outcome == PushOutcome::Done {
+            author.show(&session.repo, &mut session.loaded)?;
+        }
+        Ok(outcome)
+    }
+
+    fn pass_on(&mut self, workspace: &mut MemberClone) {
+        let member = &workspace.author.member;
+        let Session {
+            repo,
+            loaded,
+            notes,
+            ..
+        } = &mut workspace.session;
+        let remote = self.name.clone();
+        match push_others(repo, loaded, &remote, &mut self.refs, member) {
+            // What moved on the remote meanwhile is passed on next time.
+            Ok(PushOutcome::Done | PushOutcome::Behind { .. }) => {}
+            Ok(PushOutcome::Refused { reasons, .. }) => {
+                notes.push(Note::OthersRefused { remote, reasons });
+            }
+            Ok(PushOutcome::Elsewhere(detour)) => {
+                let why = pushed_elsewhere(&remote, &detour).message;
+                notes.push(Note::NotPassedOn { remote, why });
+            }
+            Err(error) => {
+                let why = error.to_string();
+                notes.push(Note::NotPassedOn { remote, why });
+            }
+        }
+    }
+}
+
+/// The push went to a repository that other members do not read.
+pub(crate) fn pushed_elsewhere(remote: &str, detour: &Detour) -> Error {
+    let Detour {
+        pushed_to,
+        fetched_from,
+    } = detour;
+    let pushed_to = pushed_to.join(", ");
+    let message = format!(
+        "Git pushes to {pushed_to} for {remote}, but fetches from {fetched_from}, which does not \
+         show what was pushed."
+    );
+    Error::new(Code::PushedElsewhere, message).next(NextStep::PushWhereFetched(remote.to_owned()))
+}
+
+/// What a remote said when it did not take a push.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PushReply {
+    reasons: BTreeMap<String, String>,
+    lines: Vec<String>,
+}
+
+impl PushReply {
+    pub fn new(reasons: BTreeMap<String, String>, lines: Vec<String>) -> Self {
+        Self { reasons, lines }
+    }
+
+    /// Succeeds if the remote has everything. Else returns why it has not, as an error.
+    pub fn require_done(outcome: PushOutcome, remote: &str) -> Result<()> {
+        match outcome {
+            PushOutcome::Done => Ok(()),
+            PushOutcome::Behind { reasons, lines } => Err(Self::new(reasons, lines).busy(remote)),
+            PushOutcome::Refused { reasons, lines } => {
+                Err(Self::new(reasons, lines).refused(remote))
+            }
+            PushOutcome::Elsewhere(detour) => Err(pushed_elsewhere(remote, &detour)),
+        }
+    }
+
+    /// The remote could not take a push now, although it was tried several times.
+    pub fn busy(self, remote: &str) -> Error {
+        self.error(Code::Busy, &format!("{remote} could not take the push now"))
+            .next(NextStep::Sync)
+    }
+
+    /// The remote refuses the push for good.
+    pub fn refused(self, remote: &str) -> Error {
+        self.error(Code::Refused, &format!("{remote} refused the push"))
+    }
+
+    /// The remote refuses a decided move. Adds advice unless a gate refused, which gives its own.
+    pub fn landing_refused(self, remote: &str) -> Error {
+        if self.lines.iter().any(|line| line.contains(": refused [")) {
+            return self.refused(remote);
+        }
+        let advice = "the decision stays, and an account that may push there must land it; with a \
+                      landing account, set: git config quorum.landingAccount true";
+        self.refused(remote).next(NextStep::Do(advice.to_owned()))
+    }
+
+    fn error(self, code: Code, what: &str) -> Error {
+        let message = format!("{what}{}", self.explanation());
+        Error::new(code, message)
+            .details(serde_json::json!({"refs": self.reasons, "remote": self.lines}))
+    }
+
+    /// The reasons that the remote gave. A reason that its hooks explain at length is not repeated
+    /// for each ref.
+    fn explanation(&self) -> String {
+        let why: Vec<_> = self
+            .reasons
+            .iter()
+            .filter(|(_, why)| !self.lines_explain(why))
+            .map(|(name, why)| format!("{name}: {why}"))
+            .collect();
+        let mut text = if why.is_empty() {
+            String::new()
+        } else {
+            format!(": {}", why.join("; "))
+        };
+        for line in &self.lines {
+            text.push_str("\n  ");
+            text.push_str(line);
+        }
+        text
+    }
+
+    /// Whether the server's lines already give this short reason in full.
+    fn lines_explain(&self, reason: &str) -> bool {
+        let is_short = reason.starts_with("gate: ") || reason == "pre-receive hook declined";
+        is_short && !self.lines.is_empty()
+    }
+}

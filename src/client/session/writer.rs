@@ -1,0 +1,622 @@
+//! A member's tool: it appends what the member says, casts every vote that is due, and exchanges
+//! entries with a remote.
+//!
+//! This is the one implementation of a member's duties (`ledger-spec/deciding.md`, section 5).
+//! Commands, the public library and the simulator all run it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use super::close_lane::{Closing, closing, not_closed};
+use super::identity::{Identity, not_a_member};
+use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote};
+use super::timers::Timers;
+use super::workspace::{MemberClone, Workspace};
+use crate::charter::Charter;
+use crate::client::clock::Clock;
+use crate::client::context::{Context, WriteOptions};
+use crate::client::error::{Error, Result};
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::consensus::{
+    Admission, Discount, Draft, DueVote, Slot, State, Tally, Timer, TimerEvent, Waiting, own_tips,
+    parents_for,
+};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Prevote, Round, Statement, limits};
+use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, lane_end};
+use crate::wording::{discount_detail, discount_reason};
+
+/// For how many units of patience a renewal or batch that waits for checks holds its slot.
+const HOLD_PATIENCES: usize = 10;
+
+/// A member that signs: a workspace, a remote to exchange entries with, and timers.
+pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
+    workspace: W,
+    remote: Option<R>,
+    /// Whether votes may be cast: they reach the home remote in this run, or the repository is its
+    /// own home.
+    reaches_home: bool,
+    /// Whether the key has signed votes that this run neither knows nor may publish.
+    is_withheld: bool,
+    clock: Arc<dyn Clock>,
+    timers: Timers,
+    waiting: Vec<Waiting>,
+    appended: Vec<EntryId>,
+    /// The judgements of this run, with the entries that make them.
+    judged: Vec<(EntryId, Statement)>,
+}
+
+impl Writer {
+    /// Opens the ledger of a session for a member: locks its sign state, fetches, and makes sure
+    /// that everything that its key has signed is here.
+    pub fn open(session: Session, context: &Context, options: &WriteOptions) -> Result<Writer> {
+        let identity = Identity::resolve(&session.repo, options)?;
+        let (mut workspace, timers) = MemberClone::open(session, context, &identity)?;
+        let remote = workspace.session.exchange_remote(options)?;
+        let reaches_home = workspace.session.reaches_home(remote.as_deref())?;
+        let remote = remote.map(GitRemote::new);
+        let clock = context.clock.clone();
+        let mut writer = Writer::new(workspace, (remote, reaches_home), clock, timers);
+        writer.refresh()?;
+        Ok(writer)
+    }
+
+    /// Returns the session, which holds the loaded ledger.
+    pub fn session(&self) -> &Session {
+        &self.workspace.session
+    }
+
+    /// Fetches again if the last push may have landed a decision, so that answers show it.
+    pub fn fetch_landings(&mut self) -> Result<()> {
+        let remote = self.remote.as_ref();
+        if remote.is_some_and(|remote| remote.may_have_landed(self.session())) {
+            self.fetch()?;
+        }
+        Ok(())
+    }
+
+    /// The value of a ref on the remote. Without a remote, its value here.
+    pub fn current(&self, name: &str) -> Result<Option<Oid>> {
+        match &self.remote {
+            Some(remote) => Ok(remote.value(name)),
+            None => Ok(self.session().repo.read(name)?),
+        }
+    }
+
+    /// The value that a new proposal can expect of a ref. Without network, the value that the
+    /// remote showed last.
+    pub fn expected(&self, name: &str) -> Result<Option<Oid>> {
+        match &self.remote {
+            Some(remote) => Ok(remote.value(name)),
+            None => self.session().ref_value(name),
+        }
+    }
+}
+
+impl<W: Workspace, R: Remote<W>> Writer<W, R> {
+    /// A writer over any workspace and remote. `None` as remote means no network.
+    ///
+    /// `reaches_home` says whether the remote is the member's home remote, or the workspace is its
+    /// own home. Else the writer casts no votes.
+    pub fn new(
+        workspace: W,
+        (remote, reaches_home): (Option<R>, bool),
+        clock: Arc<dyn Clock>,
+        timers: Timers,
+    ) -> Self {
+        Self {
+            workspace,
+            remote,
+            reaches_home,
+            is_withheld: false,
+            clock,
+            timers,
+            waiting: Vec::new(),
+            appended: Vec::new(),
+            judged: Vec::new(),
+        }
+    }
+
+    /// Returns the workspace.
+    pub fn workspace(&self) -> &W {
+        &self.workspace
+    }
+
+    /// Returns the workspace, so that the caller can change it between two steps.
+    pub fn workspace_mut(&mut self) -> &mut W {
+        &mut self.workspace
+    }
+
+    /// Gives the workspace and the timers back.
+    pub fn into_parts(self) -> (W, Timers) {
+        (self.workspace, self.timers)
+    }
+
+    /// Returns the member that writes.
+    pub fn member(&self) -> &crate::charter::MemberName {
+        self.workspace.member()
+    }
+
+    /// The remote that entries are exchanged with. `None` without network.
+    pub fn remote(&self) -> Option<&R> {
+        self.remote.as_ref()
+    }
+
+    /// What votes wait for, as of the last call that looked for due votes.
+    pub fn waiting(&self) -> &[Waiting] {
+        &self.waiting
+    }
+
+    /// Ids of the entries that this writer has appended, in order.
+    pub fn appended(&self) -> &[EntryId] {
+        &self.appended
+    }
+
+    fn remote_name(&self) -> &str {
+        self.remote.as_ref().map_or("", |remote| remote.name())
+    }
+
+    /// Fetches, and brings the member's lane up to everything that its key has signed.
+    ///
+    /// Votes that the home remote lacks are pushed at once. So nothing new is built on an entry
+    /// that may have to be buried: dropped, because another machine of the member voted first.
+    pub fn refresh(&mut self) -> Result<()> {
+        let mut last = PushReply::default();
+        for _ in 0..PUSH_TRIES {
+            // Another machine may have voted meanwhile. Then these entries are not added again.
+            self.workspace.drop_unshown()?;
+            self.fetch()?;
+            // A fetch may bring another charter into force, and so may an own vote that was
+            // restored.
+            self.stop_if_removed()?;
+            self.catch_up()?;
+            self.stop_if_removed()?;
+            if !self.workspace.has_unshown() {
+                return Ok(());
+            }
+            match self.push(&[])? {
+                PushOutcome::Done => return Ok(()),
+                PushOutcome::Behind { reasons, lines } => last = PushReply::new(reasons, lines),
+                outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
+                    return PushReply::require_done(outcome, self.remote_name());
+                }
+            }
+        }
+        Err(last.busy(self.remote_name()))
+    }
+
+    /// The home of the member's lane, as this run reaches it.
+    fn home(&self) -> Home {
+        match &self.remote {
+            _ if !self.reaches_home => Home::OutOfReach,
+            None => Home::Here,
+            Some(remote) => {
+                let tally = self.workspace.tally();
+                Home::Remote(lane_end(tally, self.member(), |name| remote.value(name)))
+            }
+        }
+    }
+
+    /// Fails if the charter in force does not list the member. Before that, pushes its lane if
+    /// others still accept the lane.
+    fn stop_if_removed(&mut self) -> Result<()> {
+        let (_, charter) = self.charter_in_force()?;
+        let member = self.workspace.member();
+        if charter.member(member).is_some() {
+            return Ok(());
+        }
+        let error = not_a_member(charter, member, self.workspace.member_file());
+        self.push_last_entries()?;
+        Err(error)
+    }
+
+    /// Pushes what the member signed while it was a member, as far as others still accept it. The
+    /// charter that removes it may rest on a vote of its own that nobody else has yet.
+    fn push_last_entries(&mut self) -> Result<()> {
+        self.workspace.catch_up(self.home())?;
+        if !self.is_admitted() {
+            return Ok(());
+        }
+        let outcome = self.push(&[])?;
+        PushReply::require_done(outcome, self.remote_name())
+    }
+
+    /// Whether others still accept the whole lane of the member, which may have been removed.
+    fn is_admitted(&self) -> bool {
+        let tally = self.workspace.tally();
+        let admission = Admission::of(tally);
+        let tips = own_tips(tally, self.member());
+        tips.iter().all(|tip| admission.admits(*tip))
+    }
+
+    /// Casts every vote that is due, as long as one is, and pushes everything with these updates.
+    /// Fetches and tries again when something moved on the remote.
+    pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {
+        let mut last = PushReply::default();
+        for _ in 0..PUSH_TRIES {
+            self.cast_due_votes()?;
+            match self.push(updates)? {
+                PushOutcome::Done => {
+                    self.pass_on();
+                    return Ok(());
+                }
+                PushOutcome::Behind { reasons, lines } => {
+                    last = PushReply::new(reasons, lines);
+                    self.refresh()?;
+                }
+                outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
+                    return PushReply::require_done(outcome, self.remote_name());
+                }
+            }
+        }
+        Err(last.busy(self.remote_name()))
+    }
+
+    /// Fetches from the remote, if there is one.
+    pub fn fetch(&mut self) -> Result<()> {
+        match &mut self.remote {
+            Some(remote) => remote.fetch(&mut self.workspace),
+            None => Ok(()),
+        }
+    }
+
+    /// Brings the member's lane up to everything that its key has signed on this machine.
+    fn catch_up(&mut self) -> Result<()> {
+        let lacking = self.workspace.catch_up(self.home())?;
+        if lacking == Lacking::Restored {
+            self.workspace.note(Note::Restored);
+        }
+        self.is_withheld = lacking == Lacking::Withheld;
+        let remote = self.remote.as_ref();
+        self.workspace
+            .repair_refs(&|name| remote.is_some_and(|remote| remote.value(name).is_some()))?;
+        let Lacking::Buried(judgements) = lacking else {
+            return Ok(());
+        };
+        let dag = self.workspace.tally().dag();
+        self.appended.retain(|entry| dag.find(*entry).is_some());
+        // A judgement of this run is the member's last word, whatever another machine said
+        // meanwhile. An older one is not: `judgements` leaves it out if there is a newer one.
+        let judged = std::mem::take(&mut self.judged);
+        let (kept, buried): (Vec<_>, Vec<_>) = judged
+            .into_iter()
+            .partition(|(entry, _)| dag.find(*entry).is_some());
+        self.judged = kept;
+        let new: Vec<_> = buried.into_iter().map(|(_, judgement)| judgement).collect();
+        let mut again = judgements;
+        again.retain(|judgement| !new.contains(judgement));
+        again.extend(new);
+        if again.is_empty() {
+            return Ok(());
+        }
+        self.repeat(again)
+    }
+
+    /// Makes judgements of buried entries again, in one entry, so that a crash loses none of them.
+    fn repeat(&mut self, judgements: Vec<Statement>) -> Result<()> {
+        let tally = self.workspace.tally();
+        let parents = parents_for(tally, self.member());
+        let mut draft = Draft::new(tally, self.member(), tally.charter_in_force(), &parents);
+        let count = judgements.len();
+        // The charter may have changed since. A judgement that would not count now is dropped.
+        let mut repeated = Vec::new();
+        for judgement in judgements {
+            let mut next = draft.clone();
+            if next.add(judgement.clone()).is_ok() {
+                draft = next;
+                repeated.push(judgement);
+            }
+        }
+        let note = Note::Buried {
+            repeated: repeated.len(),
+            dropped: count - repeated.len(),
+        };
+        self.workspace.note(note);
+        if !repeated.is_empty() {
+            self.append(repeated, None)?;
+        }
+        Ok(())
+    }
+
+    /// Appends entries as long as one is due.
+    pub fn cast_due_votes(&mut self) -> Result<()> {
+        while self.append(Vec::new(), None)?.is_some() {}
+        Ok(())
+    }
+
+    /// Pushes the member's lane, with these updates of protected refs.
+    pub fn push(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
+        match &mut self.remote {
+            Some(remote) => remote.push(&mut self.workspace, updates),
+            None => Ok(PushOutcome::Done),
+        }
+    }
+
+    /// Pushes entries of other members that the remote lacks.
+    pub fn pass_on(&mut self) {
+        if let Some(remote) = &mut self.remote {
+            remote.pass_on(&mut self.workspace);
+        }
+    }
+
+    /// Appends one entry with these statements and the votes that they make due. Without
+    /// statements, only what is due. Returns `None` if there is nothing to append.
+    ///
+    /// `keep` is the commit of a proposal among the statements, which gets a ref of its own.
+    pub fn append(
+        &mut self,
+        statements: Vec<Statement>,
+        keep: Option<Oid>,
+    ) -> Result<Option<EntryId>> {
+        if self.is_withheld {
+            return if statements.is_empty() {
+                Ok(None)
+            } else {
+                Err(votes_withheld())
+            };
+        }
+        let needs_id = statements.iter().any(Statement::has_entry_id);
+        if needs_id && self.workspace.has_unshown() {
+            // A proposal or question has the id of its entry. So the entry must not build on votes
+            // that may have to be buried.
+            self.finish(&[])?;
+        }
+        if !self.close_old_lane()? {
+            return if statements.is_empty() {
+                Ok(None)
+            } else {
+                Err(not_closed())
+            };
+        }
+        let tally = self.workspace.tally();
+        let charter = tally.charter_in_force();
+        let parents = parents_for(tally, self.member());
+        let mut draft = Draft::new(tally, self.member(), charter, &parents);
+        for statement in statements {
+            draft.add(statement).map_err(|why| would_not_count(&why))?;
+        }
+        // A proposal has no id before its entry is signed, so votes on it go into the next entry.
+        let must_relay = if needs_id {
+            false
+        } else {
+            self.add_due_votes(&mut draft, charter)?
+        };
+        let joins_a_fork = own_tips(self.workspace.tally(), self.member()).len() > 1;
+        if draft.statements().is_empty() && !joins_a_fork && !must_relay {
+            return Ok(None);
+        }
+        let statements = draft.statements().to_vec();
+        let has_votes = statements
+            .iter()
+            .any(|statement| statement.vote().is_some());
+        let judgements: Vec<_> = statements
+            .iter()
+            .filter(|statement| statement.vote().is_none() && !statement.has_entry_id())
+            .cloned()
+            .collect();
+        let is_own_home = self.home() == Home::Here;
+        let id = self.workspace.append(NewEntry {
+            charter,
+            parents: &parents,
+            is_shown: is_own_home || !(has_votes || self.workspace.has_unshown()),
+            statements,
+            time: self.clock.entry_time(),
+            keep,
+        })?;
+        self.appended.push(id);
+        let judged = judgements.into_iter().map(|judgement| (id, judgement));
+        self.judged.extend(judged);
+        Ok(Some(id))
+    }
+
+    /// Closes `lane/` on the home remote, if an upgrade asks for it. Returns whether the member may
+    /// sign under the charter in force.
+    fn close_old_lane(&mut self) -> Result<bool> {
+        let mut last = PushReply::default();
+        for _ in 0..PUSH_TRIES {
+            match closing(self.workspace.tally(), self.member(), self.home()) {
+                Closing::Done => return Ok(true),
+                Closing::Push => {}
+                Closing::Sign { .. } if !self.reaches_home => {
+                    self.workspace.note(Note::VotesWait);
+                    return Ok(false);
+                }
+                Closing::Sign { charter, parents } => {
+                    let id = self.workspace.append(NewEntry {
+                        charter,
+                        parents: &parents,
+                        is_shown: !self.workspace.has_unshown(),
+                        statements: Vec::new(),
+                        time: self.clock.entry_time(),
+                        keep: None,
+                    })?;
+                    self.appended.push(id);
+                }
+            }
+            match self.push(&[])? {
+                PushOutcome::Behind { reasons, lines } => {
+                    last = PushReply::new(reasons, lines);
+                    self.refresh()?;
+                }
+                outcome => {
+                    PushReply::require_done(outcome, self.remote_name())?;
+                    return Ok(true);
+                }
+            }
+        }
+        Err(last.busy(self.remote_name()))
+    }
+
+    /// Fails if a statement by the member would not count now. Signs nothing.
+    pub fn check_counts(&self, statement: Statement) -> Result<()> {
+        let tally = self.workspace.tally();
+        let parents = parents_for(tally, self.member());
+        let mut draft = Draft::new(tally, self.member(), tally.charter_in_force(), &parents);
+        draft.add(statement).map_err(|why| would_not_count(&why))
+    }
+
+    /// Returns the renewals and batches in open slots that are not known to match their objects, and
+    /// those of them for which prevotes of others are no substitute.
+    ///
+    /// Merges take time. So a proposal that can get no vote in `tally` is in both sets, unexamined.
+    fn doubted(&self, tally: &Tally) -> (BTreeSet<EntryId>, BTreeSet<EntryId>) {
+        let (mut unsound, mut mismatched) = (BTreeSet::new(), BTreeSet::new());
+        for id in self.workspace.tally().unreviewed() {
+            if tally.state(id) != Some(State::Approved) || self.workspace.is_mismatched(id) {
+                mismatched.insert(id);
+                unsound.insert(id);
+            } else if !self.workspace.is_sound(id) {
+                unsound.insert(id);
+            }
+        }
+        (unsound, mismatched)
+    }
+
+    /// Whether the member would vote for one of the proposals in a slot.
+    pub fn is_under_vote(&self, slot: &Slot) -> bool {
+        let tally = self.workspace.tally();
+        let (unsound, mismatched) = self.doubted(tally);
+        let accepted = tally.under_vote(slot, self.member(), &unsound);
+        accepted
+            .iter()
+            .any(|id| !tally.is_refuted(*id, &mismatched))
+    }
+
+    /// Returns whether the member leaves a slot to a renewal or batch that only waits for checks. Starts
+    /// the timer that ends the wait. Each further renewal or batch gets a timer of its own.
+    pub fn yield_to_checks(&mut self, slot: &Slot) -> Result<bool> {
+        if !self.charter_in_force()?.1.version().checks_batches {
+            return Ok(false);
+        }
+        let tally = self.workspace.tally();
+        let mut carried = tally.carried_into(slot);
+        carried.retain(|id| self.workspace.is_sound(*id));
+        if !carried.iter().any(|id| tally.awaits_checks(*id)) {
+            return Ok(false);
+        }
+        let count = u32::try_from(carried.len()).unwrap_or(u32::MAX);
+        Ok(!self.wait_in_queue(slot, Round::new(count), HOLD_PATIENCES)?)
+    }
+
+    /// Whether it is the member's turn to make a batch in a slot. Each member before it gets one
+    /// unit of patience.
+    pub fn is_turn_for_batch(&mut self, slot: &Slot) -> Result<bool> {
+        let Some(before) = self.workspace.tally().turn_for_batch(slot, self.member()) else {
+            return Ok(false);
+        };
+        self.wait_in_queue(slot, Round::FIRST, before)
+    }
+
+    /// Whether every voting member has had its turn to make a batch in a slot. Then nobody waits for
+    /// one any longer: each member makes one batch at most, and a part of it may be withdrawn.
+    pub fn is_batch_overdue(&mut self, slot: &Slot) -> Result<bool> {
+        let (_, charter) = self.charter_in_force()?;
+        let voters = charter.threshold().n;
+        self.wait_in_queue(slot, Round::FIRST, voters)
+    }
+
+    fn charter_in_force(&self) -> Result<(EntryId, &Charter)> {
+        let tally = self.workspace.tally();
+        let id = tally.charter_in_force();
+        let Some(node) = tally.dag().charter(id) else {
+            return Err(Error::internal("The charter in force is not known."));
+        };
+        Ok((id, &node.charter))
+    }
+
+    /// Starts a timer of the queue if it is not running. Returns whether the timer has run for
+    /// `patiences` units of patience.
+    fn wait_in_queue(&mut self, slot: &Slot, round: Round, patiences: usize) -> Result<bool> {
+        let now = self.clock.now();
+        let timer = Timer {
+            charter: self.charter_in_force()?.0,
+            slot: slot.clone(),
+            round,
+            event: TimerEvent::Queued,
+        };
+        self.timers.start(std::slice::from_ref(&timer), now);
+        let patience = self.timers.patience(self.charter_in_force()?.1, now);
+        let waited = patience.elapsed.get(&timer).copied().unwrap_or_default();
+        self.workspace.save_timers(&self.timers)?;
+        let patiences = u32::try_from(patiences).unwrap_or(u32::MAX);
+        Ok(waited >= patience.unit.saturating_mul(patiences))
+    }
+
+    /// Adds every vote that is due to the draft, one after the other. Returns whether the entry is
+    /// due even without a vote, because it relays entries that others lack (rule 5e).
+    fn add_due_votes(&mut self, draft: &mut Draft, charter: EntryId) -> Result<bool> {
+        let now = self.clock.now();
+        self.timers.not_after(now);
+        let (unsound, mismatched) = self.doubted(draft.tally());
+        draft.distrust(unsound);
+        draft.refute(mismatched);
+        let must_relay = loop {
+            let Some(node) = draft.tally().dag().charter(charter) else {
+                return Err(Error::internal("The charter in force is not known."));
+            };
+            let due = draft.due(&self.timers.patience(&node.charter, now));
+            if !due.start.is_empty() {
+                self.timers.start(&due.start, now);
+                continue;
+            }
+            if due.vote.is_some() && !self.reaches_home {
+                self.workspace.note(Note::VotesWait);
+            }
+            // What has no room in this entry goes into the next one.
+            let has_room = draft.statements().len() < limits::STATEMENTS;
+            let vote = match due.vote {
+                Some(vote) if has_room && self.reaches_home => vote,
+                _ => {
+                    self.waiting = due.waiting;
+                    break due.relay;
+                }
+            };
+            let statement = match vote {
+                DueVote::Prevote(proposal, round) => {
+                    Statement::Prevote(Prevote { proposal, round })
+                }
+                DueVote::Precommit(proposal, round) => {
+                    self.workspace.precommit(draft, charter, proposal, round)?
+                }
+            };
+            draft.add(statement).map_err(|why| {
+                let message = format!(
+                    "A vote that is due would not count ({}). Nothing was signed.",
+                    why.reason()
+                );
+                Error::internal(message)
+            })?;
+        };
+        self.timers.keep_open(draft.tally(), charter);
+        self.workspace.save_timers(&self.timers)?;
+        Ok(must_relay)
+    }
+}
+
+/// Returns the error for a key that has signed votes that this run does not know.
+fn votes_withheld() -> Error {
+    let message = "The key has signed votes that this clone does not know. Only a command that \
+                   reaches the home remote can find out what became of them, so nothing was signed.";
+    Error::new(Code::SignStateAhead, message).next(NextStep::Sync)
+}
+
+fn would_not_count(why: &Discount) -> Error {
+    if let Discount::NoAnswerCited(name) = why {
+        let message = format!(
+            "Requirement {name} asks that this change cites a decided answer, and it cites none. \
+             Propose it with --because QUESTION."
+        );
+        return Error::new(Code::WouldNotCount, message).next(NextStep::ListQuestions);
+    }
+    let mut detail = discount_detail(why);
+    if !detail.is_empty() {
+        detail = format!(" ({detail})");
+    }
+    let message = format!(
+        "This would not count: {}{detail}.",
+        discount_reason(why.reason())
+    );
+    Error::new(Code::WouldNotCount, message)
+}

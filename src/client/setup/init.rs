@@ -1,0 +1,278 @@
+//! Founding a ledger with its first charter.
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::settings::{Membership, remember, remember_remote};
+use crate::charter::{Charter, MemberName, PublicKey, RefPattern};
+use crate::client::answer::Answer;
+use crate::client::charter::flow::refuse_dead_steps;
+use crate::client::charter::warnings::all_charter_warnings;
+use crate::client::error::{Error, Result};
+use crate::client::session::choose_remote;
+use crate::client::session::identity::{agent_signer, check_key_file};
+use crate::client::session::missing_refs::missing_refs;
+use crate::client::session::remote::PushReply;
+use crate::client::{CharterWarning, Code, Context, NextStep, Note};
+use crate::id::{EntryId, LedgerNonce, Oid};
+use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
+use crate::repo::{Expect, RefEdit, Repo};
+use crate::signer::Signer;
+use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
+
+/// A request to create a ledger.
+#[derive(Debug, Clone)]
+pub struct Init {
+    /// The first charter. The ledger gets its format version: see [`Charter::upgraded`].
+    pub charter: Charter,
+    /// The member that founds the ledger.
+    pub founder: MemberName,
+    /// The founder's key file: the private key, or the public key if an ssh-agent signs. Absolute.
+    pub key: PathBuf,
+    /// Whether the ssh-agent signs.
+    pub agent: bool,
+    /// The remote to push the genesis entry to. `None` means the usual remote.
+    pub remote: Option<String>,
+    /// Whether to push nothing.
+    pub local: bool,
+    /// Random bytes from [`new_nonce`](crate::signer::new_nonce). They are part of the ledger id,
+    /// so use new ones for each ledger.
+    pub nonce: LedgerNonce,
+}
+
+/// What was founded.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Founded {
+    /// The id of the ledger.
+    pub ledger: EntryId,
+    /// Whether an earlier run had founded the ledger.
+    pub existing: bool,
+    /// How many members vote.
+    pub n: usize,
+    /// How many of them may be faulty.
+    pub f: usize,
+    /// How many make a quorum.
+    pub q: usize,
+    /// What is protected.
+    pub protect: Vec<RefPattern>,
+    /// The founder's public key.
+    pub key: PublicKey,
+    /// The remote that has the genesis entry. `None` if nothing was pushed.
+    pub pushed_to: Option<String>,
+    /// What everyone should know about the members and rules.
+    pub warnings: Vec<CharterWarning>,
+}
+
+/// Founds a ledger, pins it, remembers the founder and its key, and pushes. Continues a run that
+/// was interrupted: it signs no second genesis.
+pub fn init(repo: &Repo, context: &Context, request: &Init) -> Result<Answer<Founded>> {
+    let membership = Membership {
+        member: &request.founder,
+        key: Some(&request.key),
+        agent: request.agent,
+    };
+    init_as(repo, context, request, Some(membership))
+}
+
+/// The same as [`init`]. Without a membership, the working tree gets no member.
+pub(crate) fn init_as(
+    repo: &Repo,
+    context: &Context,
+    request: &Init,
+    membership: Option<Membership<'_>>,
+) -> Result<Answer<Founded>> {
+    // Asked first, so that nothing is founded that cannot be published.
+    let remote = if request.local {
+        None
+    } else {
+        choose_remote(repo, request.remote.as_deref())?
+    };
+    let founder = Founder::open(context, request)?;
+    let here = find_ledgers(repo)?;
+    let ledger = match here.as_slice() {
+        [] => {
+            if let Some(remote) = &remote {
+                refuse_second_ledger(repo, remote)?;
+            }
+            founder.found(repo, context, request)?
+        }
+        [one] if matches_request(repo, *one, request)? => *one,
+        [ledger, ..] => {
+            let message = format!(
+                "This repository has another ledger already: {ledger}. If it was a mistake, \
+                 docs/start-over.md says how to correct or remove it."
+            );
+            return Err(Error::new(Code::LedgerExists, message).next(NextStep::Join));
+        }
+    };
+    remember(repo, ledger, membership)?;
+    if let Some(remote) = &remote
+        && let Err(mut error) = publish(repo, ledger, remote)
+    {
+        error.message = format!(
+            "Ledger {ledger} is founded here but was not pushed. {}",
+            error.message
+        );
+        return Err(error);
+    }
+    remember_remote(repo, request.remote.as_deref())?;
+    let view = founded(request, &founder, ledger, !here.is_empty(), remote);
+    let mut notes: Vec<_> = view.warnings.iter().cloned().map(Note::Charter).collect();
+    notes.extend(missing_refs(repo, &view.protect)?);
+    notes.push(Note::NeedsGate);
+    Ok(Answer::yes(view)
+        .next(NextStep::TellMembers(ledger))
+        .notes(notes))
+}
+
+/// Builds the view of a new ledger.
+pub(crate) fn founded(
+    request: &Init,
+    founder: &Founder<'_>,
+    ledger: EntryId,
+    existing: bool,
+    pushed_to: Option<String>,
+) -> Founded {
+    let threshold = request.charter.threshold();
+    Founded {
+        ledger,
+        existing,
+        n: threshold.n,
+        f: threshold.f,
+        q: threshold.q,
+        protect: request.charter.protected().to_vec(),
+        key: founder.key,
+        pushed_to,
+        warnings: all_charter_warnings(&request.charter),
+    }
+}
+
+/// The member that founds a ledger, with its key and signer.
+pub(crate) struct Founder<'a> {
+    name: &'a MemberName,
+    key: PublicKey,
+    signer: Signer,
+}
+
+impl<'a> Founder<'a> {
+    pub(crate) fn open(context: &Context, request: &'a Init) -> Result<Self> {
+        let name = &request.founder;
+        let Some(member) = request.charter.member(name) else {
+            let message =
+                format!("{name} founds the ledger, but its charter does not list {name}.");
+            return Err(Error::new(Code::NotAMember, message).next(NextStep::AddMember));
+        };
+        let signer = if request.agent {
+            check_key_file(&request.key, member.key, name)?;
+            agent_signer(member.key, context)?
+        } else {
+            Signer::from_file(&request.key, &context.passphrase)?
+        };
+        if signer.public() != *member.key.bytes() {
+            let message = format!(
+                "{} is not the key that the charter lists for {name}.",
+                request.key.display()
+            );
+            return Err(Error::new(Code::WrongKey, message));
+        }
+        Ok(Self {
+            name,
+            key: member.key,
+            signer,
+        })
+    }
+
+    /// Signs the genesis entry and writes it to its ref.
+    fn found(&self, repo: &Repo, context: &Context, request: &Init) -> Result<EntryId> {
+        let (ledger, genesis) = self.sign_genesis(repo, context, request, None)?;
+        repo.transaction(&[RefEdit {
+            name: LedgerRefs::of(ledger).genesis(),
+            old: Expect::Absent,
+            new: Some(genesis),
+        }])?;
+        Ok(ledger)
+    }
+
+    /// Signs the genesis entry and stores it. No ref leads to it yet.
+    pub(crate) fn sign_genesis(
+        &self,
+        repo: &Repo,
+        context: &Context,
+        request: &Init,
+        succeeds: Option<Succession>,
+    ) -> Result<(EntryId, Oid)> {
+        refuse_dead_steps(&request.charter)?;
+        let payload = GenesisPayload {
+            succeeds,
+            charter: request.charter.clone(),
+            member: self.name.clone(),
+            nonce: request.nonce,
+            v: request.charter.version().number,
+        };
+        let time = context.clock.entry_time();
+        let unsigned = encode_genesis(&payload, repo.object_format(), time).map_err(bad_charter)?;
+        let signature = self.signer.sign_entry(&unsigned.signed_bytes)?;
+        let raw = unsigned
+            .with_signature(&self.key, &signature)
+            .map_err(bad_charter)?;
+        // Everything that is written must be readable. A charter over the limits of an entry fails
+        // here.
+        parse(&raw).map_err(bad_charter)?;
+        Ok((unsigned.id, repo.objects()?.write_commit(&raw)?))
+    }
+}
+
+fn bad_charter(reject: Reject) -> Error {
+    Error::new(Code::BadCharter, reject.to_string())
+}
+
+/// Whether the ledger here has the founder and the charter of this request. An older program may
+/// have founded it in an older format version.
+fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
+    let loaded = load(repo, ledger, Trust::Cache)?;
+    let dag = loaded.tally.dag();
+    let genesis = dag.find(ledger);
+    let same_founder = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
+    let same_charter = dag.charter(ledger).is_some_and(|node| {
+        node.charter == request.charter || node.charter.upgraded() == request.charter
+    });
+    Ok(same_founder && same_charter)
+}
+
+/// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.
+/// An unreachable remote is not an error here, because the ledger can be pushed later.
+pub(crate) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
+    let Ok(refs) = repo.ls_remote(remote, &["refs/quorum/*"]) else {
+        return Ok(());
+    };
+    match refs.keys().find(|name| is_genesis_name(name)) {
+        Some(other) => Err(ledger_exists_error(remote, other).next(NextStep::Join)),
+        None => Ok(()),
+    }
+}
+
+fn ledger_exists_error(remote: &str, genesis: &str) -> Error {
+    let message = format!(
+        "{remote} has a ledger already ({genesis}). If that one was a mistake, docs/start-over.md \
+         says how to remove it."
+    );
+    Error::new(Code::LedgerExists, message)
+}
+
+/// Pushes the genesis entry.
+fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
+    let mut loaded = load(repo, ledger, Trust::Cache)?;
+    let mut remote_refs = repo.ls_remote(remote, &["refs/quorum/*"])?;
+    let genesis = LedgerRefs::of(ledger).genesis();
+    for name in remote_refs.keys() {
+        if is_genesis_name(name) && *name != genesis {
+            return Err(
+                ledger_exists_error(remote, name).next(NextStep::GiveUpOwnLedger { genesis })
+            );
+        }
+    }
+    let outcome = push_own(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;
+    PushReply::require_done(outcome, remote)
+}

@@ -1,0 +1,208 @@
+//! Taking part in a ledger from a clone, or following it as an observer.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::settings::{Membership, remember, remember_remote};
+use crate::charter::MemberName;
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::session::identity::Identity;
+use crate::client::session::{Session, choose_remote, find_id, pinned_ledger};
+use crate::client::{Code, Context, NextStep, Note, WriteOptions};
+use crate::id::EntryId;
+use crate::repo::Repo;
+use crate::signer::state::has_signed;
+use crate::store::{LoadError, fetch_genesis, find_ledgers};
+
+/// What to join, and as whom.
+#[derive(Debug, Clone, Default)]
+pub struct Join {
+    /// The ledger id, or its first digits. `None` means the pinned ledger, or the only one found.
+    pub genesis: Option<String>,
+    /// The member with its key, and the remote. A path in it is absolute. Without a member, the
+    /// clone keeps the member that it has.
+    pub options: WriteOptions,
+}
+
+/// How the ledger id was chosen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Pinned {
+    /// The caller gave the full id.
+    Given,
+    /// The caller gave the first digits. Somebody else may have chosen the others.
+    Shortened,
+    /// The clone had pinned the ledger before.
+    Already,
+    /// The only ledger found was taken. Nobody vouched for it.
+    FirstUse,
+}
+
+/// What was joined.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Joined {
+    /// The ledger.
+    pub ledger: EntryId,
+    /// How the ledger id was chosen.
+    pub pinned: Pinned,
+    /// The member that writes in this clone. `None` for an observer.
+    pub member: Option<MemberName>,
+    /// How many members vote.
+    pub n: usize,
+    /// How many of them may be faulty.
+    pub f: usize,
+    /// How many make a quorum.
+    pub q: usize,
+}
+
+/// Pins a ledger in a clone, and remembers the member, its key, and the remote if one was named. A
+/// pin that was made for a run that fails is removed again.
+pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joined>> {
+    let remote = if request.options.local {
+        None
+    } else {
+        choose_remote(repo, request.options.remote.as_deref())?
+    };
+    let choice = Choice::make(repo, request.genesis.as_deref(), remote.as_deref())?;
+    let before = pinned_ledger(&repo.with_lasting_settings())?;
+    remember(repo, choice.ledger, None)?;
+    let joined = fetch_and_join(repo, context, request, choice, remote.as_deref());
+    match &joined {
+        Ok(_) => remember_remote(repo, request.options.remote.as_deref())?,
+        Err(_) if before.is_none() => repo.unset_config("quorum.ledger")?,
+        Err(_) => {}
+    }
+    joined
+}
+
+/// The ledger to pin, and how it was chosen.
+#[derive(Clone, Copy)]
+struct Choice {
+    ledger: EntryId,
+    pinned: Pinned,
+}
+
+impl Choice {
+    /// Fetches the genesis entries of the remote, and chooses one ledger.
+    fn make(repo: &Repo, asked: Option<&str>, remote: Option<&str>) -> Result<Choice> {
+        let here = match remote {
+            Some(remote) => fetch_genesis(repo, remote)?,
+            None => find_ledgers(repo)?,
+        };
+        let pin = pinned_ledger(repo)?;
+        let typed = match (asked, pin) {
+            (Some(typed), _) => typed.to_owned(),
+            (None, Some(pin)) => pin.to_string(),
+            (None, None) => return Choice::only(here, remote),
+        };
+        let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
+            if error.code == Code::NotFound {
+                error.next(NextStep::AskFounder)
+            } else {
+                error
+            }
+        })?;
+        if let Some(pin) = pin
+            && pin != ledger
+        {
+            let message = format!("This clone is pinned to ledger {pin}.");
+            return Err(Error::new(Code::OtherLedger, message).next(NextStep::Unpin));
+        }
+        let pinned = match asked {
+            None => Pinned::Already,
+            Some(typed) if typed == ledger.to_string() => Pinned::Given,
+            Some(_) => Pinned::Shortened,
+        };
+        Ok(Choice { ledger, pinned })
+    }
+
+    fn only(here: Vec<EntryId>, remote: Option<&str>) -> Result<Choice> {
+        match here.as_slice() {
+            [one] => Ok(Choice {
+                ledger: *one,
+                pinned: Pinned::FirstUse,
+            }),
+            [] => Err(no_ledger(remote)),
+            _ => Err(LoadError::Several(here).into()),
+        }
+    }
+
+    fn note(self) -> Option<Note> {
+        match self.pinned {
+            Pinned::FirstUse => Some(Note::PinnedOnFirstUse(self.ledger)),
+            Pinned::Shortened => Some(Note::PinnedByPrefix(self.ledger)),
+            Pinned::Given | Pinned::Already => None,
+        }
+    }
+}
+
+/// There is nothing to join, neither here nor on the remote.
+fn no_ledger(remote: Option<&str>) -> Error {
+    let message = match remote {
+        Some(remote) => format!("Neither {remote} nor this repository has a ledger."),
+        None => "This repository has no ledger, and no remote was asked for one.".to_owned(),
+    };
+    Error::new(Code::NoLedger, message).next(NextStep::Found)
+}
+
+fn fetch_and_join(
+    repo: &Repo,
+    context: &Context,
+    request: &Join,
+    choice: Choice,
+    remote: Option<&str>,
+) -> Result<Answer<Joined>> {
+    let mut session = Session::open(repo.clone(), context)?;
+    if let Some(remote) = remote {
+        session.fetch(remote)?;
+    }
+    let options = &request.options;
+    let member = match &options.member {
+        Some(_) => Some(check_member(&mut session, context, options)?),
+        None => session.member()?,
+    };
+    let threshold = session.charter()?.1.threshold();
+    let view = Joined {
+        ledger: choice.ledger,
+        pinned: choice.pinned,
+        member,
+        n: threshold.n,
+        f: threshold.f,
+        q: threshold.q,
+    };
+    let notes = session.notes.iter().cloned().chain(choice.note());
+    let answer = if session.is_fetch_incomplete() {
+        Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
+    } else {
+        Answer::yes(view)
+    };
+    Ok(answer.notes(notes))
+}
+
+/// Checks that the member's key signs, and stores both.
+///
+/// Adds a note if the member has entries, but its key has signed nothing on this machine.
+fn check_member(
+    session: &mut Session,
+    context: &Context,
+    options: &WriteOptions,
+) -> Result<MemberName> {
+    let identity = Identity::resolve(&session.repo, options)?;
+    let (key, _) = identity.signer(session, context)?;
+    let membership = Membership {
+        member: &identity.member,
+        key: options.key.as_deref(),
+        agent: options.agent,
+    };
+    let ledger = session.ledger();
+    remember(&session.repo, ledger, Some(membership))?;
+    let mut entries = session.loaded.tally.dag().entries();
+    let has_entries = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
+    let state_folder = context.sign_state.as_ref();
+    if has_entries && !state_folder.is_ok_and(|root| has_signed(root, ledger, *key.bytes())) {
+        let note = Note::NoSignState(identity.member.clone());
+        session.notes.push(note);
+    }
+    Ok(identity.member)
+}

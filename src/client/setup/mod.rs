@@ -1,0 +1,11 @@
+//! Creating a ledger, joining it, and installing its hooks.
+
+pub mod doctor;
+pub mod init;
+pub mod install;
+pub mod join;
+pub mod keygen;
+pub(crate) mod settings;
+pub mod spot_checks;
+pub mod switch_ledger;
+pub mod team;

@@ -1,0 +1,30 @@
+//! Setting how many decided changes a clone draws for spot checks.
+
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::evidence::spot_checks::{PERCENT_KEY, SEED_KEY, SpotChecks, spot_checks};
+use crate::client::session::Session;
+use crate::client::{Code, NextStep};
+use crate::signer::new_nonce;
+
+/// Sets the percentage of this clone, and lists what is due then. Without a `seed`, the clone keeps
+/// the one that it has, or draws a random one.
+pub fn set_spot_checks(
+    session: &Session,
+    percent: u8,
+    seed: Option<&str>,
+) -> Result<Answer<SpotChecks>> {
+    if percent > 100 {
+        let next = NextStep::Do("give a percentage from 0 to 100".to_owned());
+        let message = format!("No lot can draw {percent} % of the changes.");
+        return Err(Error::new(Code::Usage, message).next(next));
+    }
+    let repo = &session.repo;
+    if let Some(seed) = seed {
+        repo.set_config(SEED_KEY, seed)?;
+    } else if repo.config(SEED_KEY)?.is_none() {
+        repo.set_config(SEED_KEY, &new_nonce()?.to_string())?;
+    }
+    repo.set_config(PERCENT_KEY, &percent.to_string())?;
+    spot_checks(session)
+}

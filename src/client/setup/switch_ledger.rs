@@ -1,0 +1,348 @@
+//! Going on with a new ledger when too few members are left to decide anything
+//! (`ledger-spec/succession.md`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::init::{Founded, Founder, Init, founded};
+use super::settings::remember;
+use crate::charter::{Charter, MemberName, RefName};
+use crate::client::answer::Answer;
+use crate::client::error::{Error, Result};
+use crate::client::session::remote::PushReply;
+use crate::client::session::{Session, choose_remote, find_id};
+use crate::client::{Code, Context, NextStep};
+use crate::consensus::NotASuccessor;
+use crate::id::{EntryId, Oid};
+use crate::ledger::{GenesisPayload, LedgerRefs, Succession, parse};
+use crate::repo::{Expect, RefEdit, Repo};
+use crate::store::{RefUpdate, is_genesis_name, push_own};
+use crate::wording::charter_changes;
+
+/// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
+/// other, and no tool follows it.
+const PROPOSED: &str = "refs/quorum-successor/";
+
+/// Which ledger to go on with.
+#[derive(Debug, Clone)]
+pub struct Succeed {
+    /// The id of the ledger, or its first digits.
+    pub ledger: String,
+    /// Whether to change anything. Otherwise the answer only says what would change.
+    pub accept: bool,
+    /// The remote that shows the new ledger. `None` means the usual remote.
+    pub remote: Option<String>,
+    /// Whether to ask no remote.
+    pub local: bool,
+}
+
+/// A ledger that continues another one.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Successor {
+    /// The ledger to go on with.
+    pub ledger: EntryId,
+    /// The ledger that this repository has followed so far.
+    pub before: EntryId,
+    /// Whether this repository follows the new ledger now.
+    pub accepted: bool,
+    /// Whether this goes back to a ledger that had a successor.
+    pub goes_back: bool,
+    /// Who founded it.
+    pub founder: MemberName,
+    /// Why, in the words of its founder.
+    pub text: String,
+    /// Voting members whose keys vote in both ledgers.
+    pub staying: BTreeSet<MemberName>,
+    /// Voting members that have no vote any more.
+    pub leaving: BTreeSet<MemberName>,
+    /// What the new charter changes, a difference each.
+    pub changes: Vec<String>,
+    /// Where the refs go on.
+    pub refs: Vec<ContinuedRef>,
+}
+
+/// A ref whose decisions go on in another ledger.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ContinuedRef {
+    /// The ref.
+    #[serde(rename = "ref")]
+    pub name: RefName,
+    /// The value that was decided last. `None` if the ref was deleted.
+    pub value: Option<Oid>,
+    /// The last decision.
+    pub decision: EntryId,
+}
+
+/// Creates a ledger that continues the pinned one, and pushes its genesis. No clone follows the new
+/// ledger before [`succeed`]. `why` is the reason, for the members.
+pub fn found_successor(
+    repo: &Repo,
+    context: &Context,
+    request: &Init,
+    why: &str,
+) -> Result<Answer<Founded>> {
+    let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
+    let mut session = open(repo, context, remote.as_deref())?;
+    let succession = Succession {
+        decided: session.loaded.tally.last_decisions(),
+        ledger: session.ledger(),
+        text: why.to_owned(),
+    };
+    check_succession(&session, &succession, &request.charter)?;
+    let founder = Founder::open(context, request)?;
+    // An interrupted run may have founded the successor already.
+    let known = Geneses::find(repo, None)?;
+    let existing = known.0.iter().find(|(_, found)| {
+        let genesis = &found.payload;
+        genesis.succeeds.as_ref() == Some(&succession)
+            && genesis.charter == request.charter
+            && genesis.member == request.founder
+    });
+    let (ledger, commit) = match existing {
+        Some((id, found)) => (*id, found.commit),
+        None => founder.sign_genesis(repo, context, request, Some(succession.clone()))?,
+    };
+    let name = proposed_ref(ledger);
+    if existing.is_none() {
+        repo.transaction(&[RefEdit {
+            name: name.clone(),
+            old: Expect::Absent,
+            new: Some(commit),
+        }])?;
+    }
+    if let Some(remote) = &remote {
+        let update = RefUpdate {
+            name,
+            value: Some(commit),
+            rewrite: false,
+        };
+        let mut shown = repo.ls_remote(remote, &["refs/*"])?;
+        let loaded = &mut session.loaded;
+        let outcome = push_own(repo, loaded, remote, &mut shown, None, &[update])?;
+        PushReply::require_done(outcome, remote)?;
+    }
+    let view = founded(request, &founder, ledger, existing.is_some(), remote);
+    let next = NextStep::Succeed {
+        ledger,
+        accept: false,
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes))
+}
+
+/// Describes the switch to another ledger, and makes it if `request.accept` is set. Also switches
+/// back to the earlier ledger, as long as its successor has decided nothing.
+pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answer<Successor>> {
+    let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
+    let session = open(repo, context, remote.as_deref())?;
+    let geneses = Geneses::find(repo, remote.as_deref())?;
+    let ids = geneses.0.keys().copied();
+    let ledger = find_id(&request.ledger, "ledger", ids)?;
+    let before = session.ledger();
+    if ledger == before {
+        let message = format!("This repository follows ledger {} already.", ledger.short());
+        return Err(Error::new(Code::LedgerExists, message).next(NextStep::Overview));
+    }
+    let found = geneses.0.get(&ledger);
+    let Genesis { commit, payload } =
+        found.ok_or_else(|| Error::internal("A genesis was found and lost."))?;
+    let goes_back = session
+        .succession()?
+        .is_some_and(|succession| succession.ledger == ledger);
+    let succession = payload.succeeds.as_ref();
+    if goes_back {
+        check_unused(&session)?;
+    } else {
+        let succession =
+            succession.ok_or_else(|| not_a_successor(ledger, "continues no ledger"))?;
+        check_succession(&session, succession, &payload.charter)?;
+    }
+    if request.accept {
+        accept(repo, ledger, *commit)?;
+    }
+    let (_, charter) = session.charter()?;
+    let staying = session.loaded.tally.voters_that_stay(&payload.charter);
+    let voters = charter.members().iter().filter(|member| member.vote);
+    let leaving = voters
+        .map(|member| member.name.clone())
+        .filter(|name| !staying.contains(name));
+    let decided = match succession {
+        Some(succession) if !goes_back => succession.decided.as_slice(),
+        _ => &[],
+    };
+    let view = Successor {
+        ledger,
+        before,
+        accepted: request.accept,
+        goes_back,
+        founder: payload.member.clone(),
+        text: succession.map_or(String::new(), |succession| succession.text.clone()),
+        leaving: leaving.collect(),
+        staying,
+        changes: charter_changes(charter, &payload.charter),
+        refs: decided
+            .iter()
+            .map(|last| ContinuedRef {
+                name: last.name.clone(),
+                value: last.value,
+                decision: last.decision,
+            })
+            .collect(),
+    };
+    let next = match (request.accept, &remote) {
+        (false, _) => Some(NextStep::Succeed {
+            ledger,
+            accept: true,
+        }),
+        (true, Some(_)) => Some(NextStep::Sync),
+        (true, None) => None,
+    };
+    Ok(Answer::yes(view).next(next).notes(session.notes))
+}
+
+/// Returns the remote whose decisions must be known first. A server has none.
+fn remote_to_ask(repo: &Repo, asked: Option<&str>, local: bool) -> Result<Option<String>> {
+    if local || repo.is_bare() {
+        return Ok(None);
+    }
+    choose_remote(repo, asked)
+}
+
+/// Opens the pinned ledger with all that the remote shows of it.
+fn open(repo: &Repo, context: &Context, remote: Option<&str>) -> Result<Session> {
+    let mut session = Session::open(repo.clone(), context)?;
+    session.check_pinned()?;
+    if let Some(remote) = remote {
+        session.fetch(remote)?;
+        if session.is_fetch_incomplete() {
+            let message = format!("{remote} shows entries that could not be fetched.");
+            return Err(Error::new(Code::ExchangeIncomplete, message).next(NextStep::Sync));
+        }
+    }
+    Ok(session)
+}
+
+fn check_succession(session: &Session, succession: &Succession, charter: &Charter) -> Result<()> {
+    let problem = match session.loaded.tally.check_successor(succession, charter) {
+        Ok(()) => return Ok(()),
+        Err(problem) => problem,
+    };
+    let ledger = session.ledger();
+    Err(match problem {
+        NotASuccessor::OtherLedger => {
+            let other = succession.ledger.short();
+            not_a_successor(ledger, &format!("continues ledger {other}"))
+        }
+        NotASuccessor::UnknownDecision(id) => {
+            let id = id.short();
+            not_a_successor(
+                ledger,
+                &format!("names decision {id}, which is not known here"),
+            )
+            .next(NextStep::Sync)
+        }
+        NotASuccessor::OtherDecision(name) => not_a_successor(
+            ledger,
+            &format!("does not start {name} where it was decided last"),
+        ),
+        NotASuccessor::QuorumRemains(members) => {
+            let names: Vec<_> = members.iter().map(MemberName::as_str).collect();
+            let message = format!(
+                "{} keep their votes, and they are a quorum. So the ledger can go on with another \
+                 charter.",
+                names.join(", ")
+            );
+            Error::new(Code::QuorumRemains, message).next(NextStep::ShowCharter)
+        }
+    })
+}
+
+fn not_a_successor(ledger: EntryId, why: &str) -> Error {
+    let message = format!(
+        "The new ledger {why}, so it cannot take the place of ledger {}.",
+        ledger.short()
+    );
+    Error::new(Code::NotASuccessor, message)
+}
+
+/// Refuses to go back from a ledger that has decided something: its decisions would lose their
+/// effect.
+fn check_unused(session: &Session) -> Result<()> {
+    let tally = &session.loaded.tally;
+    let decided = tally
+        .proposals()
+        .find(|proposal| tally.is_decided(proposal.id));
+    let Some(decided) = decided else {
+        return Ok(());
+    };
+    let message = format!(
+        "Ledger {} has decided {}, so there is no way back.",
+        session.ledger().short(),
+        decided.id.short()
+    );
+    Err(Error::new(Code::AlreadyDecided, message).next(NextStep::Show(decided.id)))
+}
+
+/// Pins the ledger. The genesis comes first: a repository that pins a ledger without it is closed.
+fn accept(repo: &Repo, ledger: EntryId, genesis: Oid) -> Result<()> {
+    let name = LedgerRefs::of(ledger).genesis();
+    let is_here = repo.list(&[&name])?.contains_key(&name);
+    if !is_here {
+        repo.transaction(&[RefEdit {
+            name,
+            old: Expect::Absent,
+            new: Some(genesis),
+        }])?;
+    }
+    remember(repo, ledger, None)
+}
+
+/// The ref at which a successor's genesis waits.
+fn proposed_ref(ledger: EntryId) -> String {
+    let id: String = ledger.to_string().chars().take(16).collect();
+    format!("{PROPOSED}{id}")
+}
+
+/// A genesis that some ref leads to.
+struct Genesis {
+    commit: Oid,
+    payload: GenesisPayload,
+}
+
+/// The geneses that a repository and its remote show, by ledger id.
+struct Geneses(BTreeMap<EntryId, Genesis>);
+
+impl Geneses {
+    fn find(repo: &Repo, remote: Option<&str>) -> Result<Self> {
+        let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
+        if let Some(remote) = remote {
+            let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
+            shown.retain(|name, _| leads_to_genesis(name));
+            // Without a destination, a fetch moves no ref here.
+            let names: Vec<_> = shown.keys().cloned().collect();
+            repo.fetch(remote, &names)?;
+            refs.extend(shown);
+        }
+        refs.retain(|name, _| leads_to_genesis(name));
+        let objects = repo.objects()?;
+        let mut found = BTreeMap::new();
+        for commit in refs.into_values().collect::<BTreeSet<_>>() {
+            let Some(object) = objects.read(commit)? else {
+                continue;
+            };
+            // Anybody can push something else under such a name.
+            let Ok(entry) = parse(&object.data) else {
+                continue;
+            };
+            if let Some(payload) = entry.genesis().cloned() {
+                found.insert(entry.id, Genesis { commit, payload });
+            }
+        }
+        Ok(Self(found))
+    }
+}
+
+fn leads_to_genesis(ref_name: &str) -> bool {
+    ref_name.starts_with(PROPOSED) || is_genesis_name(ref_name)
+}

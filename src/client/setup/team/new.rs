@@ -1,0 +1,392 @@
+//! Makes the keys, the ledger and the folders of a team. Each step keeps what an earlier run made.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::places;
+use crate::charter::{Charter, Member, MemberKind, MemberName, PathPattern, RefPattern, Version};
+use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
+use crate::client::charter::first_check::{note_on_lines, with_tests};
+use crate::client::session::MEMBER_KEY;
+use crate::client::setup::init::{Founded, Init, init_as, refuse_second_ledger};
+use crate::client::setup::join::{Join, join};
+use crate::client::setup::keygen::keygen;
+use crate::client::{
+    Answer, Code, Context, Error, NextStep, Note, Outcome, Result, WriteOptions, check_whole,
+    choose_remote, public_key,
+};
+use crate::id::{EntryId, LedgerNonce, Oid};
+use crate::quote;
+use crate::repo::{Repo, RepoError};
+use crate::store::find_ledgers;
+
+/// The settings that a member's clone takes over. A worktree shares all settings.
+const COPIED: &[&str] = &[
+    "core.sshCommand",
+    "quorum.patience",
+    "quorum.runner",
+    "user.email",
+];
+
+/// A team to make.
+#[derive(Debug, Clone)]
+pub struct NewTeam {
+    /// The members. Each is an agent with a vote.
+    pub names: Vec<MemberName>,
+    /// The branch to protect. `None` means the remote's default branch, or else the current one.
+    pub protect: Option<String>,
+    /// The shell command of the check `tests`. `None` asks for no check.
+    pub check: Option<String>,
+    /// The paths that are merged line by line. They count only with a check.
+    pub lines: Vec<PathPattern>,
+    /// The absolute folder for the members' folders. `None` puts them beside this clone.
+    pub parent: Option<PathBuf>,
+    /// Whether members get clones instead of worktrees.
+    pub clones: bool,
+    /// Random bytes from [`new_nonce`](crate::signer::new_nonce).
+    pub nonce: LedgerNonce,
+}
+
+/// A team that is ready to work.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Team {
+    /// Its ledger.
+    pub founded: Founded,
+    /// The folder of the private keys.
+    pub keys: PathBuf,
+    /// Whether members run a check for each other.
+    pub checks: bool,
+    /// All members. The charter limits their number.
+    pub members: Vec<TeamMember>,
+}
+
+/// A member, and where it works.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct TeamMember {
+    /// The member.
+    pub name: MemberName,
+    /// Its worktree or clone.
+    pub folder: PathBuf,
+    /// Its private key file.
+    pub key: PathBuf,
+}
+
+/// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
+/// does not sign in a member's name. The same request again continues an interrupted run.
+pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
+    let plan = Plan::make(repo, context, request)?;
+    plan.check_address()?;
+    plan.check_ledger()?;
+    let mut waiting = Vec::new();
+    for member in &plan.members {
+        if !plan.is_ready(member)? {
+            waiting.push(member);
+        }
+    }
+    // Recorded first, so that the next run finds every key that the charter may list.
+    places::record_keys(repo, &plan.keys)?;
+    let charter = plan.make_keys_and_charter()?;
+    let advice = note_on_lines(repo, &charter)?;
+    // The order of the names may differ between runs, and the founder must not.
+    let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
+        return Err(Error::internal("The charter has no member."));
+    };
+    let init = Init {
+        charter,
+        founder: founder.name.clone(),
+        key: founder.key.clone(),
+        agent: false,
+        remote: None,
+        local: false,
+        nonce: request.nonce,
+    };
+    let founded = init_as(repo, context, &init, None).map_err(unfinished)?;
+    for member in waiting {
+        plan.make_folder(member, founded.view.ledger)
+            .map_err(unfinished)?;
+    }
+    let next = NextStep::Prime(founder.folder.clone());
+    let team = Team {
+        founded: founded.view,
+        keys: plan.keys,
+        checks: request.check.is_some(),
+        members: plan.members,
+    };
+    Ok(Answer::yes(team)
+        .next(next)
+        .notes([Note::OneUser])
+        .notes(advice)
+        .notes(founded.notes))
+}
+
+/// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
+fn unfinished(error: Error) -> Error {
+    let advice = if error.code == Code::LedgerExists {
+        "to finish a team, repeat its names and options; `git quorum charter -h` lists how to change one"
+    } else if error.remedy.is_some() {
+        return error;
+    } else {
+        "remove the cause, and run the same command again: it keeps what is made"
+    };
+    error.next(NextStep::Do(advice.to_owned()))
+}
+
+/// A request with its defaults filled in.
+struct Plan<'a> {
+    repo: &'a Repo,
+    context: &'a Context,
+    request: &'a NewTeam,
+    remote: String,
+    branch: RefPattern,
+    /// The commit that new folders check out.
+    start: Oid,
+    keys: PathBuf,
+    members: Vec<TeamMember>,
+}
+
+impl<'a> Plan<'a> {
+    fn make(repo: &'a Repo, context: &'a Context, request: &'a NewTeam) -> Result<Self> {
+        if request.names.len() == 1 && !request.lines.is_empty() {
+            let message = "A team of one has nobody but the author to test merged lines.";
+            let remedy = "leave out --lines, or name a second member";
+            return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+        }
+        check_whole(repo)?;
+        let Some(remote) = choose_remote(repo, None)? else {
+            let message = "A team needs a remote for its gate, and this repository has none.";
+            let remedy = "run it in a clone, or make a remote with `git init --bare PATH` and add it: git remote add origin PATH";
+            return Err(Error::new(Code::NoRemote, message).remedied(Some(remedy.to_owned())));
+        };
+        let branch = branch_to_protect(repo, &remote, request.protect.as_deref())?;
+        let start = pushed_value(repo, &remote, &branch)?;
+        let keys = match (places::keys(repo)?, &context.sign_state) {
+            (Some(recorded), _) => recorded,
+            (None, Ok(state)) => state.join("teams").join(request.nonce.to_string()),
+            (None, Err(why)) => {
+                let message = format!("There is no folder for the keys: {why}.");
+                return Err(Error::new(Code::SignState, message));
+            }
+        };
+        let mut members = Vec::new();
+        for name in &request.names {
+            members.push(TeamMember {
+                name: name.clone(),
+                folder: folder_for(repo, name, request.parent.as_deref())?,
+                key: keys.join(name.as_str()),
+            });
+        }
+        Ok(Self {
+            repo,
+            context,
+            request,
+            remote,
+            branch,
+            start,
+            keys,
+            members,
+        })
+    }
+
+    /// Refuses a relative address of the remote that leads elsewhere from a member's worktree.
+    fn check_address(&self) -> Result<()> {
+        let address = PathBuf::from(self.repo.fetch_address(&self.remote)?);
+        let stays_valid = address.starts_with("..") && self.request.parent.is_none();
+        if self.request.clones || address.is_absolute() || stays_valid {
+            return Ok(());
+        }
+        let Ok(absolute) = self.repo.work_dir().join(address).canonicalize() else {
+            // The address is no path.
+            return Ok(());
+        };
+        let message =
+            "The remote's address is a relative path, so the worktrees would not find it.";
+        let remedy = format!(
+            "make it absolute: git remote set-url {} {}",
+            quote::shell_word(&self.remote),
+            quote::shell_path(&absolute)
+        );
+        Err(Error::new(Code::BadPath, message).remedied(Some(remedy)))
+    }
+
+    /// Refuses to make keys for which an existing ledger has no use.
+    fn check_ledger(&self) -> Result<()> {
+        if find_ledgers(self.repo)?.is_empty() {
+            return refuse_second_ledger(self.repo, &self.remote);
+        }
+        let Some(TeamMember { name, .. }) = self.members.iter().find(|member| !member.key.exists())
+        else {
+            return Ok(());
+        };
+        let message = format!("This repository has a ledger already, and no team key for {name}.");
+        let remedy = "a member proposes a further one: git quorum charter add-member NAME KEY.pub";
+        Err(Error::new(Code::LedgerExists, message).remedied(Some(remedy.to_owned())))
+    }
+
+    /// Returns whether a member's folder needs no further work. Fails if something else is there.
+    fn is_ready(&self, member: &TeamMember) -> Result<bool> {
+        let folder = &member.folder;
+        if !folder.exists() || fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
+            return Ok(false);
+        }
+        if places::folder(self.repo, &member.name)?.is_some()
+            && let Some(tree) = self.repo.working_tree_at(folder)?
+            && tree.is_linked_worktree() != self.request.clones
+        {
+            if tree.config_path("quorum.key")?.as_ref() == Some(&member.key) {
+                // A worktree joins again, because its last fetch may have been incomplete.
+                return Ok(self.request.clones);
+            }
+            let has_other_key = tree.own_file_with("quorum.key").is_some();
+            if tree.is_unlocked_worktree_of(self.repo) && !has_other_key {
+                return Ok(false);
+            }
+        }
+        let kind = if self.request.clones {
+            "clone"
+        } else {
+            "worktree"
+        };
+        let message = format!(
+            "{} exists, and is not the {kind} of {}.",
+            quote::path(folder),
+            member.name
+        );
+        let remedy =
+            "move it away, and run the command again; --dir names another place for new folders";
+        Err(Error::new(Code::FileExists, message).remedied(Some(remedy.to_owned())))
+    }
+
+    fn make_keys_and_charter(&self) -> Result<Charter> {
+        let mut members = Vec::new();
+        for TeamMember { name, key, .. } in &self.members {
+            if !key.exists() {
+                keygen(&self.keys, name)?;
+            }
+            members.push(Member {
+                domain: name.clone(),
+                key: public_key(key)?,
+                kind: MemberKind::Agent,
+                name: name.clone(),
+                roles: Vec::new(),
+                vote: true,
+            });
+        }
+        let plain = assemble(
+            members,
+            vec![self.branch.clone()],
+            Vec::new(),
+            RulesInput::default(),
+        )?;
+        let charter = in_version(plain, Version::LATEST)?;
+        match &self.request.check {
+            Some(command) => with_tests(&charter, command, self.request.lines.clone()),
+            None => Ok(charter),
+        }
+    }
+
+    fn make_folder(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
+        places::record_folder(self.repo, &member.name, &member.folder)?;
+        if self.request.clones {
+            return self.make_clone(member, ledger);
+        }
+        let tree = match self.repo.working_tree_at(&member.folder)? {
+            Some(tree) => tree,
+            None => self.repo.add_worktree(&member.folder, self.start)?,
+        };
+        self.join(&tree, member, ledger)
+    }
+
+    /// A clone appears whole or not at all. So no later run fetches in it, which would run the hooks
+    /// that a container may have written there.
+    fn make_clone(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
+        let folder = &member.folder;
+        let parent = folder.parent().unwrap_or(folder);
+        fs::create_dir_all(parent).map_err(|error| Error::file(parent, error))?;
+        let scratch = tempfile::tempdir_in(parent).map_err(|error| Error::file(parent, error))?;
+        let draft = scratch.path().join("clone");
+        let clone = self.repo.clone_remote(&self.remote, &draft, COPIED)?;
+        clone.switch_to(pushed_value(&clone, "origin", &self.branch)?)?;
+        self.join(&clone, member, ledger)?;
+        fs::rename(&draft, folder).map_err(|error| Error::file(folder, error))
+    }
+
+    fn join(&self, tree: &Repo, member: &TeamMember, ledger: EntryId) -> Result<()> {
+        if tree.own_file_with(MEMBER_KEY).is_none() {
+            tree.set_config_of_worktree(&[("user.name", member.name.as_str())])?;
+        }
+        let request = Join {
+            genesis: Some(ledger.to_string()),
+            options: WriteOptions {
+                member: Some(member.name.to_string()),
+                key: Some(member.key.clone()),
+                ..WriteOptions::default()
+            },
+        };
+        match join(tree, self.context, &request)?.outcome {
+            Outcome::Yes => Ok(()),
+            Outcome::No(code) => {
+                let message = format!(
+                    "The folder of {} could not fetch the whole ledger.",
+                    member.name
+                );
+                Err(Error::new(code, message))
+            }
+        }
+    }
+}
+
+fn branch_to_protect(repo: &Repo, remote: &str, asked: Option<&str>) -> Result<RefPattern> {
+    if let Some(branch) = asked {
+        return parse_pattern(branch);
+    }
+    let Some(branch) = repo.default_branch(remote)?.or(repo.head()?) else {
+        let message = "No branch is checked out, and the remote's default branch is not known.";
+        let remedy = "name the branch with --protect";
+        return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+    };
+    parse_pattern(&branch)
+}
+
+/// Returns the value that a branch had on the remote at the last fetch or push.
+fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Result<Oid> {
+    if branch.exact().is_none() {
+        let message = format!("A team starts from one branch, and {branch} is a pattern.");
+        let remedy = "name one branch now, and add others later: git quorum charter protect REF";
+        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
+    }
+    for tracking in repo.tracking_refs(remote, branch.as_str())? {
+        if let Some(value) = repo.read(&tracking.name)? {
+            return Ok(value);
+        }
+    }
+    let message = format!(
+        "This clone has not seen {branch} on {}, so the members have nothing to start from.",
+        quote::line(remote)
+    );
+    let remedy = format!(
+        "name another branch with --protect, or commit and push this one: git push {} {}",
+        quote::shell_word(remote),
+        quote::shell_word(branch.as_str())
+    );
+    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
+}
+
+fn folder_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Result<PathBuf> {
+    if let Some(recorded) = places::folder(repo, name)? {
+        return Ok(recorded);
+    }
+    if let Some(parent) = parent {
+        // Git would make such a folder, but its answers about it could not be read.
+        if parent.as_os_str().as_encoded_bytes().contains(&b'\n') {
+            return Err(RepoError::LineFeed(parent.to_owned()).into());
+        }
+        return Ok(parent.join(name.as_str()));
+    }
+    // Beside the clone, an address such as `../server.git` leads to the same remote.
+    let mut beside = repo.work_dir().file_name().unwrap_or_default().to_owned();
+    beside.push(format!("-{name}"));
+    Ok(repo.work_dir().with_file_name(beside))
+}
