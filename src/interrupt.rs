@@ -4,26 +4,45 @@
 //! A separate thread waits for SIGINT, SIGTERM and SIGHUP. It ends the child processes, so that
 //! code that waits for them continues and removes its files. Then the signal ends the process, as
 //! it would without this module. If the command expects a signal, the process ends successfully
-//! instead. Knows nothing of what is interrupted.
+//! instead.
+//!
+//! Also ends one child with its descendants, and measures their work. Knows nothing of what is
+//! interrupted.
 
 #[cfg(unix)]
+mod processes;
+
+#[cfg(unix)]
+pub(crate) use processes::{end_tree, tree_usage};
+#[cfg(unix)]
+pub(crate) use unix::PromptDetector;
+#[cfg(unix)]
 pub use unix::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
+
+/// The work that some processes have done.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) struct Usage {
+    /// The bytes that they have read and written. `None` if the system does not count them.
+    pub bytes: Option<u64>,
+    pub processor_time: std::time::Duration,
+}
 
 #[cfg(unix)]
 mod unix {
     use std::fs::{self, File};
     use std::io;
-    use std::process::Command;
     use std::sync::Mutex;
     use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
     use std::thread;
     use std::time::{Duration, Instant};
 
-    use rustix::process::{Pid, Signal, getpgrp, kill_process};
-    use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
+    use rustix::process::{Signal, getpgrp};
+    use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
     use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
     use signal_hook::iterator::Signals;
     use signal_hook::low_level::emulate_default_handler;
+
+    use super::processes;
 
     /// How long the process may take to remove its files after its children have ended.
     const GRACE: Duration = Duration::from_millis(300);
@@ -145,76 +164,14 @@ mod unix {
     fn end_children() -> usize {
         let own = std::process::id();
         let group = getpgrp().as_raw_nonzero().get().unsigned_abs();
-        let running: Vec<_> = processes()
-            .into_iter()
-            .filter(|process| process.group == group)
-            .collect();
-        let mut family = vec![own];
-        let mut next = 0;
-        while let Some(parent) = family.get(next).copied() {
-            let children = running.iter().filter(|process| process.parent == parent);
-            family.extend(children.map(|process| process.id));
-            next += 1;
+        let mut running = processes::running();
+        running.retain(|process| process.group == group);
+        let mut below = processes::trees(&running, &[own]);
+        below.retain(|process| process.id != own);
+        for process in &below {
+            processes::send(process.id, Signal::TERM);
         }
-        for id in family.iter().skip(1) {
-            let id = i32::try_from(*id).ok().and_then(Pid::from_raw);
-            if let Some(id) = id {
-                // An error means that the process has ended already.
-                let _ = kill_process(id, Signal::TERM);
-            }
-        }
-        family.len() - 1
-    }
-
-    /// A running process.
-    struct Process {
-        id: u32,
-        parent: u32,
-        group: u32,
-    }
-
-    /// Returns the running processes, from `/proc` where it exists, else from `ps`.
-    fn processes() -> Vec<Process> {
-        if let Ok(folder) = fs::read_dir("/proc")
-            && fs::exists("/proc/self/stat").unwrap_or(false)
-        {
-            let names = folder.flatten().map(|entry| entry.file_name());
-            return names
-                .filter_map(|name| running_process(name.to_str()?))
-                .collect();
-        }
-        let mut ps = Command::new("ps");
-        let Ok(listed) = ps.args(["-A", "-o", "pid=,ppid=,pgid="]).output() else {
-            return Vec::new();
-        };
-        let text = String::from_utf8_lossy(&listed.stdout);
-        text.lines().filter_map(parse_ps_line).collect()
-    }
-
-    /// Reads a process from `/proc`. Returns `None` if the process has ended.
-    fn running_process(id: &str) -> Option<Process> {
-        let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-        // The name of the program can contain anything, also parentheses.
-        let (_, rest) = stat.rsplit_once(')')?;
-        let mut fields = rest.split_whitespace();
-        let is_zombie = fields.next()? == "Z";
-        if is_zombie {
-            return None;
-        }
-        parse(id, fields.next()?, fields.next()?)
-    }
-
-    fn parse_ps_line(line: &str) -> Option<Process> {
-        let mut fields = line.split_whitespace();
-        parse(fields.next()?, fields.next()?, fields.next()?)
-    }
-
-    fn parse(id: &str, parent: &str, group: &str) -> Option<Process> {
-        Some(Process {
-            id: id.parse().ok()?,
-            parent: parent.parse().ok()?,
-            group: group.parse().ok()?,
-        })
+        below.len()
     }
 
     /// Returns the signals that this process was started to ignore, as a bit mask. 0 where the
@@ -234,9 +191,8 @@ mod unix {
     impl EchoGuard {
         /// Call this before a program turns the echo of the terminal off.
         pub fn start() -> Self {
-            let settings = File::open("/dev/tty").and_then(|tty| Ok(tcgetattr(tty)?));
             if let Ok(mut kept) = TERMINAL.lock() {
-                *kept = settings.ok();
+                *kept = terminal_settings();
             }
             Self(())
         }
@@ -248,6 +204,36 @@ mod unix {
                 *kept = None;
             }
         }
+    }
+
+    /// Detects that a child asks for a passphrase: it turns the echo of the terminal off.
+    pub(crate) struct PromptDetector {
+        had_echo: bool,
+    }
+
+    impl PromptDetector {
+        /// Call this before the child starts.
+        pub fn start() -> Self {
+            let modes = terminal_settings().map(|settings| settings.local_modes);
+            Self {
+                had_echo: modes.is_some_and(|modes| modes.contains(LocalModes::ECHO)),
+            }
+        }
+
+        pub fn is_asking(&self) -> bool {
+            let Some(Termios { local_modes, .. }) = terminal_settings() else {
+                return false;
+            };
+            // A shell or an editor also turns the echo off, but it does not read whole lines.
+            self.had_echo
+                && !local_modes.contains(LocalModes::ECHO)
+                && local_modes.contains(LocalModes::ICANON)
+        }
+    }
+
+    /// Returns the settings of the controlling terminal. Returns `None` if there is none.
+    fn terminal_settings() -> Option<Termios> {
+        tcgetattr(File::open("/dev/tty").ok()?).ok()
     }
 
     fn restore_terminal() {
@@ -262,6 +248,25 @@ mod unix {
 /// Without signals there is nothing to handle.
 #[cfg(not(unix))]
 mod other {
+    pub(crate) fn end_tree(_root: u32) {}
+
+    pub(crate) fn tree_usage(_root: u32) -> super::Usage {
+        super::Usage::default()
+    }
+
+    pub(crate) struct PromptDetector;
+
+    impl PromptDetector {
+        pub fn start() -> Self {
+            Self
+        }
+
+        /// Returns true, because silence cannot be measured here.
+        pub fn is_asking(&self) -> bool {
+            true
+        }
+    }
+
     /// Does nothing.
     pub fn handle_signals() {}
 
@@ -292,3 +297,5 @@ mod other {
 
 #[cfg(not(unix))]
 pub use other::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
+#[cfg(not(unix))]
+pub(crate) use other::{PromptDetector, end_tree, tree_usage};

@@ -102,6 +102,10 @@ pub const SETTINGS: &[Row] = &[
         "How long a member waits for others before it goes on to another round, in seconds, or as 500ms. By default as long as the charter says (patience_seconds, 10 if not set). Best the same for all members.",
     ),
     (
+        "quorum.syncTimeout",
+        "How long a remote may stay silent before the command fails with UNREACHABLE, in seconds, or as 500ms. By default 120; 0 means no limit. A slow transfer and a prompt for a passphrase do not count as silence.",
+    ),
+    (
         "quorum.spotChecks, quorum.spotSeed",
         "The percentage of decided changes that `next` offers for a spot check, and the seed of that lot.",
     ),

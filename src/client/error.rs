@@ -145,6 +145,7 @@ fn code_of(error: &RepoError) -> Code {
         RepoError::Variable { .. } => Code::BadEnvironment,
         RepoError::Ambiguous { .. } => Code::Ambiguous,
         RepoError::Git(GitError::Start { .. }) => Code::NoGit,
+        RepoError::Git(GitError::TimedOut { .. }) => Code::Unreachable,
         RepoError::Settings { source, .. }
             if source.kind() == std::io::ErrorKind::AlreadyExists =>
         {

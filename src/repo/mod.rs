@@ -49,6 +49,7 @@ pub use process::isolated::{Ending, IsolatedCommand, Prepared, Ran};
 pub use process::reused::ReusedFolder;
 pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
+pub use process::time_limit::Timeout;
 pub use process::watch::{Progress, Watch, Watcher};
 pub use refs::checked_out::CheckedOut;
 pub use refs::hold::Held;

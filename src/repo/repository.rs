@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Instant;
 
 use tempfile::TempDir;
 
@@ -37,6 +38,8 @@ pub struct Repo {
     pub(super) scratch: Option<Arc<TempDir>>,
     /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
+    /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
+    pub(super) deadline: Option<Instant>,
 }
 
 impl Repo {
@@ -92,6 +95,7 @@ impl Repo {
             watcher: Watcher::default(),
             scratch: None,
             polls: None,
+            deadline: None,
         }
     }
 

@@ -63,6 +63,7 @@ impl Repo {
             }
         }
         GitCommand::new(&self.env, &self.work_dir, "clone")
+            .limited(self.time_limit(remote)?)
             .args(copied)
             .args(["--quiet", "--no-local", "--origin=origin", "--"])
             .arg(self.fetch_address(remote)?)

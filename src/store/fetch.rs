@@ -39,10 +39,11 @@ impl<'a> PatientFetch<'a> {
         let Err(error) = self.repo.fetch(self.remote, refspecs) else {
             return Ok(());
         };
-        if matches!(
+        let is_stray_file = matches!(
             &error,
             TransportError::Other(RepoError::Git(GitError::StrayFile { .. }))
-        ) {
+        );
+        if is_stray_file || error.needs_backoff() {
             return Err(error);
         }
         let is_full = error.cannot_write();
@@ -73,8 +74,10 @@ impl<'a> PatientFetch<'a> {
             return Ok(());
         }
         let refspec = std::slice::from_ref(refspec);
-        if let Err(error) = self.repo.fetch(self.remote, refspec) {
-            self.give_up(refspec, &error);
+        match self.repo.fetch(self.remote, refspec) {
+            Err(error) if error.needs_backoff() => return Err(error),
+            Err(error) => self.give_up(refspec, &error),
+            Ok(()) => {}
         }
         Ok(())
     }

@@ -158,7 +158,7 @@ fn shows_push(
 ) -> Result<bool, TransportError> {
     let names: Vec<_> = pushed.iter().map(|push| push.name.as_str()).collect();
     for pause in PAUSES {
-        std::thread::sleep(pause);
+        repo.pause(pause);
         let listed = repo.ls_remote(remote, &names)?;
         // A gate removes a proposal's ref that has no more use. Any other ref has the pushed value,
         // or somebody moved it on.

@@ -38,6 +38,7 @@ mod story;
 mod successor;
 mod surroundings;
 mod team;
+mod timeouts;
 mod upgrade;
 mod values;
 mod why;

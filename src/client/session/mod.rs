@@ -601,7 +601,7 @@ impl Session {
             if !is_race {
                 return Err(error);
             }
-            std::thread::sleep(pause);
+            self.repo.pause(pause);
             self.reload()?;
         }
         Ok(exchange(&self.repo, &mut self.loaded, remote)?)

@@ -111,7 +111,8 @@ impl MemberClone {
             let message = format!("There is no folder for the sign state: {why}.");
             Error::new(Code::SignState, message)
         })?;
-        let state = SignState::open(root, ledger, *key.bytes(), LOCK_WAIT)?;
+        let wait = session.repo.capped_wait(LOCK_WAIT);
+        let state = SignState::open(root, ledger, *key.bytes(), wait)?;
         // Another process of this clone may have written while this one waited for the lock.
         session.reload_if_moved()?;
         if let Some(repair) = state.repair() {

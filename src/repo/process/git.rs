@@ -4,13 +4,14 @@
 use std::ffi::OsString;
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
+use std::process::{self, Child, ChildStderr, Command, ExitStatus, Stdio};
 
 use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
 use super::environment::Environment;
+use super::time_limit::{TimeLimit, Timeout};
 use super::watch::{Sieve, Watcher};
 use crate::id::{ObjectFormat, Oid};
-use crate::interrupt;
+use crate::interrupt::{self, PromptDetector};
 use crate::quote::{shell_path, shell_word};
 use crate::repo::text::{clean_text, quoted_lines};
 
@@ -74,6 +75,16 @@ pub enum GitError {
         /// The start of the output, without unprintable characters.
         answer: String,
     },
+    /// The command waited too long for a remote, and was ended. What the remote did is unknown.
+    #[error("{remote} {timeout}, so `git {command}` was stopped")]
+    TimedOut {
+        /// The subcommand.
+        command: &'static str,
+        /// The name or the host of the remote.
+        remote: String,
+        /// The limit that the command exceeded.
+        timeout: Timeout,
+    },
 }
 
 impl GitError {
@@ -106,6 +117,14 @@ impl GitError {
             Self::Answer { .. } => {
                 Some("check that git is version 2.38 or newer: git --version".to_owned())
             }
+            Self::TimedOut { timeout, .. } => match timeout {
+                Timeout::Deadline => None,
+                Timeout::Silence(limit) => Some(format!(
+                    "try again later; if the remote is only slow, allow more seconds: git config \
+                     quorum.syncTimeout {}",
+                    (limit.as_secs() * 5).max(60)
+                )),
+            },
         }
     }
 
@@ -118,7 +137,8 @@ impl GitError {
             | Self::Setting { .. }
             | Self::StrayFile { .. }
             | Self::Owner { .. }
-            | Self::Answer { .. } => false,
+            | Self::Answer { .. }
+            | Self::TimedOut { .. } => false,
         }
     }
 }
@@ -192,6 +212,8 @@ pub struct GitCommand {
     args: Vec<OsString>,
     input: Option<Vec<u8>>,
     watcher: Watcher,
+    /// `None` if the command talks to no remote.
+    limit: Option<TimeLimit>,
 }
 
 impl GitCommand {
@@ -206,6 +228,7 @@ impl GitCommand {
             args: Vec::new(),
             input: None,
             watcher: Watcher::default(),
+            limit: None,
         }
     }
 
@@ -283,11 +306,33 @@ impl GitCommand {
         }
     }
 
+    /// Ends the command, with all processes that it starts, if it exceeds the limit.
+    pub(in crate::repo) fn limited(mut self, limit: TimeLimit) -> Self {
+        self.limit = Some(limit);
+        self
+    }
+
     /// Runs the command and returns its output, even if the command failed.
-    pub fn output(self) -> Result<Output, GitError> {
+    pub fn output(mut self) -> Result<Output, GitError> {
         let command = self.name;
-        self.finish()
-            .map_err(|source| GitError::Start { command, source })
+        let not_started = |source| GitError::Start { command, source };
+        let output = match self.limit.take() {
+            Some(limit) => {
+                let ended = self.finish_within(&limit).map_err(not_started)?;
+                ended.map_err(|timeout| GitError::TimedOut {
+                    command,
+                    remote: limit.remote,
+                    timeout,
+                })?
+            }
+            None => self.finish().map_err(not_started)?,
+        };
+        Ok(Output {
+            status: output.status,
+            stdout: output.stdout,
+            stderr: output.stderr,
+            git_dir: self.git_dir,
+        })
     }
 
     /// Runs the command. Every exit status but 0 is an error.
@@ -311,7 +356,19 @@ impl GitCommand {
             })
     }
 
-    fn finish(mut self) -> io::Result<Output> {
+    fn finish_within(&mut self, limit: &TimeLimit) -> io::Result<Result<process::Output, Timeout>> {
+        interrupt::check()?;
+        if limit.is_past_deadline() {
+            return Ok(Err(Timeout::Deadline));
+        }
+        let prompt = PromptDetector::start();
+        let input = self.input.take();
+        let mut child = self.command(input.is_some()).spawn()?;
+        feed(&mut child, input);
+        limit.wait(child, &self.watcher, &prompt)
+    }
+
+    fn finish(&mut self) -> io::Result<process::Output> {
         interrupt::check()?;
         let input = self.input.take();
         let mut child = self.command(input.is_some()).spawn()?;
@@ -330,12 +387,7 @@ impl GitCommand {
             // decides.
             let _ = writer.join();
         }
-        Ok(Output {
-            status: output.status,
-            stdout: output.stdout,
-            stderr: output.stderr,
-            git_dir: self.git_dir,
-        })
+        Ok(output)
     }
 
     fn command(&self, with_input: bool) -> Command {

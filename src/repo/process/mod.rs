@@ -10,4 +10,5 @@ pub(super) mod reused;
 pub(super) mod server_hooks;
 pub(super) mod start_error;
 mod tether;
+pub(super) mod time_limit;
 pub(super) mod watch;

@@ -124,7 +124,7 @@ impl Repo {
         let input = [self.preparation(edits)?, b"commit\0".to_vec()].concat();
         for pause in PAUSES {
             match self.attempt(edits, &input) {
-                Err(RefError::Locked { .. }) => std::thread::sleep(pause),
+                Err(RefError::Locked { .. }) => self.pause(pause),
                 result => return result,
             }
         }

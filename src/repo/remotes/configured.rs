@@ -197,6 +197,24 @@ pub fn public_address(address: &str) -> String {
     format!("{scheme}://{host}{path}")
 }
 
+/// Returns the name of a remote, or only the host of an address. User, password, path and query
+/// can all hold a token.
+pub(crate) fn remote_label(remote: &str) -> String {
+    if !remote.contains(':') {
+        return crate::quote::line(remote);
+    }
+    let Some((_, rest)) = remote.split_once("://") else {
+        return "the remote".to_owned();
+    };
+    let (authority, path) = rest.split_at(rest.find(['/', '?', '#']).unwrap_or(rest.len()));
+    let host = authority.rsplit('@').next().unwrap_or_default();
+    // With a slash in the password, a part of the password looks like the host.
+    if host.is_empty() || path.contains('@') {
+        return "the remote".to_owned();
+    }
+    crate::quote::line(host)
+}
+
 /// Returns where a fetch refspec puts the ref `name` of the remote. Returns `None` if it does not
 /// cover it.
 fn destination(spec: &str, name: &str) -> Option<TrackingRef> {
@@ -357,5 +375,19 @@ mod tests {
         assert!(repo.prunes("o").unwrap() && repo.prunes("https://x/y").unwrap());
         repo.set_config("remote.o.prune", "false").unwrap();
         assert!(!repo.prunes("o").unwrap());
+    }
+
+    #[test]
+    fn the_label_of_a_remote_has_no_part_that_can_hold_a_token() {
+        for (remote, label) in [
+            ("origin", "origin"),
+            ("https://me:token@example.org:8/a.git", "example.org:8"),
+            ("https://example.org/token/a.git", "example.org"),
+            ("https://example.org?key=token", "example.org"),
+            ("https://me:to/ken@example.org/a.git", "the remote"),
+            ("ext::connect --key token", "the remote"),
+        ] {
+            assert_eq!(remote_label(remote), label);
+        }
     }
 }

@@ -132,6 +132,11 @@ impl TransportError {
         }
     }
 
+    /// Returns whether the remote is unavailable for now, so that no smaller request should follow.
+    pub(crate) fn needs_backoff(&self) -> bool {
+        matches!(self, Self::Other(RepoError::Git(GitError::TimedOut { .. })))
+    }
+
     /// Returns whether the system refused to write here: the disk is full, or permissions forbid
     /// it.
     pub fn cannot_write(&self) -> bool {

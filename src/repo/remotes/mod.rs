@@ -3,6 +3,7 @@
 //! All network code is Git's. Knows nothing of what the refs are for.
 
 pub(super) mod configured;
+pub(super) mod deadline;
 pub(super) mod error;
 pub(super) mod last_listing;
 mod poll;

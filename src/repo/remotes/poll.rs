@@ -52,11 +52,15 @@ impl Repo {
             && last.patterns == patterns
         {
             match self.probe(checked(remote)?, patterns) {
-                Probe::Listed(now) if named(&now, patterns).eq(named(&last.refs, patterns)) => {
+                Err(error) => {
+                    polls.last = None;
+                    return Err(error);
+                }
+                Ok(Probe::Listed(now)) if named(&now, patterns).eq(named(&last.refs, patterns)) => {
                     return Ok(last.refs.clone());
                 }
-                Probe::OtherProtocol => polls.lacks_prefixes = true,
-                Probe::Listed(_) | Probe::Failed => {}
+                Ok(Probe::OtherProtocol) => polls.lacks_prefixes = true,
+                Ok(Probe::Listed(_) | Probe::Failed) => {}
             }
         }
         // While a remote fails, each poll tries only one connection.
@@ -71,20 +75,25 @@ impl Repo {
     }
 
     /// Asks for the refs that begin like the patterns. Fetches no object and moves no ref.
-    fn probe(&self, remote: &str, patterns: &[&str]) -> Probe {
+    ///
+    /// # Errors
+    /// If a listing must not follow, because the remote is unavailable for now.
+    fn probe(&self, remote: &str, patterns: &[&str]) -> Result<Probe, TransportError> {
         // A refspec without a star would fail if its ref is absent.
         let refspecs = prefixes(patterns)
             .into_iter()
             .map(|prefix| format!("{prefix}*:refs/git-quorum-poll/{prefix}*"));
         let command = fetch_options(self.git("fetch"))
+            .limited(self.time_limit(remote)?)
             .env("GIT_TRACE_PACKET", "2")
             .args(["--dry-run", "--", remote])
             .args(refspecs)
             .arg("^refs/*");
-        match command.run() {
-            Ok(output) => read_trace(&String::from_utf8_lossy(&output.stderr)),
-            Err(_) => Probe::Failed,
+        let output = command.output()?;
+        if !output.status.success() {
+            return Ok(Probe::Failed);
         }
+        Ok(read_trace(&String::from_utf8_lossy(&output.stderr)))
     }
 }
 

@@ -23,6 +23,7 @@ impl Repo {
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
         let command = self
             .git("ls-remote")
+            .limited(self.time_limit(remote)?)
             .args(["--quiet", "--", checked(remote)?])
             .args(patterns.iter().copied());
         let output = command.output()?;
@@ -59,6 +60,7 @@ impl Repo {
             checked_refspec(refspec)?;
         }
         let command = fetch_options(self.git("fetch"))
+            .limited(self.time_limit(remote)?)
             .watched(&self.watcher)
             .args(["--stdin", "--", checked(remote)?]);
         let input = format!("{}\n", refspecs.join("\n"));
@@ -91,7 +93,10 @@ impl Repo {
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
         let mut command = self.push_command(checked(remote)?)?;
-        command = command.args(options).args(["--", remote]);
+        command = command
+            .limited(self.time_limit(remote)?)
+            .args(options)
+            .args(["--", remote]);
         for refspec in refspecs {
             command = command.arg(checked_refspec(refspec)?);
         }

@@ -151,7 +151,7 @@ impl Repo {
                 Some(0 | NOTHING_TO_UNSET) => return Ok(()),
                 _ => match (git::failed("config", &output), pauses.next()) {
                     // Git waits for a locked ref by itself, but not for this lock.
-                    (GitError::Locked { .. }, Some(pause)) => std::thread::sleep(*pause),
+                    (GitError::Locked { .. }, Some(pause)) => self.pause(*pause),
                     (error, _) => return Err(error.into()),
                 },
             }

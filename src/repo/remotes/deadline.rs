@@ -1,0 +1,121 @@
+//! Limits how long a repository waits for a remote: by a deadline of the caller, and by the setting
+//! `quorum.syncTimeout`.
+
+use std::time::{Duration, Instant};
+
+use super::configured::remote_label;
+use crate::repo::process::time_limit::TimeLimit;
+use crate::repo::{BadSetting, GitError, Repo, RepoError};
+
+/// The setting for how long a remote may stay silent.
+const SYNC_TIMEOUT: &str = "quorum.syncTimeout";
+
+const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
+
+impl Repo {
+    /// Returns the same repository, whose network processes and waits end at `deadline`. Replaces
+    /// an earlier deadline.
+    ///
+    /// After the deadline no network process starts. Local work goes on.
+    #[must_use]
+    #[allow(dead_code)]
+    pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
+        Repo {
+            deadline: Some(deadline),
+            ..self.clone()
+        }
+    }
+
+    /// Returns `wait`, or the time until the deadline if that is shorter.
+    pub(crate) fn capped_wait(&self, wait: Duration) -> Duration {
+        match self.deadline {
+            Some(deadline) => wait.min(deadline.saturating_duration_since(Instant::now())),
+            None => wait,
+        }
+    }
+
+    /// Sleeps before a retry, but not beyond the deadline.
+    pub(crate) fn pause(&self, pause: Duration) {
+        std::thread::sleep(self.capped_wait(pause));
+    }
+
+    /// Returns the limits for a git process that talks to a remote.
+    pub(in crate::repo) fn time_limit(&self, remote: &str) -> Result<TimeLimit, RepoError> {
+        let silence = match self.config(SYNC_TIMEOUT)? {
+            Some(text) => parse_timeout(&text).ok_or_else(|| GitError::Setting {
+                setting: BadSetting::Key(SYNC_TIMEOUT.to_owned()),
+                message: format!("{SYNC_TIMEOUT} is {text:?}, which is not a number of seconds"),
+            })?,
+            None => DEFAULT_SYNC_TIMEOUT,
+        };
+        Ok(TimeLimit {
+            remote: remote_label(remote),
+            deadline: self.deadline,
+            silence: (!silence.is_zero()).then_some(silence),
+        })
+    }
+}
+
+/// Parses `90`, `90s` or `500ms`. Returns `None` for every other form.
+fn parse_timeout(text: &str) -> Option<Duration> {
+    let (digits, unit) = match text.strip_suffix("ms") {
+        Some(digits) => (digits, Duration::from_millis(1)),
+        None => (
+            text.strip_suffix('s').unwrap_or(text),
+            Duration::from_secs(1),
+        ),
+    };
+    unit.checked_mul(digits.parse().ok()?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+    use crate::repo::{Expect, RefPush, Timeout, TransportError};
+
+    /// Far more than a deadline takes on a busy machine, and less than the remote stays silent.
+    const LONG: Duration = Duration::from_secs(50);
+
+    #[test]
+    fn a_timeout_is_given_in_seconds_or_milliseconds() {
+        for (text, millis) in [("90", 90_000), ("2s", 2000), ("500ms", 500), ("0", 0)] {
+            assert_eq!(parse_timeout(text), Some(Duration::from_millis(millis)));
+        }
+        for text in ["", "-1", "1.5", "5m", "18446744073709551615"] {
+            assert_eq!(parse_timeout(text), None, "{text}");
+        }
+    }
+
+    #[test]
+    fn a_listing_a_fetch_and_a_push_end_at_the_deadline() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.with_worktree("here");
+        sandbox.bare("there");
+        repo.set_config("remote.origin.url", "../there").unwrap();
+        for key in ["remote.origin.uploadpack", "remote.origin.receivepack"] {
+            repo.set_config(key, "sleep 60; :").unwrap();
+        }
+        let push = [RefPush {
+            name: "refs/heads/a".to_owned(),
+            old: Expect::Any,
+            new: Some(sandbox.commit_text(&repo, &[], &[("f", "1")])),
+            rewrite: false,
+        }];
+        let start = Instant::now();
+        let soon = || repo.with_deadline(Instant::now() + Duration::from_millis(200));
+        for error in [
+            soon().ls_remote("origin", &[]).unwrap_err(),
+            soon().fetch("origin", &["a:b".into()]).unwrap_err(),
+            soon().push("origin", &push, true).unwrap_err(),
+        ] {
+            let TransportError::Other(RepoError::Git(GitError::TimedOut { timeout, .. })) = error
+            else {
+                panic!("{error}");
+            };
+            assert_eq!(timeout, Timeout::Deadline);
+        }
+        soon().pause(LONG);
+        assert!(start.elapsed() < LONG);
+    }
+}
