@@ -202,6 +202,7 @@ codes! {
     Passphrase "PASSPHRASE" Failed Never "The passphrase of the key is missing or wrong.";
     PushedElsewhere "PUSHED_ELSEWHERE" Failed Later "Git pushes to another repository than it fetches from, so others do not get what was pushed.";
     QuorumRemains "QUORUM_REMAINS" No Never "Enough members are left for a quorum, so they can change the charter instead.";
+    RateLimited "RATE_LIMITED" Conflict Later "The remote limits the rate of requests (HTTP 429), and refuses more for now.";
     Refused "REFUSED" No Never "The remote refused the push.";
     RefMoved "REF_MOVED" Conflict Now "Another process moved a ref while the command ran.";
     RefRefused "REF_REFUSED" No Never "A hook of this repository refused the move of a ref.";

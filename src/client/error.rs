@@ -204,6 +204,7 @@ impl From<TransportError> for Error {
             TransportError::Misled { .. } => Code::MisleadingRef,
             TransportError::OtherFormat { .. } => Code::OtherFormat,
             TransportError::Unreachable { .. } => Code::Unreachable,
+            TransportError::RateLimited { .. } => Code::RateLimited,
             TransportError::NoRemote { .. } => Code::NoRemote,
             TransportError::NoRepository { .. } => Code::NoRemoteRepository,
             TransportError::Denied { .. } => Code::AccessDenied,

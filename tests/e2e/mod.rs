@@ -27,6 +27,7 @@ mod polls;
 mod questions;
 mod queue;
 mod quoting;
+mod rate_limits;
 mod refs;
 mod remotes;
 mod restore;

@@ -57,6 +57,10 @@ pub fn usual(code: Code) -> Hint {
             "git quorum verify",
         ),
         Code::BadMember => Hint::words("--member alice=alice.pub,role=security,domain=team-a"),
+        Code::RateLimited => Hint::both(
+            "wait some minutes, then run `git quorum sync`; what was signed is kept here. If this recurs, poll less often: git quorum watch --interval 60",
+            "git quorum sync",
+        ),
         Code::Refused => Hint::both(
             "do what the remote asks for; what was signed is kept here, and `git quorum sync` pushes it",
             "git quorum sync",

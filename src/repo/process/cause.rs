@@ -151,6 +151,8 @@ pub(in crate::repo) enum RemoteCause {
     Denied,
     /// This machine does not know its host key, or does not accept its certificate.
     NotTrusted,
+    /// It gets too many requests (HTTP 429).
+    RateLimited,
     /// The network or the connection failed.
     Unreachable,
     /// Git on the other side stopped, and said why.
@@ -191,6 +193,13 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
     (
         RemoteCause::Lacks(RemoteFeature::AtomicPush),
         &["the receiving end does not support --atomic push"],
+    ),
+    (
+        RemoteCause::RateLimited,
+        &[
+            "The requested URL returned error: 429",
+            "RPC failed; HTTP 429",
+        ],
     ),
     (
         RemoteCause::NotTrusted,

@@ -100,7 +100,11 @@ impl TimeLimit {
                 Err(RecvTimeoutError::Disconnected) => break None,
             }
         };
-        if let Some(timeout) = timeout {
+        // Git may have ended long ago, while a daemon that it started keeps the pipes open.
+        let has_ended = matches!(timeout, Some(Timeout::Silence(_))) && child.try_wait()?.is_some();
+        if let Some(timeout) = timeout
+            && !has_ended
+        {
             end_tree(child.id());
             // The system may list no processes. Then the child at least must end.
             let _ = child.kill();

@@ -17,6 +17,14 @@ pub enum TransportError {
         /// Git's message.
         message: String,
     },
+    /// The remote gets too many requests from this user or this machine (HTTP 429).
+    #[error("{remote} limits the rate of requests, and refuses more for now: {message}")]
+    RateLimited {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
     /// The remote's address leads to no repository, or to none that this user may see.
     #[error("there is no repository at the address of {remote}: {message}")]
     NoRepository {
@@ -115,6 +123,7 @@ impl TransportError {
             Self::Unreachable { .. } => {
                 Some("check the address and the network, then retry".to_owned())
             }
+            Self::RateLimited { .. } => Some("wait some minutes, then retry".to_owned()),
             Self::Misled { found, .. } => Some(format!("delete {found} on the remote")),
             Self::Ref(error) => error.remedy(),
             Self::Lacks { feature, .. } => Some(feature.remedy().to_owned()),
@@ -134,7 +143,10 @@ impl TransportError {
 
     /// Returns whether the remote is unavailable for now, so that no smaller request should follow.
     pub(crate) fn needs_backoff(&self) -> bool {
-        matches!(self, Self::Other(RepoError::Git(GitError::TimedOut { .. })))
+        matches!(
+            self,
+            Self::RateLimited { .. } | Self::Other(RepoError::Git(GitError::TimedOut { .. }))
+        )
     }
 
     /// Returns whether the system refused to write here: the disk is full, or permissions forbid
@@ -148,7 +160,8 @@ impl TransportError {
             // A ref is also refused for other reasons, which its error names.
             Self::Ref(_) => false,
             // These are obstacles at the remote, or on the way there.
-            Self::NoRepository { .. }
+            Self::RateLimited { .. }
+            | Self::NoRepository { .. }
             | Self::NoRemote { .. }
             | Self::Denied { .. }
             | Self::NotTrusted { .. }
@@ -165,6 +178,7 @@ impl TransportError {
     pub fn git_message(&self) -> Option<&str> {
         match self {
             Self::Unreachable { message, .. }
+            | Self::RateLimited { message, .. }
             | Self::NoRepository { message, .. }
             | Self::Denied { message, .. }
             | Self::NotTrusted { message, .. }

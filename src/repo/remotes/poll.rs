@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 use super::last_listing::{LastListing, PollMemory};
-use super::transport::{checked, fetch_options};
+use super::transport::{checked, fetch_options, is_rate_limited};
 use crate::id::Oid;
 use crate::repo::{Repo, TransportError};
 
@@ -91,6 +91,9 @@ impl Repo {
             .arg("^refs/*");
         let output = command.output()?;
         if !output.status.success() {
+            if is_rate_limited(&output) {
+                return Err(self.failure("fetch", remote, &output));
+            }
             return Ok(Probe::Failed);
         }
         Ok(read_trace(&String::from_utf8_lossy(&output.stderr)))

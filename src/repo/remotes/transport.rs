@@ -76,7 +76,7 @@ impl Repo {
         }
         match output.status.code() {
             Some(0) => Ok(()),
-            Some(1) => Err(TransportError::Rejected {
+            Some(1) if !is_rate_limited(&output) => Err(TransportError::Rejected {
                 remote: remote.to_owned(),
                 message: quoted_lines(&output.message()),
             }),
@@ -138,7 +138,7 @@ impl Repo {
     fn push_report(&self, remote: &str, output: &Output) -> Result<PushReport, TransportError> {
         let report = PushReport::parse(&output.stdout, &output.stderr);
         // If every ref is reported as pushed and git failed, the report cannot be trusted.
-        if output.status.success() || !report.is_ok() {
+        if output.status.success() || (!report.is_ok() && !is_rate_limited(output)) {
             return Ok(report);
         }
         let error = self.failure("push", remote, output);
@@ -164,7 +164,12 @@ impl Repo {
     }
 
     /// Returns the error for a git command that failed. Git's message tells the cause.
-    fn failure(&self, command: &'static str, remote: &str, output: &Output) -> TransportError {
+    pub(super) fn failure(
+        &self,
+        command: &'static str,
+        remote: &str,
+        output: &Output,
+    ) -> TransportError {
         let message = output.message();
         let Some(cause) = RemoteCause::of(&message) else {
             return git::failed(command, output).into();
@@ -191,6 +196,7 @@ impl Repo {
             RemoteCause::NoRepository => TransportError::NoRepository { remote, message },
             RemoteCause::Denied => TransportError::Denied { remote, message },
             RemoteCause::NotTrusted => TransportError::NotTrusted { remote, message },
+            RemoteCause::RateLimited => TransportError::RateLimited { remote, message },
             RemoteCause::Unreachable => TransportError::Unreachable { remote, message },
             RemoteCause::Stopped => TransportError::RemoteFailed { remote, message },
         }
@@ -218,6 +224,10 @@ impl Repo {
             Some(self.work_dir.join(path))
         }
     }
+}
+
+pub(super) fn is_rate_limited(output: &Output) -> bool {
+    RemoteCause::of(&output.message()) == Some(RemoteCause::RateLimited)
 }
 
 /// Returns what a hook printed that stopped a push. Git passes on its standard output and its
