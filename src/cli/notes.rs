@@ -1,6 +1,8 @@
 //! Notes of the client as sentences.
 
-use crate::client::{CharterWarning, Note, describe_lane_event};
+use crate::client::{
+    CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
+};
 use crate::quote::shell_word;
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, Resettled, Untracked};
@@ -105,6 +107,18 @@ pub fn describe(note: &Note) -> String {
              That is safe as long as all machines with this key have the same home remote \
              (quorum.remote)."
         ),
+        Note::ProposalRefused { remote, refused, is_withdrawn } => {
+            let advice = if *is_withdrawn {
+                replace_refused(refused.id)
+            } else {
+                format!("withdraw it: git quorum withdraw {}", refused.id.short())
+            };
+            let what = describe_refused_proposal(remote, refused, *is_withdrawn);
+            match what.split_once('\n') {
+                Some((first, quoted)) => format!("{first} To go on, {advice}\n{quoted}"),
+                None => what,
+            }
+        }
         Note::OthersRefused { remote, reasons } => {
             let why: Vec<_> = reasons
                 .iter()

@@ -41,6 +41,7 @@ pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement};
 pub use note::{CharterWarning, Note, describe_lane_event};
+pub(crate) use note::{describe_refused_proposal, replace_refused};
 #[doc(hidden)]
 pub use released_paths::{
     actions, charter_edit, charter_file, charter_first_check, charter_workflow, owed, views,

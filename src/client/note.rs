@@ -11,7 +11,7 @@ use crate::id::EntryId;
 use crate::ledger::Reject;
 use crate::quote::shell_word;
 use crate::signer::state::Repair;
-use crate::store::{KeptRemote, LaneEvent, Resettled, Untracked};
+use crate::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
 use git_quorum_owners::Remark;
 
 /// Something to know beside the answer.
@@ -112,6 +112,15 @@ pub enum Note {
         /// Why, for each ref.
         reasons: BTreeMap<String, String>,
     },
+    /// The remote refuses the commit of a proposal of the member.
+    ProposalRefused {
+        /// The remote.
+        remote: String,
+        /// The proposal, and the remote's reason.
+        refused: RefusedProposal,
+        /// Whether the proposal is withdrawn.
+        is_withdrawn: bool,
+    },
     /// Entries of other members could not be passed on to the remote.
     NotPassedOn {
         /// The remote.
@@ -199,6 +208,30 @@ pub enum CharterWarning {
         /// How many more there are.
         more: usize,
     },
+}
+
+/// Describes that a remote refuses the commit of a proposal, and quotes the remote.
+pub(crate) fn describe_refused_proposal(
+    remote: &str,
+    refused: &RefusedProposal,
+    is_withdrawn: bool,
+) -> String {
+    let effect = if is_withdrawn {
+        "The proposal is withdrawn, so its commit stays in this clone."
+    } else {
+        "Each sync pushes the commit again, until you withdraw the proposal."
+    };
+    let (id, lines) = (refused.id.short(), refused.lines.join("\n  "));
+    format!("{remote} refused a push with the commit of proposal {id}. {effect}\n  {lines}")
+}
+
+/// Returns the advice for a withdrawn proposal whose commit a remote refuses.
+pub(crate) fn replace_refused(id: EntryId) -> String {
+    format!(
+        "remove what the remote refuses from every commit of the change (git commit --amend, or \
+         git rebase -i), then: git quorum propose --replaces {}",
+        id.short()
+    )
 }
 
 /// What a remote showed, in a sentence.

@@ -6,7 +6,7 @@ use super::scene::{Scene, status_command};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Entry, EntryIndex};
-use crate::store::{LaneProblem, lane_of};
+use crate::store::{LaneProblem, is_exempt_from_ref, lane_of};
 
 /// Judges a push to a lane. Returns the new proposals in it whose objects must match, in order.
 pub(super) fn judge_lane(
@@ -178,14 +178,9 @@ fn needs_review(scene: &Scene<'_>, entry: &Entry) -> bool {
     let Some(proposal) = scene.tally.proposal(entry.id) else {
         return false;
     };
-    let Some(change) = scene.ref_proposal(entry.id) else {
-        return false;
-    };
-    // Others can still decide a withdrawn proposal if a quorum has approved it. A renewal or batch
-    // can have its approvals from the start.
-    let is_withdrawn = scene.tally.is_withdrawn(entry.id)
-        && (change.is_renewal_or_batch() || !scene.tally.is_accepted(entry.id));
-    !is_withdrawn && !scene.tally.has_decision(&proposal.slot)
+    scene.ref_proposal(entry.id).is_some()
+        && !is_exempt_from_ref(scene.tally, entry.id)
+        && !scene.tally.has_decision(&proposal.slot)
 }
 
 /// Refuses a proposal whose commit is neither on the server nor in the push, since nobody could

@@ -7,6 +7,7 @@
 
 use std::collections::BTreeMap;
 
+use super::lacking::is_given_up;
 use super::loaded::Loaded;
 use super::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
@@ -253,7 +254,8 @@ impl Author {
     /// A proposal that can still be decided gets its ref unless the remote shows it (`is_shown`).
     /// Without this ref, a gate refuses the lane. The ref can be missing after a crash or in a
     /// restored clone. A proposal that lost gets its ref in any case, because the remote may drop
-    /// it. The ref goes when the member withdraws the proposal.
+    /// it. The ref goes when the member withdraws the proposal, so that nobody fetches the commit
+    /// from this clone.
     pub fn restore_proposal_refs(
         &self,
         repo: &Repo,
@@ -284,8 +286,7 @@ impl Author {
             let here = loaded.tips.get(&name);
             let is_open = !tally.has_decision(&proposal.slot);
             let has_lost = !is_open && !tally.is_decided(proposal.id);
-            let is_given_up = tally.is_withdrawn(proposal.id);
-            if has_lost && is_given_up {
+            if (has_lost && tally.is_withdrawn(proposal.id)) || is_given_up(tally, proposal.id) {
                 if let Some(oid) = here {
                     edits.push(RefEdit {
                         name,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::loaded::Loaded;
 use super::upgrade::{Upgrade, lane_refs};
 use crate::charter::MemberName;
-use crate::consensus::{Admission, ShownLanes, lanes_to_relay, leads_to, own_tips};
+use crate::consensus::{Admission, ShownLanes, State, Tally, lanes_to_relay, leads_to, own_tips};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
@@ -27,6 +27,7 @@ pub(super) fn own_refs_to_push(
             Some(LaneRef::Proposal(_)) if remote_refs.contains_key(name) => false,
             Some(LaneRef::Proposal(id)) => tally.proposal(id).is_some_and(|proposal| {
                 Some(&proposal.proposer) == member
+                    && !is_given_up(tally, id)
                     && (tally.decided_in(&proposal.slot).is_empty()
                         || is_decided_alone(loaded, remote_refs, id))
             }),
@@ -37,6 +38,23 @@ pub(super) fn own_refs_to_push(
         }
     }
     lacking
+}
+
+/// Returns whether a withdrawal lets a gate accept a proposal without its ref.
+///
+/// Others can still decide a withdrawn proposal if a quorum has approved it. A renewal or batch can
+/// have its approvals from the start, so they do not count.
+pub(crate) fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
+    let change = tally.ref_change(id);
+    tally.is_withdrawn(id)
+        && (change.is_some_and(|change| change.is_renewal_or_batch()) || !tally.is_accepted(id))
+}
+
+/// Returns whether a proposal is withdrawn, and neither a gate nor a quorum needs its commit. Such
+/// a commit is never published, because it may hold a secret.
+pub(super) fn is_given_up(tally: &Tally, id: EntryId) -> bool {
+    is_exempt_from_ref(tally, id)
+        && !matches!(tally.state(id), Some(State::Approved | State::Decided))
 }
 
 /// Whether a quorum of one has decided a proposal that has not landed. Such a proposal is decided
@@ -105,7 +123,7 @@ fn proposals_to_push(
         let entry = dag.find(proposal.id);
         let is_entry_there = entry.is_some_and(|entry| leads_to(dag, ends, entry));
         let is_lacking = is_entry_there && !remote_refs.contains_key(&name);
-        if is_lacking && loaded.objects().contains(commit)? {
+        if is_lacking && !is_given_up(tally, proposal.id) && loaded.objects().contains(commit)? {
             lacking.insert(name, commit);
         }
     }

@@ -1,5 +1,5 @@
-//! Finds out whether the gate of a remote knows `lane2/`. Each probe deletes a ref that does not
-//! exist, so it leaves nothing behind on any server.
+//! Finds out whether a remote accepts pushes, and whether its gate knows `lane2/`. Each probe
+//! deletes a ref that does not exist, so it leaves nothing behind on any server.
 
 use crate::ledger::LedgerRefs;
 use crate::repo::{Expect, PushReport, PushStatus, RefPush, Repo, TransportError};
@@ -35,6 +35,16 @@ pub fn probe_gate(
     } else {
         GateProbe::Silent
     })
+}
+
+/// Returns whether the hooks of a remote accept a push that brings no objects.
+pub(super) fn accepts_pushes(
+    repo: &Repo,
+    refs: &LedgerRefs,
+    remote: &str,
+) -> Result<bool, TransportError> {
+    let name = format!("{}lane2/upgrade-probe", refs.prefix());
+    Ok(delete_absent(repo, remote, name)?.is_ok())
 }
 
 fn delete_absent(repo: &Repo, remote: &str, name: String) -> Result<PushReport, TransportError> {

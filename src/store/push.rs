@@ -43,6 +43,16 @@ pub fn push_own(
     member: Option<&MemberName>,
     updates: &[RefUpdate],
 ) -> Result<PushOutcome, ExchangeError> {
+    let wanted = own_refs(loaded, remote_refs, member);
+    push_together(repo, loaded, remote, remote_refs, wanted, updates)
+}
+
+/// Returns the member's refs that the remote lacks, with the entries that it must get first.
+pub(super) fn own_refs(
+    loaded: &Loaded,
+    remote_refs: &BTreeMap<String, Oid>,
+    member: Option<&MemberName>,
+) -> BTreeMap<String, Oid> {
     let mut wanted = own_refs_to_push(loaded, remote_refs, member);
     let dag = loaded.tally.dag();
     if member.is_some()
@@ -51,7 +61,7 @@ pub fn push_own(
     {
         wanted.insert(lane_of(dag, index), end);
     }
-    push_together(repo, loaded, remote, remote_refs, wanted, updates)
+    wanted
 }
 
 /// Pushes entries of other members that the remote lacks. So entries reach another server through
@@ -76,11 +86,19 @@ pub fn push_others(
         }
     }
     let wanted = others_refs_to_push(loaded, remote_refs, member)?;
-    push_together(repo, loaded, remote, remote_refs, wanted, &[])
+    let mut lanes = wanted.clone();
+    lanes.retain(|name, _| !matches!(loaded.refs.read(name), Some(LaneRef::Proposal(_))));
+    let has_proposals = lanes.len() < wanted.len();
+    let outcome = push_together(repo, loaded, remote, remote_refs, wanted, &[])?;
+    if has_proposals && outcome.is_refused_by_host() {
+        // A commit that the host refuses must not block the lanes. The outcome still reports it.
+        push_together(repo, loaded, remote, remote_refs, lanes, &[])?;
+    }
+    Ok(outcome)
 }
 
 /// Pushes refs of the ledger and updates of protected refs, all or none.
-fn push_together(
+pub(super) fn push_together(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,

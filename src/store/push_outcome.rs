@@ -51,6 +51,25 @@ const MOVED: [&str; 8] = [
 ];
 
 impl PushOutcome {
+    /// Returns whether a rule of the host refused the push, and neither the gate nor a full disk.
+    pub(super) fn is_refused_by_host(&self) -> bool {
+        let Self::Refused { reasons, lines } = self else {
+            return false;
+        };
+        let is_of_gate = |text: &str| text.starts_with("gate: ") || text.contains(": refused [");
+        let mut texts = reasons.values().chain(lines);
+        !texts.any(|text| is_of_gate(text) || is_lasting_obstacle(text))
+    }
+
+    /// Returns whether a gate refused a lane because one of its proposals lacks its ref.
+    pub(super) fn is_proposal_missing(&self) -> bool {
+        let Self::Refused { reasons, lines } = self else {
+            return false;
+        };
+        let mut texts = reasons.values().chain(lines);
+        texts.any(|text| text.contains("PROPOSAL_MISSING"))
+    }
+
     /// Returns the outcome of a push that failed. `lines` are the output of the remote's hooks.
     pub(super) fn of_failure(refs: &BTreeMap<String, PushStatus>, lines: Vec<String>) -> Self {
         // Git gives the same reason for a ref that moved and for one that can never be written.

@@ -29,6 +29,7 @@ mod queue;
 mod quoting;
 mod rate_limits;
 mod refs;
+mod refused_commits;
 mod remotes;
 mod restore;
 mod reviewers;

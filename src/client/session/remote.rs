@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 use super::workspace::{MemberClone, Workspace};
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
-use crate::client::note::Note;
+use crate::client::note::{Note, describe_refused_proposal, replace_refused};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::Oid;
-use crate::store::{Detour, PushOutcome, RefUpdate, push_others, push_own};
+use crate::store::{
+    Detour, MemberPush, PushOutcome, RefUpdate, RefusedProposal, push_others, push_own,
+};
 
 /// How often a push is tried again because something moved on the remote.
 pub(crate) const PUSH_TRIES: usize = 8;
@@ -30,6 +32,12 @@ pub trait Remote<W: Workspace> {
     /// has. After that, the workspace shows the lane too.
     fn push(&mut self, workspace: &mut W, updates: &[RefUpdate]) -> Result<PushOutcome>;
 
+    /// Returns the member's proposals whose commits the remote refused in the last push. That push
+    /// left them out, unless a gate demanded them.
+    fn refused_proposals(&self) -> &[RefusedProposal] {
+        &[]
+    }
+
     /// Pushes entries of other members that the remote lacks. A failure is only worth a note.
     fn pass_on(&mut self, workspace: &mut W);
 }
@@ -41,6 +49,7 @@ pub struct GitRemote {
     refs: BTreeMap<String, Oid>,
     /// Whether something was pushed since the last fetch.
     has_pushed: bool,
+    refused: Vec<RefusedProposal>,
 }
 
 impl GitRemote {
@@ -50,6 +59,7 @@ impl GitRemote {
             name,
             refs: BTreeMap::new(),
             has_pushed: false,
+            refused: Vec::new(),
         }
     }
 
@@ -80,7 +90,18 @@ impl GitRemote {
     ) -> Result<PushOutcome> {
         let Session { repo, loaded, .. } = session;
         let before = self.refs.clone();
-        let outcome = push_own(repo, loaded, &self.name, &mut self.refs, member, updates)?;
+        let outcome = match member {
+            Some(member) => MemberPush {
+                repo,
+                loaded,
+                remote: &self.name,
+                remote_refs: &mut self.refs,
+                member,
+                refused: &mut self.refused,
+            }
+            .run(updates)?,
+            None => push_own(repo, loaded, &self.name, &mut self.refs, None, updates)?,
+        };
         self.has_pushed |= self.refs != before;
         Ok(outcome)
     }
@@ -108,6 +129,10 @@ impl Remote<MemberClone> for GitRemote {
             author.show(&session.repo, &mut session.loaded)?;
         }
         Ok(outcome)
+    }
+
+    fn refused_proposals(&self) -> &[RefusedProposal] {
+        &self.refused
     }
 
     fn pass_on(&mut self, workspace: &mut MemberClone) {
@@ -149,6 +174,45 @@ pub(crate) fn pushed_elsewhere(remote: &str, detour: &Detour) -> Error {
          show what was pushed."
     );
     Error::new(Code::PushedElsewhere, message).next(NextStep::PushWhereFetched(remote.to_owned()))
+}
+
+/// The remote refuses the commit of a proposal.
+pub(super) fn proposal_refused(
+    remote: &str,
+    refused: &RefusedProposal,
+    is_withdrawn: bool,
+) -> Error {
+    let message = describe_refused_proposal(remote, refused, is_withdrawn);
+    let next = if is_withdrawn {
+        NextStep::Do(replace_refused(refused.id))
+    } else {
+        NextStep::Withdraw(refused.id)
+    };
+    let details = serde_json::json!({
+        "refs": {}, "remote": refused.lines, "proposal": refused.id, "withdrawn": is_withdrawn,
+    });
+    Error::new(Code::Refused, message)
+        .next(next)
+        .details(details)
+}
+
+/// A gate accepts no further entry, because the host refuses the commit of one of these proposals.
+pub(super) fn lane_blocked(
+    remote: &str,
+    first: &RefusedProposal,
+    others: &[RefusedProposal],
+) -> Error {
+    let mut error = proposal_refused(remote, first, false);
+    if !others.is_empty() {
+        let ids: Vec<_> = others.iter().map(|other| other.id.short()).collect();
+        let advice = format!(
+            "the push also had the commits of {}; withdraw each proposal that has what the remote \
+             refuses: git quorum withdraw ID",
+            ids.join(", ")
+        );
+        error = error.next(NextStep::Do(advice));
+    }
+    error
 }
 
 /// What a remote said when it did not take a push.

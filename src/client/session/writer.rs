@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
-use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote};
+use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
 use super::timers::Timers;
 use super::workspace::{MemberClone, Workspace};
 use crate::charter::Charter;
@@ -24,8 +24,8 @@ use crate::consensus::{
     parents_for,
 };
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Prevote, Round, Statement, limits};
-use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, lane_end};
+use crate::ledger::{Prevote, Round, Statement, Withdraw, limits};
+use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
 /// For how many units of patience a renewal or batch that waits for checks holds its slot.
@@ -46,6 +46,9 @@ pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     appended: Vec<EntryId>,
     /// The judgements of this run, with the entries that make them.
     judged: Vec<(EntryId, Statement)>,
+    /// The proposals that this writer has withdrawn for their refused commits, since it last
+    /// finished.
+    given_up: Vec<RefusedProposal>,
 }
 
 impl Writer {
@@ -116,6 +119,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             waiting: Vec::new(),
             appended: Vec::new(),
             judged: Vec::new(),
+            given_up: Vec::new(),
         }
     }
 
@@ -178,6 +182,10 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             }
             match self.push(&[])? {
                 PushOutcome::Done => return Ok(()),
+                // The member must be able to withdraw the proposal that blocks its lane.
+                PushOutcome::Refused { .. } if !self.refused_proposals().is_empty() => {
+                    return Ok(());
+                }
                 PushOutcome::Behind { reasons, lines } => last = PushReply::new(reasons, lines),
                 outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
                     return PushReply::require_done(outcome, self.remote_name());
@@ -233,6 +241,10 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
 
     /// Casts every vote that is due, as long as one is, and pushes everything with these updates.
     /// Fetches and tries again when something moved on the remote.
+    ///
+    /// # Errors
+    /// Also if the remote refuses the commit of a proposal that this writer has made. The proposal
+    /// is withdrawn then, and everything else is pushed.
     pub fn finish(&mut self, updates: &[RefUpdate]) -> Result<()> {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
@@ -240,13 +252,20 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             match self.push(updates)? {
                 PushOutcome::Done => {
                     self.pass_on();
-                    return Ok(());
+                    let given_up = std::mem::take(&mut self.given_up);
+                    return match given_up.iter().find(|new| self.appended.contains(&new.id)) {
+                        Some(new) => Err(proposal_refused(self.remote_name(), new, true)),
+                        None => Ok(()),
+                    };
                 }
                 PushOutcome::Behind { reasons, lines } => {
                     last = PushReply::new(reasons, lines);
                     self.refresh()?;
                 }
                 outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
+                    if let [first, others @ ..] = self.refused_proposals() {
+                        return Err(lane_blocked(self.remote_name(), first, others));
+                    }
                     return PushReply::require_done(outcome, self.remote_name());
                 }
             }
@@ -326,12 +345,44 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok(())
     }
 
-    /// Pushes the member's lane, with these updates of protected refs.
+    /// Pushes the member's lane, with these updates of protected refs. Withdraws proposals whose
+    /// commits the home remote refuses, and pushes again.
     pub fn push(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
-        match &mut self.remote {
-            Some(remote) => remote.push(&mut self.workspace, updates),
-            None => Ok(PushOutcome::Done),
+        let Some(remote) = &mut self.remote else {
+            return Ok(PushOutcome::Done);
+        };
+        let outcome = remote.push(&mut self.workspace, updates)?;
+        let mut has_withdrawn = false;
+        for refused in self.refused_proposals().to_vec() {
+            let withdrawal = Statement::Withdraw(Withdraw {
+                proposal: refused.id,
+            });
+            // An append can push, so `given_up` also ends the recursion.
+            let is_withdrawn = self.reaches_home
+                && refused.is_due_for_withdrawal(self.workspace.tally())
+                && self.given_up.iter().all(|known| known.id != refused.id)
+                && self.check_counts(withdrawal.clone()).is_ok();
+            if is_withdrawn {
+                self.given_up.push(refused.clone());
+                self.append(vec![withdrawal], None)?;
+                has_withdrawn = true;
+            }
+            let remote = self.remote_name().to_owned();
+            self.workspace.note(Note::ProposalRefused {
+                remote,
+                refused,
+                is_withdrawn,
+            });
         }
+        match outcome {
+            _ if !has_withdrawn => Ok(outcome),
+            PushOutcome::Done => self.push(&[]),
+            _ => self.push(updates),
+        }
+    }
+
+    fn refused_proposals(&self) -> &[RefusedProposal] {
+        self.remote.as_ref().map_or(&[], Remote::refused_proposals)
     }
 
     /// Pushes entries of other members that the remote lacks.

@@ -138,6 +138,12 @@ pub fn is_lasting_obstacle(line: &str) -> bool {
     reports_failed_write(line) || line.contains("' exists; cannot create ")
 }
 
+/// Returns whether a message says that a push is larger than the remote accepts.
+pub(in crate::repo) fn reports_large_push(message: &str) -> bool {
+    let phrases = ["RPC failed; HTTP 413", "pack exceeds maximum allowed size"];
+    contains_any(message, &phrases)
+}
+
 /// Why a remote did not do what git asked for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::repo) enum RemoteCause {

@@ -8,11 +8,12 @@
 use std::fs::File;
 
 use crate::id::Oid;
+use crate::repo::process::cause::reports_large_push;
 use crate::repo::refs::lookup::full_names_that_find;
 use crate::repo::refs::transaction::{Expect, RefEdit};
 use crate::repo::refs::valid_ref_name;
 use crate::repo::text::clean_text;
-use crate::repo::{PushReport, Repo, RepoError, TransportError};
+use crate::repo::{PushReport, PushStatus, Repo, RepoError, TransportError};
 
 /// A ref that a push moves on the remote.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -77,6 +78,13 @@ impl Repo {
         }
         let refspecs: Vec<_> = refs.iter().map(RefPush::refspec).collect();
         let pushed = self.push_refspecs(remote, &options, &refspecs);
+        // A remote refuses a large push by ending the connection, so Git reports no ref.
+        if let Err(error) = &pushed
+            && let Some(message) = error.git_message()
+            && reports_large_push(message)
+        {
+            return Ok(too_large(refs, message));
+        }
         let took_another_ref = match &pushed {
             Ok(report) => !reports_every_ref(report, refs),
             Err(error) => is_ambiguous(error),
@@ -236,6 +244,17 @@ fn check_names(refs: &[RefPush]) -> Result<(), RepoError> {
     }
 }
 
+/// Returns the report on a push that the remote refused for its size.
+fn too_large(refs: &[RefPush], message: &str) -> PushReport {
+    let status = PushStatus::RemoteRejected("the push is too large".to_owned());
+    let names = refs.iter().map(|pushed| pushed.name.clone());
+    let lines = message.lines().filter(|line| reports_large_push(line));
+    PushReport {
+        refs: names.map(|name| (name, status.clone())).collect(),
+        remote_lines: lines.map(|line| line.trim().to_owned()).collect(),
+    }
+}
+
 /// Returns whether a report has a result for each pushed ref, under its own name.
 fn reports_every_ref(report: &PushReport, refs: &[RefPush]) -> bool {
     refs.iter()
@@ -252,7 +271,6 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::*;
-    use crate::repo::PushStatus;
     use crate::repo::testing::Sandbox;
 
     const MAIN: &str = "refs/heads/main";
