@@ -70,6 +70,10 @@ pub const ENVIRONMENT: &[Row] = &[
         "GIT_QUORUM_STATE",
         "The folder of the sign state, in place of $XDG_STATE_HOME/git-quorum.",
     ),
+    (
+        "GIT_QUORUM_LOG",
+        "What to log: info (as -v), debug (as -vv), or a list such as info,repo=debug.",
+    ),
     ("SSH_AUTH_SOCK", "The ssh-agent that signs with --agent."),
     ("NO_COLOR", "Not empty: no colours. --color goes before it."),
     (

@@ -8,6 +8,7 @@ mod commands;
 mod environment;
 mod help;
 mod hints;
+mod logging;
 mod notes;
 mod output;
 mod people;
@@ -91,6 +92,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
         Ok(cli) => {
             interrupt::handle_signals();
             prepare_terminal(&cli);
+            logging::start(cli.global.verbose);
             let (name, json) = (cli.command.json_name(), cli.global.json);
             let moved = match &cli.global.directory {
                 Some(folder) => std::env::set_current_dir(folder),

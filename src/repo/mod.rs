@@ -57,6 +57,7 @@ pub use refs::lookup::{full_names_that_find, names_that_find};
 pub use refs::symbolic::Target;
 pub use refs::transaction::{Expect, RefEdit, RefError};
 pub use refs::{RefValue, valid_ref_name};
+pub(crate) use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
 pub use remotes::error::TransportError;
 pub use remotes::push::RefPush;

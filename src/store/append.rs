@@ -7,6 +7,8 @@
 
 use std::collections::BTreeMap;
 
+use tracing::info;
+
 use super::lacking::is_given_up;
 use super::loaded::Loaded;
 use super::upgrade::{lane_end, lane_of, lane_refs};
@@ -319,7 +321,7 @@ impl Author {
         entry: NewEntry<'_>,
     ) -> Result<EntryIndex, AppendError> {
         let NewEntry { keep, is_shown, .. } = entry;
-        let parents = entry.parents;
+        let (parents, statements) = (entry.parents, entry.statements.len());
         let record = self.sign(loaded, entry)?;
         // An entry that is not well formed is neither recorded nor published.
         let index = loaded.tally.insert(parse(&record.raw)?, record.oid)?;
@@ -345,6 +347,7 @@ impl Author {
         }
         loaded.move_refs(repo, edits)?;
         fault::point("append.moved");
+        info!(id = %record.id.short(), member = %self.member, seq = record.seq, statements, "appended");
         Ok(index)
     }
 

@@ -3,6 +3,9 @@
 //! lanes.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Instant;
+
+use tracing::info;
 
 use super::fetch::PatientFetch;
 use super::kept::{Resettled, resettle};
@@ -16,7 +19,7 @@ use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
-    Expect, RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find,
+    Expect, RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find, remote_label,
 };
 
 /// The reason why an exchange or a push failed.
@@ -67,6 +70,26 @@ pub fn is_genesis_name(name: &str) -> bool {
 
 /// Fetches lanes that are new on the remote, checks them, and adopts well-formed entries.
 pub fn exchange(repo: &Repo, loaded: &mut Loaded, remote: &str) -> Result<Exchange, ExchangeError> {
+    let start = Instant::now();
+    let result = fetch_and_adopt(repo, loaded, remote);
+    let ms = start.elapsed().as_millis();
+    match &result {
+        Ok(found) => info!(
+            remote = remote_label(remote),
+            ms,
+            refs = found.remote_refs.len(),
+            "synced"
+        ),
+        Err(_) => info!(remote = remote_label(remote), ms, "sync failed"),
+    }
+    result
+}
+
+fn fetch_and_adopt(
+    repo: &Repo,
+    loaded: &mut Loaded,
+    remote: &str,
+) -> Result<Exchange, ExchangeError> {
     let protect = protected_patterns(&loaded.tally);
     let mut found = list_remote(repo, &loaded.refs, &protect, remote)?;
     // Only a remote that answers can take the place of a former one.

@@ -1,7 +1,9 @@
 //! Pushes entries and protected refs to a remote, and records what the remote shows afterwards.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+use tracing::info;
 
 use super::exchange::ExchangeError;
 use super::lacking::{fit_to_upgrade, others_refs_to_push, own_refs_to_push};
@@ -11,7 +13,10 @@ use super::upgrade::lane_of;
 use crate::charter::MemberName;
 use crate::id::Oid;
 use crate::ledger::{LaneRef, LedgerRefs};
-use crate::repo::{Expect, RefEdit, RefPush, Repo, RepoError, TransportError, public_address};
+use crate::repo::{
+    Expect, PushReport, RefEdit, RefPush, Repo, RepoError, TransportError, public_address,
+    remote_label,
+};
 
 /// A protected ref to move along with a push.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,7 +132,7 @@ pub(super) fn push_together(
     if pushed.is_empty() {
         return Ok(PushOutcome::Done);
     }
-    let report = repo.push(remote, &pushed, true)?;
+    let report = logged_push(repo, remote, &pushed)?;
     if !report.is_ok() {
         return Ok(PushOutcome::of_failure(&report.refs, report.remote_lines));
     }
@@ -149,6 +154,23 @@ pub(super) fn push_together(
     }
     loaded.move_refs(repo, edits)?;
     Ok(PushOutcome::Done)
+}
+
+fn logged_push(repo: &Repo, remote: &str, refs: &[RefPush]) -> Result<PushReport, TransportError> {
+    let start = Instant::now();
+    let result = repo.push(remote, refs, true);
+    let outcome = match &result {
+        Ok(report) if report.is_ok() => "pushed",
+        Ok(_) => "push refused",
+        Err(_) => "push failed",
+    };
+    info!(
+        remote = remote_label(remote),
+        ms = start.elapsed().as_millis(),
+        refs = ?refs.iter().map(|push| &push.name).collect::<Vec<_>>(),
+        "{outcome}"
+    );
+    result
 }
 
 /// Returns where pushes go, if git is set to push to other addresses than it fetches from. Several

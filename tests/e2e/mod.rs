@@ -18,6 +18,7 @@ mod inputs;
 mod landing_account;
 mod lanes;
 mod last_word;
+mod logs;
 mod lost;
 #[cfg(feature = "mcp")]
 mod mcp;

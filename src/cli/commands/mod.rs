@@ -167,6 +167,9 @@ pub struct Global {
         help_heading = HEADING
     )]
     pub color: style::When,
+    /// Log to standard error; -vv logs more.
+    #[arg(short, long, global = true, action = clap::ArgAction::Count, help_heading = HEADING)]
+    pub verbose: u8,
 }
 
 /// The command line with its complete help.

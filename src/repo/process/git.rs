@@ -5,6 +5,9 @@ use std::ffi::OsString;
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{self, Child, ChildStderr, Command, ExitStatus, Stdio};
+use std::time::Instant;
+
+use tracing::{debug, info};
 
 use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
 use super::environment::Environment;
@@ -313,7 +316,20 @@ impl GitCommand {
     }
 
     /// Runs the command and returns its output, even if the command failed.
-    pub fn output(mut self) -> Result<Output, GitError> {
+    pub fn output(self) -> Result<Output, GitError> {
+        let (command, start) = (self.name, Instant::now());
+        let result = self.output_unlogged();
+        // Arguments can hold secrets, such as an address with a token.
+        let ms = start.elapsed().as_millis();
+        match &result {
+            Ok(output) => debug!(ms, status = output.status.code(), "git {command}"),
+            Err(GitError::TimedOut { .. }) => info!(ms, "git {command} timed out"),
+            Err(_) => debug!(ms, "git {command} did not start"),
+        }
+        result
+    }
+
+    fn output_unlogged(mut self) -> Result<Output, GitError> {
         let command = self.name;
         let not_started = |source| GitError::Start { command, source };
         let output = match self.limit.take() {
@@ -348,6 +364,7 @@ impl GitCommand {
 
     /// Starts the command with pipes for standard input, output and error.
     pub fn start(self) -> Result<Child, GitError> {
+        debug!("git {} starts", self.name);
         interrupt::check()
             .and_then(|()| self.command(true).spawn())
             .map_err(|source| GitError::Start {

@@ -1,0 +1,156 @@
+//! Prints the log of this program on standard error, if `-v` or `GIT_QUORUM_LOG` asks for it.
+//!
+//! Events hold names, ids, counts and durations. They never hold arguments, settings, variables or
+//! the output of other programs, because these can contain secrets.
+
+use std::fmt::Debug;
+use std::io::Write as _;
+use std::time::Instant;
+
+use tracing::field::{Field, Visit};
+use tracing::level_filters::LevelFilter;
+use tracing::{Event, Metadata, Subscriber, span};
+
+use super::{output, progress};
+use crate::quote;
+
+const VARIABLE: &str = "GIT_QUORUM_LOG";
+
+/// The start of this program's targets. Dependencies make no promise about secrets, so their events
+/// are never printed.
+const TARGET_PREFIX: &str = "git_quorum::";
+
+/// Starts the log, if it is asked for. `verbosity` is the number of `-v`, and overrides the variable.
+pub fn start(verbosity: u8) {
+    let directives = match verbosity {
+        0 => std::env::var(VARIABLE).unwrap_or_default(),
+        1 => "info".to_owned(),
+        2 => "debug".to_owned(),
+        _ => "trace".to_owned(),
+    };
+    if directives.is_empty() {
+        return;
+    }
+    // A log that cannot be set up must not stop the command.
+    let Some(filter) = Filter::parse(&directives) else {
+        let _ = output::note(format!(
+            "{VARIABLE} is {directives:?}, which names no level, so nothing is logged. Use info, \
+             debug, or a list such as info,repo=debug."
+        ));
+        return;
+    };
+    let start = Instant::now();
+    let _ = tracing::subscriber::set_global_default(Logger { filter, start });
+}
+
+/// The level of each module. The empty name stands for all modules.
+struct Filter(Vec<(String, LevelFilter)>);
+
+impl Filter {
+    /// Parses a list such as `info,repo=debug`. Returns `None` if a level is unknown.
+    fn parse(directives: &str) -> Option<Self> {
+        let mut levels = Vec::new();
+        for directive in directives.split(',') {
+            let (target, level) = directive.split_once('=').unwrap_or(("", directive));
+            let module = target.trim().trim_start_matches("git_quorum");
+            let level = level.trim().parse().ok()?;
+            levels.push((module.trim_start_matches("::").to_owned(), level));
+        }
+        Some(Self(levels))
+    }
+
+    /// Returns the level of the longest name that the target begins with.
+    fn level(&self, target: &str) -> LevelFilter {
+        let Some(module) = target.strip_prefix(TARGET_PREFIX) else {
+            return LevelFilter::OFF;
+        };
+        let matching = self.0.iter().filter(|(name, _)| module.starts_with(name));
+        let longest = matching.max_by_key(|(name, _)| name.len());
+        longest.map_or(LevelFilter::OFF, |(_, level)| *level)
+    }
+}
+
+/// Prints each event as one line, and ignores spans.
+struct Logger {
+    filter: Filter,
+    start: Instant,
+}
+
+impl Subscriber for Logger {
+    fn enabled(&self, metadata: &Metadata<'_>) -> bool {
+        metadata.is_event() && *metadata.level() <= self.filter.level(metadata.target())
+    }
+
+    fn event(&self, event: &Event<'_>) {
+        let metadata = event.metadata();
+        let mut fields = Fields::default();
+        event.record(&mut fields);
+        let line = format!(
+            "log: {:.3}s {} {}:{}\n",
+            self.start.elapsed().as_secs_f64(),
+            metadata.level(),
+            metadata.target().trim_start_matches(TARGET_PREFIX),
+            fields.0
+        );
+        progress::clear();
+        let _ = std::io::stderr().write_all(line.as_bytes());
+    }
+
+    fn new_span(&self, _: &span::Attributes<'_>) -> span::Id {
+        span::Id::from_u64(1)
+    }
+
+    fn record(&self, _: &span::Id, _: &span::Record<'_>) {}
+
+    fn record_follows_from(&self, _: &span::Id, _: &span::Id) {}
+
+    fn enter(&self, _: &span::Id) {}
+
+    fn exit(&self, _: &span::Id) {}
+}
+
+/// The message of an event, and its other fields as `name=value`.
+#[derive(Default)]
+struct Fields(String);
+
+impl Visit for Fields {
+    fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
+        self.push(field.name(), value);
+    }
+}
+
+impl Fields {
+    fn push(&mut self, name: &str, value: &dyn Debug) {
+        let quoted = quote::line(&format!("{value:?}"));
+        self.0 += &match name {
+            "message" => format!(" {quoted}"),
+            _ => format!(" {name}={quoted}"),
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn untrusted_text_stays_in_its_line() {
+        let mut fields = Fields::default();
+        fields.push("title", &format_args!("a\nerror: \u{1b}[2J"));
+        assert_eq!(fields.0, r" title=a\nerror: \u{1b}[2J");
+    }
+
+    #[test]
+    fn the_longest_name_decides_and_dependencies_are_never_logged() {
+        let filter = Filter::parse("repo=debug, info, git_quorum::repo::refs=off").unwrap();
+        for (target, level) in [
+            ("git_quorum::store::push", LevelFilter::INFO),
+            ("git_quorum::repo::process::git", LevelFilter::DEBUG),
+            ("git_quorum::repo::refs::hold", LevelFilter::OFF),
+            ("ssh_agent_client_rs", LevelFilter::OFF),
+        ] {
+            assert_eq!(filter.level(target), level, "{target}");
+        }
+        assert!(Filter::parse("repo=loud").is_none());
+    }
+}
