@@ -155,6 +155,7 @@ fn a_host_that_refuses_every_push_causes_no_withdrawal() {
         fs::remove_file(team.server.join("closed")).unwrap();
         alice.sync();
         assert!(is_published(team, &good));
+        assert_eq!(alice.ok(&["propose", "-m", "good"])["existing"], true);
     });
 }
 
