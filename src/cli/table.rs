@@ -175,9 +175,10 @@ macro_rules! command_table {
             }
 
             fn run(self) -> $crate::cli::CommandResult {
-                match self {
+                // Commands run inside `despite_damage`, and hooks call it themselves.
+                $crate::store::reading_lazily(|| match self {
                     $(Self::$variant(args) => $module::run(args $($(, $more)*)?),)*
-                }
+                })
             }
         }
     };

@@ -8,6 +8,7 @@ use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
+use std::time::SystemTime;
 
 use bytes::Bytes;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -36,18 +37,6 @@ fn checksum(content: &[u8], seed: u64, number: u64) -> [u8; CHECKSUM] {
 #[derive(Debug)]
 pub struct SnapshotDamaged;
 
-/// Runs `work`. Runs it again if the snapshot of the ledger turned out to be damaged meanwhile.
-///
-/// The damaged snapshot is deleted, so `work` reads the whole ledger the second time.
-pub fn despite_damage<T>(work: impl Fn() -> T) -> T {
-    let attempt = std::panic::catch_unwind(std::panic::AssertUnwindSafe(&work));
-    match attempt {
-        Ok(done) => done,
-        Err(cause) if cause.is::<SnapshotDamaged>() => work(),
-        Err(cause) => std::panic::resume_unwind(cause),
-    }
-}
-
 /// The heads of damaged snapshots that this process could not delete, as in a read-only repository.
 static UNDELETABLE: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
 
@@ -68,6 +57,13 @@ pub(super) struct LayerFile {
     /// no other process can open the layer.
     head: Option<PathBuf>,
     blocks: Mutex<KeptBlocks>,
+}
+
+/// Identifies the content of a layer's file. Each layer has a random seed of its own.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct LayerVersion {
+    seed: u64,
+    modified: Option<SystemTime>,
 }
 
 /// The blocks that were used last, by number.
@@ -120,6 +116,25 @@ impl LayerFile {
             head: None,
             blocks: Mutex::default(),
         }
+    }
+
+    pub(super) fn version(&self) -> LayerVersion {
+        LayerVersion {
+            seed: self.seed,
+            modified: self.file.metadata().and_then(|file| file.modified()).ok(),
+        }
+    }
+
+    /// Reads and checks all blocks. Returns `None` if one is damaged, or if they do not fit into
+    /// memory.
+    pub(super) fn read_whole(&self) -> Option<Bytes> {
+        let mut bytes = Vec::new();
+        let length = usize::try_from(self.length).ok()?;
+        bytes.try_reserve_exact(length).ok()?;
+        for number in 0..self.length.div_ceil(CONTENT as u64) {
+            bytes.extend_from_slice(&self.read_block(number)?);
+        }
+        Some(bytes.into())
     }
 
     /// Returns the content of a block.

@@ -16,11 +16,11 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_128;
 
+use super::layer_access::sources;
 use super::layer_file::{BlockWriter, LayerFile, SnapshotDamaged, is_known_as_damaged};
 use crate::consensus::Tally;
 use crate::fault;
@@ -105,8 +105,8 @@ impl Snapshot {
     /// Reads the snapshot of this ledger. Returns `None` if there is no intact snapshot of this
     /// program version.
     ///
-    /// The layers are opened, and not read. If a block turns out to be damaged later, its reader
-    /// unwinds with [`SnapshotDamaged`].
+    /// A thread that reads lazily only opens the layers. If a block turns out to be damaged later,
+    /// its reader unwinds with [`SnapshotDamaged`].
     pub(super) fn read(git_dir: &Path, ledger: EntryId) -> Option<Self> {
         let path = head_path(git_dir);
         if is_known_as_damaged(&path) {
@@ -118,7 +118,7 @@ impl Snapshot {
             let (body, sum) = parse_head(&file)?;
             if previous_sum == Some(sum) {
                 // The last attempt could not open a layer, and the head is still the same. So no
-                // other process replaced the layer: it is gone.
+                // other process replaced the layer: it is gone or damaged.
                 return None;
             }
             previous_sum = Some(sum);
@@ -148,17 +148,19 @@ impl Snapshot {
     }
 }
 
-/// Opens all layers. Returns `None` if a file is missing or has another size.
+/// Opens all layers. Returns `None` if a file is missing, has another size, or is found damaged.
 fn open_layers(git_dir: &Path, layers: &[StoredLayer]) -> Option<Vec<Layer>> {
     let folder = layers_folder(git_dir);
-    let mut opened = Vec::new();
+    let mut files = Vec::new();
     for layer in layers {
         let path = folder.join(&layer.name);
         let file = LayerFile::open(&path, layer.length, layer.seed, head_path(git_dir))?;
-        opened.push(Layer {
-            source: Arc::new(file),
-            extents: layer.extents.clone(),
-        });
+        files.push(file);
+    }
+    let mut opened = Vec::new();
+    for (source, layer) in sources(files)?.into_iter().zip(layers) {
+        let extents = layer.extents.clone();
+        opened.push(Layer { source, extents });
     }
     Some(opened)
 }
@@ -314,7 +316,7 @@ mod tests {
     use super::*;
     use crate::repo::testing::Sandbox;
     use crate::store::testing::line;
-    use crate::store::{Loaded, Trust, despite_damage, load};
+    use crate::store::{Loaded, Trust, despite_damage, load, reading_lazily};
 
     /// Returns a repository with a small ledger and its snapshot, in one layer.
     fn saved() -> (Sandbox, Repo, EntryId, Loaded) {
@@ -372,7 +374,8 @@ mod tests {
             fs::write(&layer, flipped).unwrap();
             fs::write(&head, &head_bytes).unwrap();
             let read = catch_unwind(AssertUnwindSafe(|| {
-                Snapshot::read(repo.git_dir(), ledger).map(|read| read.tally.to_bytes())
+                let snapshot = reading_lazily(|| Snapshot::read(repo.git_dir(), ledger));
+                snapshot.map(|read| read.tally.to_bytes())
             }));
             let damage = read.unwrap_err();
             assert!(damage.is::<SnapshotDamaged>(), "a bit of byte {place}");
@@ -380,8 +383,8 @@ mod tests {
 
             fs::write(&head, &head_bytes).unwrap();
             let again = despite_damage(|| {
-                let loaded = load(&repo, ledger, Trust::CacheReadOnly).unwrap();
-                loaded.tally.to_bytes()
+                let loaded = reading_lazily(|| load(&repo, ledger, Trust::CacheReadOnly));
+                loaded.unwrap().tally.to_bytes()
             });
             assert_eq!(again, loaded.tally.to_bytes());
         }
@@ -394,6 +397,21 @@ mod tests {
             );
         }
         fs::remove_file(&layer).unwrap();
+        assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
+    }
+
+    #[test]
+    fn a_thread_reads_an_unchanged_layer_only_once() {
+        let (_sandbox, repo, ledger, loaded) = saved();
+        let [layer] = layers(&repo).try_into().unwrap();
+        let modified = fs::metadata(&layer).unwrap().modified().unwrap();
+        let mut file = File::options().write(true).open(&layer).unwrap();
+        file.write_all(b"damage").unwrap();
+        file.set_modified(modified).unwrap();
+        let read = Snapshot::read(repo.git_dir(), ledger).unwrap();
+        assert_eq!(read.tally.to_bytes(), loaded.tally.to_bytes());
+
+        file.set_modified(std::time::UNIX_EPOCH).unwrap();
         assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
     }
 
