@@ -232,6 +232,26 @@ fn extend(
 }
 
 impl Loaded {
+    /// Writes the entries that an exchange added to the snapshot, so that the next run does not
+    /// judge them again. Does nothing for a short ledger.
+    pub(crate) fn save_fetched(&mut self) {
+        let is_long = self.tally.dag().entries().len() >= WORTH_A_SNAPSHOT;
+        if is_long && self.fits_a_snapshot() && self.is_covered() && self.save_snapshot() {
+            self.cache.clear();
+        }
+    }
+
+    /// Returns whether the refs lead to every entry. An exchange also judges lanes that it then
+    /// refuses, and a snapshot must not show more than the refs do.
+    fn is_covered(&self) -> bool {
+        let dag = self.tally.dag();
+        let covered = self.covered().into_values();
+        let ends: Vec<_> = covered.filter_map(|oid| dag.find_oid(oid)).collect();
+        dag.authors()
+            .flat_map(|member| dag.tips(member))
+            .all(|tip| ends.iter().any(|end| dag.reaches(tip, *end)))
+    }
+
     /// Returns whether the refs still lead to every entry of these earlier values. A ref that moved
     /// forward, or another ref that covers the entry, also counts.
     fn holds(&self, covered: &BTreeMap<String, Oid>) -> Result<bool, RepoError> {
@@ -335,5 +355,33 @@ impl Loaded {
         tips.iter()
             .filter(|(name, _)| self.refs.owner(name).is_some())
             .map(|(_, oid)| *oid)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::{Expect, RefEdit};
+    use crate::store::testing::line;
+
+    #[test]
+    fn entries_that_no_ref_leads_to_stay_out_of_the_snapshot() {
+        let (_sandbox, repo, ledger) = line(20, None);
+        let mut tips = repo.list(&[LedgerRefs::of(ledger).prefix()]).unwrap();
+        let (name, tip) = tips.pop_last().unwrap();
+        let removal = RefEdit {
+            name: name.clone(),
+            old: Expect::Is(tip),
+            new: None,
+        };
+        repo.transaction(&[removal]).unwrap();
+        let mut loaded = load(&repo, ledger, Trust::Cache).unwrap();
+        loaded.load_entry(tip).unwrap().unwrap();
+        loaded.save_fetched();
+        assert!(Snapshot::read(repo.git_dir(), ledger).is_none());
+
+        loaded.tips.insert(name, tip);
+        loaded.save_fetched();
+        assert!(Snapshot::read(repo.git_dir(), ledger).is_some());
     }
 }

@@ -156,6 +156,7 @@ fn fetch_and_join(
     let mut session = Session::open(repo.clone(), context)?;
     if let Some(remote) = remote {
         session.fetch(remote)?;
+        session.loaded.save_fetched();
     }
     let options = &request.options;
     let member = match &options.member {
