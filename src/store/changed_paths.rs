@@ -13,7 +13,7 @@ use crate::repo::{ChangedFile, Objects, RepoError, fold};
 #[derive(Debug, Clone, Default)]
 pub struct ChangedPaths {
     /// The files, sorted by path.
-    files: Vec<ChangedFile>,
+    pub(super) files: Vec<ChangedFile>,
     /// How many of the paths have each form in which file systems compare names.
     folded: BTreeMap<String, usize>,
 }

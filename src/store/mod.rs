@@ -8,6 +8,7 @@ mod budget;
 mod cache;
 mod carrier;
 mod changed_paths;
+mod deprecated;
 mod exchange;
 mod fetch;
 mod file_merge;
@@ -48,6 +49,8 @@ pub use budget::Budget;
 pub use cache::Trust;
 pub use carrier::{Carrier, FileConflict};
 pub use changed_paths::ChangedPaths;
+#[allow(deprecated)]
+pub use deprecated::{Train, make_train, meets_later_change, push};
 pub use exchange::{Exchange, ExchangeError, exchange, fetch_genesis, is_genesis_name, shown_refs};
 pub use incoming::load_with_incoming;
 pub use kept::{KeptRemote, KeptRemotes, Resettled, resettle};
