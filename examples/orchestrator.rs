@@ -8,7 +8,7 @@
 //!
 //! Each member has a clone, a key and a sign state of its own, as it would on a machine of its own.
 //! Plain `git` only creates the repositories and commits. Everything else is
-//! [`git_quorum::client`]. Every answer is printed as one line of JSON.
+//! [`git_quorum`]. Every answer is printed as one line of JSON.
 //!
 //! Three members tolerate no faulty one: f is 0, and two of three make a quorum. Use four or more
 //! members when one may lie.
@@ -18,22 +18,14 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use git_quorum::charter::{Member, MemberKind, MemberName, RefPattern};
-use git_quorum::client::actions::init::{Founded, Init, init};
-use git_quorum::client::actions::join::{Join, join};
-use git_quorum::client::actions::keygen::keygen;
-use git_quorum::client::actions::land::land;
-use git_quorum::client::actions::propose::{Propose, Target, propose};
-use git_quorum::client::actions::review::review;
-use git_quorum::client::actions::sync::sync;
-use git_quorum::client::charter_file::{RulesInput, assemble, parse_pattern};
-use git_quorum::client::{
-    Answer, Context, Participant, Session, WriteOptions, Writer, parse_name, public_key,
+use git_quorum::setup::{
+    Founded, Init, Join, Member, MemberKind, MemberName, RefPattern, RulesInput, assemble, init,
+    join, keygen, new_nonce, parse_name, parse_pattern, public_key,
 };
-use git_quorum::id::EntryId;
-use git_quorum::ledger::{Review, Verdict};
-use git_quorum::repo::{Environment, Repo};
-use git_quorum::signer::new_nonce;
+use git_quorum::{
+    Answer, Context, EntryId, Environment, Participant, Propose, Repo, Review, Session, Target,
+    Verdict, WriteOptions, Writer, land, propose, review, sync,
+};
 use serde::Serialize;
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;

@@ -1,20 +1,161 @@
 //! Lets several signers agree on the values of protected Git refs.
+//!
+//! The members of a team sign proposals, reviews and votes into a *ledger* that lives on Git refs.
+//! A protected ref moves only to a commit that a quorum has decided. This library does what the
+//! commands of `git quorum` do, and returns plain data.
+//!
+//! # Example
+//!
+//! A member proposes its `HEAD`, waits for the decision, and moves the branch. Its clone has joined
+//! a ledger, with `git quorum join` or [`setup::join`].
+//!
+//! ```no_run
+//! use std::path::Path;
+//! use std::time::Duration;
+//!
+//! use git_quorum::{Context, Outcome, Participant, Propose, Repo, Session, Target, Wait};
+//! use git_quorum::{WriteOptions, Writer, land, propose, wait};
+//!
+//! # fn main() -> git_quorum::Result<()> {
+//! let repo = Repo::discover(Path::new("/home/alice/project"))?;
+//! // All programs that use a key must share this directory, also `git quorum` itself.
+//! let context = Context::new("/home/alice/.local/state/git-quorum".into());
+//! let options = WriteOptions::default();
+//! let open = || Session::open(repo.clone(), &context);
+//!
+//! let request = Propose {
+//!     target: Target::Commit("HEAD".to_owned()),
+//!     title: Some("Greet the user".to_owned()),
+//!     approve: true,
+//!     onto: None,
+//!     replaces: None,
+//!     text: None,
+//!     because: Vec::new(),
+//!     ratify: false,
+//! };
+//! let mut writer = Writer::open(open()?, &context, &options)?;
+//! let id = propose(&mut writer, &context, &request)?.view.id;
+//! // A writer holds the lock of its key, and `wait` needs the key to vote.
+//! drop(writer);
+//!
+//! let request = Wait {
+//!     proposal: id.to_string(),
+//!     timeout: Some(Duration::from_secs(600)),
+//! };
+//! match wait(&repo, &context, &options, &request, |_| {})?.outcome {
+//!     Outcome::Yes => {
+//!         land(&mut Participant::open(open()?, &context, &options)?, None)?;
+//!     }
+//!     Outcome::No(code) => eprintln!("{id} is not decided: {code:?}"),
+//! }
+//! # Ok(())
+//! # }
+//! ```
+//!
+//! `examples/orchestrator.rs` is a complete program with three members.
+//!
+//! # Overview
+//!
+//! | to | call | with |
+//! | --- | --- | --- |
+//! | create or join a ledger | [`setup::init`], [`setup::join`] | a [`Repo`] |
+//! | read the ledger | [`Session::open`] | a [`Repo`] and a [`Context`] |
+//! | sign as a member | [`Writer::open`] | a [`Session`] |
+//! | act as a member or as an observer | [`Participant::open`] | a [`Session`] |
+//! | propose a change | [`propose`] | a [`Writer`] |
+//! | approve or reject a change | [`review`] | a [`Writer`] |
+//! | fetch, vote and push once | [`sync`] | a [`Participant`] |
+//! | list a member's tasks | [`next`] | a [`Session`] |
+//! | sync until a change is decided | [`wait`] | a [`Repo`] |
+//! | sync in a loop, and receive events | [`watch`] | a [`Repo`] |
+//! | move refs to their decisions | [`land`] | a [`Participant`] |
+//! | check all signatures and decisions | [`verify`] | a [`Repo`] |
+//!
+//! Each action returns an [`Answer`], or an [`Error`] with a stable [`Code`]. A negative result,
+//! such as a timeout or a violation, is an answer with [`Outcome::No`]. So check the outcome too.
+//! The view of an answer serializes to the `data` that the command prints with `--json`.
+//!
+//! # Caches
+//!
+//! A clone caches its judged ledger in a *snapshot*. Opening a ledger reads the whole snapshot into
+//! memory and checks it. If it is damaged, the library judges the entries again. Each thread keeps
+//! the last snapshot that it read, so a loop reads only what is new.
+//!
+//! # Compatibility
+//!
+//! A program that compiles against one release compiles against later ones:
+//!
+//! - No public path goes away, and no signature changes. A replaced name stays as deprecated.
+//! - A struct that callers build gains no field, and a trait gains no required method.
+//! - New JSON fields, new codes and new enum variants are no break. Give each `match` a default
+//!   arm, and each pattern of a view a `..`.
+//!
+//! This promise also covers the public modules that these pages hide. They serve the program and
+//! its tests. New programs should use the items below.
 
+// Clippy sees the modules unhidden, because `missing_docs` skips hidden items.
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod analysis;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod audit;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod client;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod doctor;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod fault;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod install;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod interrupt;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod quote;
 mod reader;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod repo;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod store;
+#[cfg_attr(not(clippy), doc(hidden))]
 pub mod wording;
 
 use git_quorum_core::lazy_table;
+#[doc(hidden)]
 pub use git_quorum_core::{charter, consensus, id, ledger, lines, mutation};
+
+#[doc(inline)]
+pub use crate::{
+    client::changes::land::{LandAnswer, land},
+    client::changes::next::{Agenda, Task, TaskKind, next},
+    client::changes::proposal::ProposalView,
+    client::changes::propose::{Propose, Proposed, Target, propose},
+    client::changes::response::ProposalAnswer,
+    client::changes::review::review,
+    client::evidence::verify::{Verified, Verify, verify},
+    client::runtime::sync::{Synced, Wait, Waited, sync, wait},
+    client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
+    client::{Answer, Bounded, Code, Error, Outcome, Result},
+    client::{Context, Participant, Session, WriteOptions, Writer},
+    id::EntryId,
+    ledger::{Review, Verdict},
+    repo::{Environment, Repo},
+};
+
+/// Creates keys and ledgers, and joins a ledger from a clone.
+pub mod setup {
+    #[doc(inline)]
+    pub use crate::{
+        charter::{Member, MemberKind, MemberName, RefPattern},
+        client::charter::file::{RulesInput, assemble, parse_pattern},
+        client::setup::init::{Founded, Init, init},
+        client::setup::join::{Join, Joined, join},
+        client::setup::keygen::keygen,
+        client::{parse_name, public_key},
+        signer::new_nonce,
+    };
+}

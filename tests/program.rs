@@ -48,6 +48,7 @@ mod gate;
 mod hosts;
 mod install;
 mod interrupted;
+mod library;
 mod orchestrator;
 mod readme;
 mod released;

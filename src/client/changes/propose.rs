@@ -377,7 +377,7 @@ pub(crate) fn check_title(title: &str) -> Result<()> {
     Ok(())
 }
 
-/// A value of a ref, for a message: "is absent" or "is at <id>".
+/// A value of a ref, for a message: "is absent" or "is at ID".
 fn describe_value(value: Option<Oid>) -> String {
     value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
 }
