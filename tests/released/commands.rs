@@ -1,8 +1,8 @@
-//! Scripts go on working: every command and option of commit 64ee9b3 is still accepted.
+//! Scripts go on working: every command and option of each release is still accepted.
 
 use std::collections::BTreeMap;
 
-use super::released;
+use super::{RELEASES, released};
 use crate::world::World;
 
 /// The id of no entry.
@@ -17,16 +17,18 @@ struct Flag {
 
 impl Flag {
     /// Returns the arguments that give this option, with its short name if that is asked for.
-    fn arguments(&self, by_short_name: bool) -> Vec<&str> {
+    fn arguments(&self, command: &str, by_short_name: bool) -> Vec<&str> {
         let short = self.long.is_empty() || (by_short_name && !self.short.is_empty());
         let name = if short { &self.short } else { &self.long };
         let value = match (self.long.as_str(), self.placeholder.as_str()) {
             (_, "") => return vec![name],
             ("--color", _) => "never",
-            ("--format", _) => "md",
+            ("--format", "<FORMAT>") if command == "flow" => "mermaid",
+            ("--format", "<FORMAT>") => "md",
             (_, "<true|false>") => "true",
             (_, "<KIND>") => "ci",
             (_, "<ID>") => NO_ENTRY,
+            ("--forge", _) => "gitlab",
             // A number, a name and a text alike.
             _ => "1",
         };
@@ -35,9 +37,9 @@ impl Flag {
 }
 
 /// Returns the old options of each old command.
-fn commands() -> BTreeMap<String, Vec<Flag>> {
+fn commands(release: &str) -> BTreeMap<String, Vec<Flag>> {
     let mut commands: BTreeMap<String, Vec<Flag>> = BTreeMap::new();
-    let rows = std::fs::read_to_string(released("flags.tsv")).unwrap();
+    let rows = std::fs::read_to_string(released(release, "flags.tsv")).unwrap();
     for row in rows.lines() {
         let cells: Vec<_> = row.split('\t').map(str::to_owned).collect();
         let [command, short, long, placeholder] = cells.try_into().unwrap();
@@ -63,9 +65,11 @@ fn commands() -> BTreeMap<String, Vec<Flag>> {
 fn every_old_command_accepts_its_old_options() {
     let world = World::new();
     let mut refused = vec![];
-    for (command, flags) in commands() {
+    for (command, flags) in RELEASES.into_iter().flat_map(commands) {
         for by_short_name in [false, true] {
-            let options = flags.iter().flat_map(|flag| flag.arguments(by_short_name));
+            let options = flags
+                .iter()
+                .flat_map(|flag| flag.arguments(&command, by_short_name));
             // `--help` ends the parsing before options that exclude each other are noticed. An
             // unknown option, or one with a value that it did not take, is an error before that.
             let output = world

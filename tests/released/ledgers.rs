@@ -1,28 +1,31 @@
-//! The ledgers that commit 64ee9b3 wrote open whole, and their members go on with their keys and
+//! The ledgers that earlier releases wrote open whole, and their members go on with their keys and
 //! sign states.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::released;
+use super::{RELEASES, released};
 use crate::world::{Seat, Team, World, id};
 
-/// Unpacks a ledger with its server and the clones of these members, and sets the paths in their
-/// settings and hooks.
-fn unpack(ledger: &str, members: &[&str]) -> Team {
+/// The members that can have a clone.
+const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
+
+/// Unpacks a ledger with its server and its clones, and sets the paths in their settings and hooks.
+pub(super) fn unpack(release: &str, ledger: &str) -> Team {
     let world = World::new();
     let root = world.path("");
-    let archive = released("ledgers.tgz");
+    let archive = released(release, "ledgers.tgz");
     // `-o`: the files belong to whoever runs the test, otherwise Git refuses the repositories.
     let args = ["-xozf", archive.to_str().unwrap(), ledger, "state"];
     let status = world.command("tar", &root).args(args).status().unwrap();
     assert!(status.success(), "tar {args:?}");
     let server = root.join(ledger).join("server.git");
     set_paths(&server, &root);
-    let seats = members.iter().map(|member| {
-        let dir = root.join(ledger).join(member);
+    let clones = MEMBERS.iter().map(|member| root.join(ledger).join(member));
+    let seats = clones.filter(|dir| dir.is_dir()).map(|dir| {
         set_paths(&dir.join(".git"), &root);
         seat(&world, dir)
     });
@@ -61,11 +64,8 @@ fn set_paths(git_dir: &Path, root: &Path) {
 }
 
 /// Checks what every member of a ledger is told about it.
-fn opens_whole(ledger: &str, members: &[&str]) {
-    let team = unpack(ledger, members);
-    let text = std::fs::read_to_string(released("decisions.json")).unwrap();
-    let expected: Value = serde_json::from_str(&text).unwrap();
-    let expected = &expected[ledger];
+fn opens_whole(team: &Team, expected: &Value) {
+    assert!(team.seats.len() >= 3);
     for seat in &team.seats {
         seat.ok(&["status"]);
         seat.ok(&["audit"]);
@@ -101,6 +101,11 @@ fn decide_and_land(team: &Team, proposal: &str) {
     team.assert_honest();
 }
 
+fn decide_open_proposal(team: &Team) {
+    let status = team.seats[0].ok(&["status"]);
+    decide_and_land(team, &id(&status["proposals"]["shown"][0]));
+}
+
 /// Decides the upgrade, and checks that it is in force.
 fn upgrade(team: &Team) {
     let proposal = id(&team.seats[0].ok(&["charter", "upgrade", "--yes"]));
@@ -114,15 +119,19 @@ fn upgrade(team: &Team) {
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn every_member_can_read_the_old_ledgers() {
-    opens_whole("team", &["alice", "bob", "carol", "dave"]);
-    opens_whole("questions", &["alice", "bob", "carol"]);
-    opens_whole("sha256", &["alice", "bob", "carol", "dave"]);
+    for release in RELEASES {
+        let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();
+        let ledgers: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
+        for (ledger, expected) in &ledgers {
+            opens_whole(&unpack(release, ledger), expected);
+        }
+    }
 }
 
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_goes_on_through_its_old_gate() {
-    let team = unpack("team", &["alice", "bob", "carol", "dave"]);
+    let team = unpack("64ee9b3", "team");
     check_and_land(&team, "later");
     upgrade(&team);
     check_and_land(&team, "upgraded");
@@ -140,9 +149,8 @@ fn check_and_land(team: &Team, title: &str) {
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_proposal_is_decided_by_new_votes() {
-    let team = unpack("questions", &["alice", "bob", "carol"]);
-    let open = team.seats[0].ok(&["status"])["proposals"]["shown"][0].clone();
-    decide_and_land(&team, &id(&open));
+    let team = unpack("64ee9b3", "questions");
+    decide_open_proposal(&team);
     upgrade(&team);
     decide_and_land(&team, &team.seats[1].propose("upgraded"));
 }
@@ -150,9 +158,35 @@ fn an_old_proposal_is_decided_by_new_votes() {
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_with_sha256_objects_goes_on() {
-    let team = unpack("sha256", &["alice", "bob", "carol", "dave"]);
+    let team = unpack("64ee9b3", "sha256");
     let proposal = team.seats[3].propose("later");
     decide_and_land(&team, &proposal);
     upgrade(&team);
     decide_and_land(&team, &team.seats[3].propose("upgraded"));
+}
+
+#[test]
+#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+fn an_old_team_of_format_2_runs_its_check_and_goes_on() {
+    let team = unpack("0efa4c36", "team");
+    let proposal = team.seats[1].propose("later");
+    for tester in &team.seats[2..] {
+        tester.ok(&["check", &proposal, "tests"]);
+    }
+    decide_and_land(&team, &proposal);
+}
+
+#[test]
+#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
+    let team = unpack("0efa4c36", "upgraded");
+    decide_open_proposal(&team);
+    decide_and_land(&team, &team.seats[1].propose("later"));
+}
+
+#[test]
+#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
+    let team = unpack("0efa4c36", "sha256");
+    decide_and_land(&team, &team.seats[3].propose("later"));
 }

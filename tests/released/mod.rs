@@ -1,23 +1,29 @@
-//! The promises to users of commit 64ee9b3: their ledgers, scripts and programs go on working.
+//! The promises to users of earlier releases: their ledgers, scripts and programs go on working.
 //!
-//! The folder `64ee9b3` holds what that commit wrote and offered. If a test here fails, mend the
-//! change that broke the promise, and leave the files of the folder as they are.
+//! A directory for each release holds what that commit wrote and offered. If a test here fails, fix
+//! the change that broke the promise, and leave those files as they are. `.ci/released` compiles
+//! their programs.
 
 mod commands;
+mod deprecated;
 mod ledgers;
 mod orchestrator;
 mod schema;
 
 use std::path::PathBuf;
 
-/// Returns the path of a file that commit 64ee9b3 left.
-fn released(name: &str) -> PathBuf {
+/// The commits that were released, the oldest first.
+const RELEASES: [&str; 2] = ["64ee9b3", "0efa4c36"];
+
+/// Returns the path of a file that a release left.
+fn released(release: &str, name: &str) -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/released/64ee9b3")
+        .join("tests/released")
+        .join(release)
         .join(name)
 }
 
-/// A program that was written for the library of that commit compiles unchanged, and runs.
+/// A program that was written for the library of the first release compiles unchanged, and runs.
 #[test]
 fn an_old_orchestrator_decides_a_change() {
     let folder = tempfile::tempdir().unwrap();

@@ -1,11 +1,11 @@
-//! Programs that read JSON go on working: each field that an answer of commit 64ee9b3 had is still
+//! Programs that read JSON go on working: each field that an answer of a release had is still
 //! there, with its type. An answer may have new fields, and a field new words.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value};
 
-use super::released;
+use super::{RELEASES, released};
 use crate::world::World;
 
 /// Two versions of the schema of one answer.
@@ -119,14 +119,18 @@ fn losses(command: &str, old: &Value, new: &Value) -> Vec<String> {
     Versions { old, new }.losses(command, old, new)
 }
 
+/// Returns the schema of each command of a release.
+fn schemas(release: &str) -> BTreeMap<String, Value> {
+    let text = std::fs::read_to_string(released(release, "schema.json")).unwrap();
+    serde_json::from_str(&text).unwrap()
+}
+
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old schemas")]
 fn every_answer_still_has_its_old_fields() {
-    let text = std::fs::read_to_string(released("schema.json")).unwrap();
-    let answers: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
     let world = World::new();
     let mut lost = vec![];
-    for (command, old) in &answers {
+    for (command, old) in RELEASES.into_iter().flat_map(schemas) {
         let output = world
             .command(env!("CARGO_BIN_EXE_git-quorum"), &world.path(""))
             .arg("schema")
@@ -135,7 +139,7 @@ fn every_answer_still_has_its_old_fields() {
             .unwrap();
         assert!(output.status.success(), "{command} has no schema");
         let new: Value = serde_json::from_slice(&output.stdout).unwrap();
-        lost.extend(losses(command, old, &new));
+        lost.extend(losses(&command, &old, &new));
     }
     assert!(lost.is_empty(), "\n{}\n", lost.join("\n"));
 }

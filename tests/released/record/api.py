@@ -1,0 +1,323 @@
+#!/usr/bin/env python3
+"""Prints Rust code that compiles only while the library offers the public items of a release.
+
+Usage: api.py DIRECTORY > api.rs
+
+DIRECTORY has rustdoc's JSON for each crate of the release. README.md beside this file says how to
+make it. Each output line uses one path, signature, field, variant or trait implementation.
+"""
+
+import json
+import pathlib
+import re
+import sys
+
+# Rustdoc names the private modules in which other crates define their items.
+PUBLIC_NAMES = [
+    (r"^(core|alloc)::", "std::"),
+    (r"^std::collections::(btree|hash)::\w+::", "std::collections::"),
+    (r"^std::(io|ops|iter|ffi|str)::(\w+::)+", r"std::\1::"),
+    (r"^serde_core::", "serde::"),
+    (r"^(serde_json|git2|schemars|ed25519_dalek|tempfile|ssh_key)::(\w+::)+", r"\1::"),
+    (r"^ssh_key::KeyData", "ssh_key::public::KeyData"),
+]
+# The implementations of these traits are recorded.
+TRAITS = {"Clone", "Copy", "Debug", "Default", "Display", "Eq", "Error", "From", "FromStr", "Hash"}
+TRAITS |= {"Ord", "PartialEq", "Send", "Serialize", "Sync", "TryFrom"}
+UNBOUNDED = {"type": {"is_synthetic": False, "bounds": []}}
+
+
+class Item:
+    def __init__(self, crate, number):
+        self.crate = crate
+        self.data = crate["index"][str(number)]
+        self.key = (id(crate), number)
+        self.name = self.data["name"]
+        ((self.kind, self.inner),) = self.data["inner"].items()
+
+    def others(self, numbers):
+        return [Item(self.crate, n) for n in numbers if str(n) in self.crate["index"]]
+
+    def is_exhaustive(self):
+        return "non_exhaustive" not in self.data["attrs"]
+
+
+CRATES = {
+    file.stem: json.loads(file.read_text()) for file in pathlib.Path(sys.argv[1]).glob("*.json")
+}
+DEFINED = {
+    (tuple(summary["path"]), summary["kind"]): Item(crate, int(number))
+    for crate in CRATES.values()
+    for number, summary in crate["paths"].items()
+    if summary["crate_id"] == 0 and number in crate["index"]
+}
+
+
+def resolve(crate, number):
+    """Returns an item of any crate of the release, or None."""
+    if str(number) in crate["index"]:
+        return Item(crate, number)
+    summary = crate["paths"].get(str(number))
+    return summary and DEFINED.get((tuple(summary["path"]), summary["kind"]))
+
+
+def walk(module, path):
+    """Yields each public path below a module with its item. The item of another crate is None."""
+    for child in module.others(module.inner["items"]):
+        name, item = child.name, child
+        if child.kind == "use":
+            name, item = child.inner["name"], resolve(child.crate, child.inner["id"])
+            if child.inner["is_glob"]:
+                yield from walk(item, path)
+                continue
+        if child.data["visibility"] == "public":
+            yield f"{path}::{name}", item
+            if item and item.kind == "module":
+                yield from walk(item, f"{path}::{name}")
+
+
+ROOT = Item(CRATES["git_quorum"], CRATES["git_quorum"]["root"])
+PATHS = sorted(walk(ROOT, "q"), key=lambda pair: pair[0])
+NAMES = {item.key: path for path, item in sorted(PATHS, key=lambda pair: -len(pair[0])) if item}
+
+
+class Unnameable(Exception):
+    """Callers cannot write this type."""
+
+
+class Printer:
+    """Prints the types of one crate. `own` replaces `Self`."""
+
+    def __init__(self, crate, own="Self"):
+        self.crate, self.own = crate, own
+
+    def path(self, path):
+        item = resolve(self.crate, path["id"])
+        summary = self.crate["paths"].get(str(path["id"]))
+        if item and item.key in NAMES:
+            return NAMES[item.key] + self.arguments(path["args"])
+        if item or not summary or summary["path"][0] in CRATES:
+            raise Unnameable
+        name = "::".join(summary["path"])
+        for private, public in PUBLIC_NAMES:
+            name = re.sub(private, public, name)
+        return name + self.arguments(path["args"])
+
+    def arguments(self, arguments):
+        if not arguments:
+            return ""
+        if call := arguments.get("parenthesized"):
+            return f"({', '.join(map(self.type, call['inputs']))}){self.output(call)}"
+        listed = arguments["angle_bracketed"]
+        parts = [
+            each.get("lifetime")
+            or (self.type(each["type"]) if "type" in each else each["const"]["expr"])
+            for each in listed["args"]
+        ]
+        for each in listed["constraints"]:
+            parts.append(f"{each['name']} = {self.type(each['binding']['equality']['type'])}")
+        return angled(parts)
+
+    def output(self, signature):
+        return f" -> {self.type(signature['output'])}" if signature["output"] else ""
+
+    def bounds(self, bounds):
+        parts = []
+        for bound in bounds:
+            if trait := bound.get("trait_bound"):
+                parts.append("?" * (trait["modifier"] == "maybe") + self.path(trait["trait"]))
+            elif "outlives" in bound:
+                parts.append(bound["outlives"])
+        return " + ".join(parts)
+
+    def type(self, described):
+        ((kind, inner),) = described.items()
+        match kind:
+            case "resolved_path":
+                return self.path(inner)
+            case "primitive":
+                return "!" if inner == "never" else inner
+            case "generic":
+                return self.own if inner == "Self" else inner
+            case "tuple":
+                return f"({', '.join(map(self.type, inner))}{',' * (len(inner) == 1)})"
+            case "slice":
+                return f"[{self.type(inner)}]"
+            case "array":
+                return f"[{self.type(inner['type'])}; {inner['len']}]"
+            case "borrowed_ref":
+                lifetime = f"{inner['lifetime']} " if inner["lifetime"] else ""
+                return f"&{lifetime}{'mut ' * inner['is_mutable']}{self.type(inner['type'])}"
+            case "impl_trait":
+                return f"impl {self.bounds(inner)}"
+            case "dyn_trait":
+                traits = [self.path(each["trait"]) for each in inner["traits"]]
+                return f"(dyn {' + '.join(traits + [inner['lifetime']] * bool(inner['lifetime']))})"
+            case "function_pointer":
+                inputs = ", ".join(self.type(each) for _, each in inner["sig"]["inputs"])
+                return f"fn({inputs}){self.output(inner['sig'])}"
+        raise Unnameable
+
+    def generics(self, *lists):
+        """Returns the parameters in angle brackets, and the where clause."""
+        lifetimes, types, conditions = [], [], []
+        for generics in lists:
+            for parameter in generics["params"]:
+                name, kind = parameter["name"], parameter["kind"]
+                if "lifetime" in kind:
+                    lifetimes.append(name)
+                elif "const" in kind:
+                    types.append(f"const {name}: {self.type(kind['const']['type'])}")
+                elif not kind["type"]["is_synthetic"]:
+                    types.append(f"{name}: {self.bounds(kind['type']['bounds'])}".rstrip(": "))
+            for predicate in generics["where_predicates"]:
+                bound = predicate["bound_predicate"]
+                conditions.append(f"{self.type(bound['type'])}: {self.bounds(bound['bounds'])}")
+        return angled(lifetimes + types), f" where {', '.join(conditions)}" * bool(conditions)
+
+
+def angled(parts):
+    return f"<{', '.join(parts)}>" if parts else ""
+
+
+def scoped(code):
+    return f"const _: () = {{ {code} }};"
+
+
+def call(function, callee, printer, *outer):
+    """Returns a function with the same signature that calls the one of the library."""
+    signature = function.inner["sig"]
+    try:
+        parameters, conditions = printer.generics(*outer, function.inner["generics"])
+        inputs = [printer.type(each) for _, each in signature["inputs"]]
+        output = printer.output(signature)
+    except Unnameable:
+        # `loop {}` has every type. A text satisfies the bounds that such functions have.
+        kinds = [each for _, each in signature["inputs"]]
+        arguments = ", ".join('""' if "impl_trait" in each else "loop {}" for each in kinds)
+        return scoped(f"fn f() {{ {callee}({arguments}); }}")
+    has_self = bool(inputs) and signature["inputs"][0][0] == "self"
+    if has_self and re.match(r"&(?!')", inputs[0]) and re.search(r"&(?!')|'_", output):
+        # Only a method can leave out the lifetime that it borrows from `self`.
+        inputs[0] = "&'s " + inputs[0][1:]
+        output = re.sub(r"&(?!')", "&'s ", output).replace("'_", "'s")
+        parameters = angled(["'s"] + [parameters[1:-1]] * bool(parameters))
+    declared = ", ".join(f"a{n}: {each}" for n, each in enumerate(inputs))
+    passed = ", ".join(f"a{n}" for n in range(len(inputs)))
+    return scoped(f"fn f{parameters}({declared}){output}{conditions} {{ {callee}({passed}) }}")
+
+
+def constant(item, path, printer):
+    """Returns a use of a constant. An array may grow, because it lists the variants of an enum."""
+    if array := item.inner["type"].get("array"):
+        return scoped(f"fn f() {{ let _: &[{printer.type(array['type'])}] = &{path}; }}")
+    return scoped(f"fn f() {{ let _: {printer.type(item.inner['type'])} = {path}; }}")
+
+
+def fields_of(item):
+    """Returns the public fields of a struct or variant, and whether it has no others."""
+    if isinstance(item.inner["kind"], str):
+        return [], True
+    ((form, inner),) = item.inner["kind"].items()
+    if form == "tuple":
+        return item.others(inner), None not in inner
+    return item.others(inner["fields"]), not inner["has_stripped_fields"]
+
+
+def destructure(path, item, own, generics, is_closed):
+    """Returns a function that reads each field with its type. A closed struct has no others."""
+    printer = Printer(item.crate, own)
+    fields = fields_of(item)[0]
+    names = [f"{field.name}: a{n}" for n, field in enumerate(fields)] + [".."] * (not is_closed)
+    uses = ""
+    for n, field in enumerate(fields):
+        try:
+            uses += f"let _: &{printer.type(field.inner)} = a{n}; "
+        except Unnameable:
+            pass
+    parameters, conditions = printer.generics(generics)
+    pattern = f"{path} {{ {', '.join(names)} }}"
+    return scoped(f"fn f{parameters}(x: &{own}){conditions} {{ if let {pattern} = x {{ {uses}}} }}")
+
+
+def is_serialized(item):
+    traits = [each.inner["trait"] for each in item.others(item.inner["impls"])]
+    return any(trait and trait["path"].endswith("Serialize") for trait in traits)
+
+
+def members(path, item):
+    """Yields the uses of the methods, constants and traits of a type."""
+    for block in item.others(item.inner["impls"]):
+        if block.inner["blanket_impl"] or block.inner["is_negative"]:
+            continue
+        trait, generics = block.inner["trait"], block.inner["generics"]
+        try:
+            own = Printer(item.crate).type(block.inner["for"])
+            printer = Printer(item.crate, own)
+            if trait and trait["path"].split("::")[-1] in TRAITS and not generics["params"]:
+                bound = f"{own}: {printer.path(trait)}".replace("'_", "'static")
+                yield scoped("fn f() where " + re.sub(r"&(?!')", "&'static ", bound) + " {}")
+        except Unnameable:
+            continue
+        for member in [] if trait else block.others(block.inner["items"]):
+            if member.kind == "function":
+                yield call(member, f"{path}::{member.name}", printer, generics)
+            else:
+                yield constant(member, f"{path}::{member.name}", printer)
+
+
+def trait_uses(path, item):
+    """Yields an implementation with only the required methods, and a call of each method."""
+    generics = item.inner["generics"]
+    trait = path + angled([parameter["name"] for parameter in generics["params"]])
+    printer = Printer(item.crate)
+    required = ""
+    for method in item.others(item.inner["items"]):
+        outer = {"params": [{"name": f"S: {trait}", "kind": UNBOUNDED}], "where_predicates": []}
+        yield call(
+            method, f"<S as {trait}>::{method.name}", Printer(item.crate, "S"), generics, outer
+        )
+        if not method.inner["has_body"]:
+            signature = method.inner["sig"]
+            parameters, conditions = printer.generics(method.inner["generics"])
+            inputs = ", ".join(
+                f"{name}: {printer.type(each)}" for name, each in signature["inputs"]
+            )
+            output = printer.output(signature)
+            required += (
+                f"fn {method.name}{parameters}({inputs}){output}{conditions} {{ loop {{}} }} "
+            )
+    yield scoped(f"struct S; impl{printer.generics(generics)[0]} {trait} for S {{ {required}}}")
+
+
+def uses(path, item):
+    yield f"use {path} as _;"
+    if not item or NAMES[item.key] != path:
+        return
+    printer = Printer(item.crate)
+    if item.kind == "function":
+        yield call(item, path, printer)
+    elif item.kind == "constant":
+        yield constant(item, path, printer)
+    elif item.kind == "trait":
+        yield from trait_uses(path, item)
+    elif item.kind in ("struct", "enum"):
+        generics = item.inner["generics"]
+        own = path + angled([parameter["name"] for parameter in generics["params"]])
+        if item.kind == "struct":
+            fields, is_whole = fields_of(item)
+            # Callers build requests. They only read what is printed as JSON, which may grow.
+            is_closed = is_whole and item.is_exhaustive() and not is_serialized(item)
+            if fields:
+                yield destructure(path, item, own, generics, is_closed)
+        else:
+            for variant in item.others(item.inner["variants"]):
+                yield destructure(f"{path}::{variant.name}", variant, own, generics, False)
+        yield from members(path, item)
+
+
+print("// Written by tests/released/record/api.py.")
+print("use git_quorum as q;")
+for public_path, public_item in PATHS:
+    for line in uses(public_path, public_item):
+        print(line)
