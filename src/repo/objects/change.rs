@@ -134,8 +134,17 @@ impl Objects {
         from: Option<Oid>,
         to: Option<Oid>,
     ) -> Result<Vec<ChangedFile>, RepoError> {
+        self.changed_files_of_trees(self.tree_of_side(from)?, self.tree_of_side(to)?)
+    }
+
+    /// Does what [`Objects::changed_files`] does, for two trees.
+    pub(super) fn changed_files_of_trees(
+        &self,
+        old: Option<Oid>,
+        new: Option<Oid>,
+    ) -> Result<Vec<ChangedFile>, RepoError> {
         let mut files = Vec::new();
-        self.each_change(from, to, &mut |Change { path, old, new }| {
+        self.walk_trees(old, new, &mut |Change { path, old, new }| {
             files.push(ChangedFile {
                 path: path.to_vec(),
                 old,
@@ -153,7 +162,15 @@ impl Objects {
         to: Option<Oid>,
         sink: Sink<'_>,
     ) -> Result<(), RepoError> {
-        let (old, new) = (self.tree_of_side(from)?, self.tree_of_side(to)?);
+        self.walk_trees(self.tree_of_side(from)?, self.tree_of_side(to)?, sink)
+    }
+
+    fn walk_trees(
+        &self,
+        old: Option<Oid>,
+        new: Option<Oid>,
+        sink: Sink<'_>,
+    ) -> Result<(), RepoError> {
         let mut walk = Walk {
             objects: self,
             sink,

@@ -1,11 +1,12 @@
-//! Shows people how two versions of a change differ. The output of git is read up to a limit, so a
-//! huge change costs no memory.
+//! Compares commits for users of the library, as text of a limited length. The commands of this
+//! program use `patch/`, which also reports what a text leaves out.
 //!
 //! Knows nothing of what the commits are for.
 
 use std::io::Read as _;
 use std::ops::Range;
 
+use super::patch::{PatchText, Pathspecs, TextOptions};
 use crate::id::Oid;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::{Repo, RepoError};
@@ -27,6 +28,7 @@ impl Repo {
     ///
     /// Returns `None` if that would not show everything that differs: if a commit has no
     /// counterpart in the other range, if there are merges, or if there are too many commits.
+    /// Settings and `info/attributes` of the clone affect the text, and can hide lines.
     pub fn range_diff(
         &self,
         old: Range<Oid>,
@@ -71,16 +73,14 @@ impl Repo {
         paths: &[String],
         limit: usize,
     ) -> Result<Printed, RepoError> {
-        let options = ["-r", "-p", "--no-color", "--no-ext-diff", "--no-textconv"];
-        let command = self
-            .git("diff-tree")
-            .config("core.quotePath", "false")
-            .without_attributes(self.object_format())
-            .env("GIT_LITERAL_PATHSPECS", "1")
-            .args(options)
-            .args([old.to_string(), new.to_string(), "--".to_owned()])
-            .args(paths);
-        start_of_output("diff-tree", command, limit)
+        let literal: Vec<_> = paths.iter().map(|it| format!(":(literal){it}")).collect();
+        let pathspecs = Pathspecs {
+            patterns: &literal,
+            directory: "",
+        };
+        let patch = self.patch(Some(old), Some(new), pathspecs)?;
+        let PatchText { text, is_cut, .. } = patch.text(TextOptions::up_to(limit))?;
+        Ok(Printed { text, is_cut })
     }
 }
 

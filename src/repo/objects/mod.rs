@@ -18,7 +18,9 @@ pub(super) mod history;
 mod history_bundle;
 mod known_digests;
 pub mod merge;
+pub mod patch;
 mod rev_list;
+pub(crate) mod stacks;
 mod tree;
 
 pub use database::{MAX_BYTES, Object, ObjectKind, Objects, blob_id, commit_id, keep_no_copies};

@@ -1,0 +1,21 @@
+//! Builds the patch between two trees, for everybody who reads a change.
+//!
+//! The changed files come from the walk that also computes the digest of a change. libgit2 compares
+//! their bytes outside any repository, so no attribute or setting can hide a line. `git` only
+//! matches pathspecs and suggests renames.
+//!
+//! Knows nothing of what the trees are for.
+
+mod escape;
+mod file;
+mod files;
+mod render;
+mod revision;
+#[cfg(test)]
+mod tests;
+
+pub(crate) use escape::visible;
+pub(crate) use files::{Patch, Pathspecs};
+pub use render::{Coverage, FileStat};
+pub(crate) use render::{PatchText, TextOptions};
+pub(crate) use revision::Span;
