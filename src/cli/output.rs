@@ -23,7 +23,7 @@ pub struct Reply {
     data: Value,
     text: Text,
     /// A finished file that is printed instead of the text.
-    document: Option<String>,
+    document: Option<Vec<u8>>,
     notes: Vec<String>,
     next: Option<Hint>,
 }
@@ -54,9 +54,9 @@ impl Reply {
 
     /// The same reply with a finished file instead of text, without colours and next step. The file
     /// is printed as it is, so the caller must clean text that others wrote.
-    pub fn with_document(self, document: String) -> Self {
+    pub fn with_document(self, document: impl Into<Vec<u8>>) -> Self {
         Self {
-            document: Some(document),
+            document: Some(document.into()),
             ..self
         }
     }
@@ -273,7 +273,7 @@ fn print_json(notes: &[String], envelope: &Value) -> std::io::Result<()> {
 fn print_reply(reply: &Reply) -> std::io::Result<()> {
     print_notes(&reply.notes)?;
     if let Some(document) = &reply.document {
-        return std::io::stdout().lock().write_all(document.as_bytes());
+        return std::io::stdout().lock().write_all(document);
     }
     let mut text = reply.text.clone().trimmed();
     if let Some(hint) = &reply.next {
