@@ -119,12 +119,18 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
     });
     let mut before: Vec<(EntryId, ChangedPaths)> = Vec::new();
     let mut changes = Vec::new();
+    let stacks = session
+        .loaded
+        .stacks(proposals.iter().map(|proposal| proposal.id));
     for proposal in proposals {
         let paths = ChangedPaths::between(session.loaded.objects(), proposal.from, proposal.to);
         let conflicts = match paths {
             Ok(all) => {
                 let paths = all.without_edits_merged_by(session.charter()?.1.workflow());
-                let found = conflicts(session, &paths, &before);
+                let apart = before
+                    .iter()
+                    .filter(|(id, _)| !stacks.are_stacked(id, &proposal.id));
+                let found = conflicts(session, &paths, apart);
                 before.push((proposal.id, paths));
                 Some(found)
             }
@@ -150,13 +156,13 @@ fn turn(state: ProposalState) -> usize {
     }
 }
 
-fn conflicts(
+fn conflicts<'a>(
     session: &Session,
     paths: &ChangedPaths,
-    before: &[(EntryId, ChangedPaths)],
+    before: impl Iterator<Item = &'a (EntryId, ChangedPaths)>,
 ) -> Bounded<Conflict> {
     let mut conflicts = Bounded::default();
-    for (with, others) in before.iter().filter(|(_, others)| paths.meets_any(others)) {
+    for (with, others) in before.filter(|(_, others)| paths.meets_any(others)) {
         if conflicts.shown.len() == CONFLICTS_SHOWN {
             conflicts.more += 1;
             continue;
