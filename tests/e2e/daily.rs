@@ -81,7 +81,7 @@ fn an_author_revises_what_was_rejected_and_reviewers_see_what_is_new() {
     let since = carol.ok(&["show", &id(&revised), "--since", short]);
     assert_eq!(since["files"]["shown"], json!(["two"]));
     let difference = &since["difference"];
-    assert_eq!(difference["by"], "range-diff");
+    assert_eq!(difference["by"], "diff");
     assert!(
         difference["text"]
             .as_str()

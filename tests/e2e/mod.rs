@@ -24,6 +24,7 @@ mod lost;
 mod mcp;
 mod merged_lines;
 mod names;
+mod patch;
 mod polls;
 mod questions;
 mod queue;

@@ -1,11 +1,15 @@
 //! `git quorum diff`: prints what a proposal changes. Does no network.
 
+use std::io::IsTerminal as _;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::patch;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::diff::{ProposalDiff, diff};
-use crate::quote;
+use crate::client::changes::diff::{ProposalDiff, diff_with, read_all};
+use crate::client::{Code, Error, NextStep};
+use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 
 /// How much of a patch is shown without `--full`, in bytes.
 const SHOWN_BYTES: usize = 24_000;
@@ -13,51 +17,128 @@ const SHOWN_BYTES: usize = 24_000;
 /// Show what a proposal changes, as a patch.
 ///
 /// A bar stands before each line of the patch, and invisible characters are escaped. No file
-/// attribute can hide a change.
+/// attribute or setting can hide a change. A long patch is cut, and then names every file that it
+/// leaves out.
 #[derive(Debug, clap::Args)]
 pub struct DiffArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
-    /// Only these files and folders, from the top of the repository.
+    /// Only these files, directories and patterns. As in Git, they start in the current directory.
     #[arg(value_name = "PATH")]
     paths: Vec<String>,
-    /// Show the whole patch, and not only its first 24000 bytes.
+    /// Show the whole patch, and not only 24000 bytes of it.
     #[arg(long)]
     full: bool,
+    /// Print the whole patch without bars and escapes, for git apply and other programs.
+    #[arg(long, conflicts_with_all = ["stat", "text"])]
+    patch: bool,
+    /// List the files, with their numbers of added and removed lines.
+    #[arg(long)]
+    stat: bool,
+    /// Show only what is new since this earlier proposal.
+    #[arg(long, value_name = "ID")]
+    since: Option<String>,
+    /// Show the bytes of binary files, and not only their sizes and digests.
+    #[arg(long)]
+    text: bool,
 }
 
 pub const EXAMPLES: Examples = &[
     ("git quorum diff 1f3a", "Read a change before you judge it."),
     ("git quorum diff 1f3a src", "Only what it changes in src."),
+    (
+        "git quorum diff 1f3a --patch",
+        "The raw patch, for git apply or a pager such as delta.",
+    ),
 ];
 
 pub const DATA: Data = Data::of::<ProposalDiff>();
 
 pub fn run(args: DiffArgs) -> CommandResult {
     let session = shell::open_session_to_read(&shell::context())?;
-    let limit = if args.full { usize::MAX } else { SHOWN_BYTES };
-    reply(
-        diff(&session, &args.id, &args.paths, limit)?,
-        text_of,
-        never,
-    )
+    let pathspecs = Pathspecs {
+        patterns: &args.paths,
+        directory: &shell::folder_in_tree(&session.repo),
+    };
+    let is_whole = args.full || args.patch;
+    let options = TextOptions {
+        limit: if is_whole { usize::MAX } else { SHOWN_BYTES },
+        as_text: args.text,
+    };
+    let since = args.since.as_deref();
+    let (mut answer, patch) = diff_with(&session, &args.id, since, pathspecs, options)?;
+    let view = &answer.view;
+    let mut notes = Vec::new();
+    if patch.is_some() && view.stat.is_empty() && !args.paths.is_empty() {
+        notes.push(
+            "No changed file matches. As in Git, a path or pattern starts in the current \
+             directory, and :/PATH at the top of the repository."
+                .to_owned(),
+        );
+    }
+    if args.patch {
+        let Some(patch) = patch else {
+            let message =
+                "The proposal changes the charter, so it has no patch for other programs.";
+            let step = NextStep::Show(view.change_id);
+            return Err(Error::new(Code::BadInput, message).next(step).into());
+        };
+        let facts = danger(view).map(str::to_owned).into_iter();
+        for fact in facts.chain(patch::background(&view.background)) {
+            notes.push(format!("{} {fact}", view.change_id.short()));
+        }
+        let document = raw(&patch, view)?;
+        let reply = reply(answer, |_| Text::default(), never)?;
+        return Ok(reply.with_document(document).with_notes(notes));
+    }
+    if args.stat && patch.is_some() {
+        answer.next = Some(read_all(view.change_id, view.since));
+    } else {
+        notes.extend(patch::warnings(&view.stat));
+    }
+    Ok(reply(answer, |view| text_of(view, &args), never)?.with_notes(notes))
 }
 
-fn text_of(view: &ProposalDiff) -> Text {
-    let what = match (view.from, view.to) {
-        (None, None) => "changes the charter",
-        (Some(_), None) => "DELETES its ref",
-        _ if view.rewrite => "REWRITES HISTORY",
-        _ if view.text.is_empty() => "changes no file here",
-        _ => "changes",
+/// The bytes of `--patch`. A terminal gets escapes, because raw bytes could move its cursor.
+fn raw(patch: &Patch, view: &ProposalDiff) -> Result<Vec<u8>, Error> {
+    if !std::io::stdout().is_terminal() {
+        return Ok(patch.raw()?);
+    }
+    let lines = view.text.split_terminator('\n');
+    let text: String = lines.map(|line| visible(line) + "\n").collect();
+    Ok(text.into_bytes())
+}
+
+/// What a proposal does to the history of its ref, unless it only adds to it.
+fn danger(view: &ProposalDiff) -> Option<&'static str> {
+    match (view.from, view.to) {
+        (Some(_), None) => Some("DELETES its ref"),
+        _ if view.rewrite => Some("REWRITES HISTORY"),
+        _ => None,
+    }
+}
+
+fn text_of(view: &ProposalDiff, args: &DiffArgs) -> Text {
+    let is_charter = view.from.is_none() && view.to.is_none();
+    let what = match danger(view) {
+        Some(danger) => danger,
+        None if is_charter => "changes the charter",
+        None if !view.stat.is_empty() => "changes",
+        None if args.paths.is_empty() => "changes no file",
+        None => "changes no file that matches",
     };
-    let mut text = format!(
-        "{} {what}{}",
-        view.change_id.short(),
-        quote::indented(&view.text)
-    );
-    if view.is_cut {
-        text.push_str("\n    … and more, which is left out");
+    let mut text = format!("{} {what}", view.change_id.short());
+    if let Some(since) = view.since {
+        text += &format!(", compared with {}", since.short());
+    }
+    if let Some(value) = view.merged_with {
+        text += &format!(" merged with {}", value.short());
+    }
+    text += &patch::indented(&patch::background(&view.background));
+    if args.stat && !is_charter {
+        text += &patch::stat_lines(&view.stat);
+    } else {
+        text += &patch::lines(&view.text, &view.stat);
     }
     Text::from(text)
 }

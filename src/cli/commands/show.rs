@@ -3,8 +3,9 @@
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::patch;
 use crate::cli::texts::shown::{changed_files, shown_text};
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, shell};
 use crate::client::NextStep;
 use crate::client::changes::show::{Shown, show};
 use crate::client::changes::since::{Since, since, since_up_to};
@@ -56,28 +57,31 @@ pub fn run(args: ShowArgs) -> CommandResult {
     } else {
         since(&session, &args.id, &old)?
     };
-    reply(answer, |view| since_text(view, args.full), never)
+    let difference = answer.view.difference.as_ref();
+    let warnings = difference.map_or(Vec::new(), |it| patch::warnings(&it.stat));
+    let change = session.loaded.tally.ref_change(answer.view.id);
+    let is_rewrite = change.is_some_and(|change| change.rewrite);
+    Ok(reply(answer, |view| since_text(view, is_rewrite), never)?.with_notes(warnings))
 }
 
-/// The changed files, then the diff. A bar marks each line of the diff, because others wrote it.
-fn since_text(view: &Since, is_full: bool) -> Text {
+/// The changed files, then the patch.
+fn since_text(view: &Since, is_rewrite: bool) -> Text {
     let (id, mut old) = (view.id.short(), view.since.short());
     if let Some(value) = view.merged_with {
         old.push_str(&format!(" merged with {}", value.short()));
     }
-    if view.files.shown.is_empty() {
-        return Text::from(format!("{id} proposes the same contents as {old}"));
+    let mut text = if view.files.shown.is_empty() {
+        format!("{id} proposes the same contents as {old}")
+    } else {
+        format!("{id} proposes other contents than {old}:")
+    };
+    if is_rewrite {
+        text += "\n    REWRITES HISTORY";
     }
-    let mut text = format!("{id} proposes other contents than {old}:");
-    text.push_str(&changed_files(&view.files));
+    text += &patch::indented(&patch::background(&view.background));
+    text += &changed_files(&view.files);
     if let Some(difference) = &view.difference {
-        text.push_str(&texts::entry::indented(&difference.text));
-        if difference.is_cut {
-            text.push_str("\n    … and more, which is left out");
-            if !is_full {
-                text.push_str(" without --full");
-            }
-        }
+        text += &patch::lines(&difference.text, &difference.stat);
     }
     Text::from(text)
 }

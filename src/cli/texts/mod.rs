@@ -4,6 +4,7 @@ pub mod dossier;
 pub mod entry;
 pub mod fault;
 pub mod flow;
+pub mod patch;
 pub mod proposal;
 pub mod question;
 pub mod shown;

@@ -1,9 +1,10 @@
 //! A proposal for a reviewer. The change comes before its author's words, because a title that
 //! praises a change lowers what reviewers find.
 
-use super::{entry, proposal, question};
+use super::{entry, patch, proposal, question};
 use crate::cli::style::Text;
 use crate::client::Bounded;
+use crate::client::changes::background::review_base;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::{AboutProposal, JudgementView, Shown};
 use crate::id::{EntryId, Oid};
@@ -155,7 +156,7 @@ impl Page {
 }
 
 fn what_changes(about: &AboutProposal) -> String {
-    let mut text = String::new();
+    let mut text = patch::indented(&patch::background(&about.background));
     for change in &about.charter_changes {
         text += &format!("\n    {change}");
     }
@@ -187,7 +188,7 @@ fn values(view: &ProposalView, is_rewrite: bool) -> String {
     } else {
         ""
     };
-    match (view.from, view.to) {
+    match (review_base(view), view.to) {
         // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
         (Some(from), Some(to)) => format!("{warning}\n    look at it: git diff {from} {to}"),
         (from, to) => format!(

@@ -3,14 +3,17 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::background::{Background, review_base};
+use super::proposal::ProposalView;
 use super::proposal_step::next_for;
-use super::show::{charter_difference, files};
+use super::show::charter_difference;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::{EntryId, Oid};
+use crate::repo::objects::patch::{FileStat, Patch, Pathspecs, Span, TextOptions};
 
 /// What a proposal changes.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -29,64 +32,113 @@ pub struct ProposalDiff {
     pub files: Bounded<String>,
     /// The patch, or the changes of a charter in words.
     pub text: String,
-    /// Whether the end of the patch was left out.
+    /// Whether a part of the patch was left out.
     pub is_cut: bool,
+    /// Every file that the paths select, and how much of it the text has.
+    pub stat: Vec<FileStat>,
+    /// The earlier proposal at which the patch starts. Absent for the patch of the whole change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<EntryId>,
+    /// The later value of the ref that the earlier proposal was merged with first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merged_with: Option<Oid>,
+    /// What the patch does not show.
+    #[serde(flatten)]
+    pub background: Background,
 }
 
 /// Shows what the latest version of a proposal changes at `paths`, or everywhere if there are none.
-/// `limit` bounds the patch, in bytes.
+/// The paths are Git's pathspecs, from the top of the repository. `limit` bounds the patch, in bytes.
 pub fn diff(
     session: &Session,
     typed: &str,
     paths: &[String],
     limit: usize,
 ) -> Result<Answer<ProposalDiff>> {
+    let pathspecs = Pathspecs {
+        patterns: paths,
+        directory: "",
+    };
+    Ok(diff_with(session, typed, None, pathspecs, TextOptions::up_to(limit))?.0)
+}
+
+/// Does what [`diff`] does, with all options. Also returns the patch, which a charter lacks.
+pub(crate) fn diff_with(
+    session: &Session,
+    typed: &str,
+    since: Option<&str>,
+    pathspecs: Pathspecs<'_>,
+    options: TextOptions,
+) -> Result<(Answer<ProposalDiff>, Option<Patch>)> {
     let (tally, id) = (&session.loaded.tally, session.change(typed)?);
-    let change_id = session.change_id(id);
+    let proposal = session.view(id)?;
     let mut view = ProposalDiff {
         id,
-        change_id,
-        from: None,
-        to: None,
-        rewrite: false,
-        files: Bounded::first(files(session, id), SHOWN),
+        change_id: proposal.change_id,
+        from: proposal.from,
+        to: proposal.to,
+        rewrite: tally.ref_change(id).is_some_and(|change| change.rewrite),
+        files: Bounded::default(),
         text: charter_difference(tally, id).join("\n"),
         is_cut: false,
+        stat: Vec::new(),
+        since: since.map(|old| session.proposal(old)).transpose()?,
+        merged_with: None,
+        background: Background::of(session, &proposal)?,
     };
-    if let Some(change) = tally.ref_change(id) {
-        let (old, new) = (tree_of(session, change.from)?, tree_of(session, change.to)?);
-        session.check_bound(id)?;
-        let patch = session.repo.diff_text(old, new, paths, limit)?;
-        view = ProposalDiff {
-            from: change.from,
-            to: change.to,
-            rewrite: change.rewrite,
-            text: patch.text,
-            is_cut: patch.is_cut,
-            ..view
-        };
-    } else if tally.charter_change(id).is_none() {
-        let message = "The proposal answers a question, and changes no files.";
-        return Err(Error::new(Code::BadInput, message).next(NextStep::Show(id)));
+    let mut patch = None;
+    if tally.charter_change(id).is_none() || since.is_some() {
+        let built = patch.insert(patch_of(session, &proposal, view.since, pathspecs)?);
+        let shown = built.text(options)?;
+        (view.text, view.is_cut, view.stat) = (shown.text, shown.is_cut, shown.stat);
+        view.files = Bounded::first(built.paths(), SHOWN);
+        view.merged_with = built.merged_with;
     }
-    let next = if view.is_cut || !paths.is_empty() {
-        Some(NextStep::Do(format!(
-            "read all of it: git quorum diff {} --full",
-            change_id.short()
-        )))
+    let next = if view.is_cut || !pathspecs.patterns.is_empty() {
+        Some(read_all(view.change_id, view.since))
     } else {
         step_after_look(session, id)?
     };
-    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+    Ok((
+        Answer::yes(view).next(next).notes(session.notes.clone()),
+        patch,
+    ))
 }
 
-fn tree_of(session: &Session, value: Option<Oid>) -> Result<Oid> {
-    let Some(value) = value else {
-        return Ok(session.repo.object_format().empty_tree());
+/// The patch of a proposal, or its difference from the earlier proposal `since`.
+pub(super) fn patch_of(
+    session: &Session,
+    proposal: &ProposalView,
+    since: Option<EntryId>,
+    pathspecs: Pathspecs<'_>,
+) -> Result<Patch> {
+    let new = span(session, proposal)?;
+    let Some(since) = since else {
+        return Ok(session.repo.patch(new.from, new.to, pathspecs)?);
     };
-    check_fetched(session, value)?;
-    let objects = session.loaded.objects();
-    Ok(objects.tree_of(objects.peel(value)?)?)
+    let old = span(session, &session.view(since)?)?;
+    Ok(session.repo.patch_of_revision(old, new, pathspecs)?)
+}
+
+/// The values that reviewers compare. Fails unless they are here and match the proposal.
+fn span(session: &Session, proposal: &ProposalView) -> Result<Span> {
+    if proposal.subject.ref_name().is_none() {
+        let message = format!("Proposal {} changes no files.", proposal.id.short());
+        return Err(Error::new(Code::BadInput, message).next(NextStep::Show(proposal.id)));
+    }
+    let (from, to) = (review_base(proposal), proposal.to);
+    for commit in [from, proposal.from, to].into_iter().flatten() {
+        check_fetched(session, commit)?;
+    }
+    session.check_bound(proposal.id)?;
+    Ok(Span { from, to })
+}
+
+/// The step after a patch of which the member has seen only a part.
+pub(crate) fn read_all(change: EntryId, since: Option<EntryId>) -> NextStep {
+    let since = since.map_or(String::new(), |old| format!(" --since {}", old.short()));
+    let id = change.short();
+    NextStep::Do(format!("read all of it: git quorum diff {id} --full") + &since)
 }
 
 /// Fails if this clone lacks a commit.

@@ -1,5 +1,6 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
+pub mod background;
 pub mod check;
 pub mod comment;
 pub(crate) mod comments;

@@ -7,6 +7,7 @@ use crate::client::session::Session;
 use crate::consensus::{Proposal, Slot};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
+use crate::repo::objects::stacks::Stacks;
 use crate::store::ChangedPaths;
 
 /// How many rivals a proposal names.
@@ -15,7 +16,7 @@ const RIVALS_SHOWN: usize = 8;
 /// The proposals of the slots that were looked at before, without withdrawn ones. All pairs of a
 /// slot are compared, so the ledger and the objects are read once for each proposal.
 #[derive(Default)]
-pub(crate) struct KnownRivals(BTreeMap<Slot, BTreeMap<EntryId, Rival>>);
+pub(crate) struct KnownRivals(BTreeMap<Slot, (BTreeMap<EntryId, Rival>, Stacks<EntryId>)>);
 
 /// What a comparison needs to know of a proposal.
 struct Rival {
@@ -59,16 +60,19 @@ impl Session {
         if tally.rival_count(&proposal.slot) < 2 {
             return Bounded::default();
         }
-        let rivals = known.0.entry(proposal.slot.clone()).or_insert_with(|| {
-            let all = tally.rivals(&proposal.slot);
-            let standing = all.filter(|rival| !tally.is_withdrawn(rival.id));
-            standing.map(|it| (it.id, self.as_rival(it))).collect()
+        let (rivals, stacks) = known.0.entry(proposal.slot.clone()).or_insert_with(|| {
+            let all = || tally.rivals(&proposal.slot);
+            let standing = all().filter(|rival| !tally.is_withdrawn(rival.id));
+            let rivals = standing.map(|it| (it.id, self.as_rival(it))).collect();
+            (rivals, self.loaded.stacks(all().map(|it| it.id)))
         });
         let own = match rivals.get(&proposal.id) {
             Some(own) => own,
             None => &self.as_rival(proposal),
         };
-        let conflicting = rivals.iter().filter(|(_, rival)| own.conflicts_with(rival));
+        let conflicting = rivals.iter().filter(|(id, rival)| {
+            own.conflicts_with(rival) && !stacks.are_stacked(id, &proposal.id)
+        });
         Bounded::first(conflicting.map(|(id, _)| *id).collect(), RIVALS_SHOWN)
     }
 

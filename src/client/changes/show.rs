@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::background::{Background, review_base};
 use super::proposal::ProposalView;
 use super::proposal_step::next_for;
 use super::reviews::said_about;
@@ -19,7 +20,7 @@ use crate::client::session::{Session, find_id};
 use crate::client::time::rfc3339;
 use crate::client::{NextStep, SHOWN};
 use crate::consensus::{Opinion, RoundReport, Tally};
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::{Round, Statement};
 use crate::store::BindingError;
 use crate::wording::charter_changes;
@@ -60,6 +61,9 @@ pub struct AboutProposal {
     pub charter_changes: Vec<String>,
     /// How it was decided. `None` if it is not.
     pub decision: Option<DecisionView>,
+    /// What its patch does not show.
+    #[serde(flatten)]
+    pub background: Background,
 }
 
 /// A part of a batch.
@@ -150,9 +154,7 @@ fn next_to_judge(tally: &Tally, proposal: EntryId) -> NextStep {
         };
     }
     match tally.ref_change(proposal) {
-        Some(change) if change.from.is_some() && change.to.is_some() => {
-            NextStep::ReadPatch(proposal)
-        }
+        Some(change) if change.to.is_some() => NextStep::ReadPatch(proposal),
         // An answer or a deletion has no more than what was shown.
         _ => NextStep::Approve(proposal),
     }
@@ -189,12 +191,14 @@ fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
 
 /// The changed paths. Empty if the commits are not here: a proposal can be shown without them.
 pub(crate) fn files(session: &Session, id: EntryId) -> Vec<String> {
-    let Some(change) = session.loaded.tally.ref_change(id) else {
-        return Vec::new();
-    };
+    let change = session.loaded.tally.ref_change(id);
+    change.map_or(Vec::new(), |it| paths(session, it.from, it.to))
+}
+
+fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Vec<String> {
     let objects = session.loaded.objects();
     objects
-        .changed_paths(change.from, change.to)
+        .changed_paths(from, to)
         .unwrap_or_default()
         .into_iter()
         .map(|path| String::from_utf8_lossy(&path).into_owned())
@@ -220,9 +224,12 @@ pub(crate) fn charter_difference(tally: &Tally, id: EntryId) -> Vec<String> {
 fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
     let report = session.report(id)?;
     let decision = session.loaded.tally.decision(id);
+    let proposal = session.view(id)?;
+    let files = paths(session, review_base(&proposal), proposal.to);
     Ok(AboutProposal {
         is_false: false,
-        proposal: session.view(id)?,
+        background: Background::of(session, &proposal)?,
+        proposal,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,
         judgements: Bounded::last(judgements(&session.loaded.tally, id), SHOWN),
@@ -232,7 +239,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
             .ref_change(id)
             .map_or(Vec::new(), |change| session.cited_answers(change)),
         parts: parts(&session.loaded.tally, id),
-        files: Bounded::first(files(session, id), SHOWN),
+        files: Bounded::first(files, SHOWN),
         charter_changes: charter_difference(&session.loaded.tally, id),
         decision: decision.map(|decision| DecisionView {
             charter: decision.charter,

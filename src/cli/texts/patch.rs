@@ -1,0 +1,144 @@
+//! A patch for a reviewer, with what it leaves out and what it cannot show.
+
+use super::proposal::{names, ref_value};
+use crate::client::changes::background::{Background, ContainedChange};
+use crate::repo::objects::patch::{Coverage, FileStat, visible};
+use crate::store::NamedCommit;
+
+/// The mode of an ordinary file.
+const USUAL_MODE: &str = "100644";
+
+/// The lines of a patch, each behind a bar. Then every file that the patch lacks.
+pub fn lines(patch: &str, stat: &[FileStat]) -> String {
+    let mut text = String::new();
+    // `str::lines` would drop a carriage return at the end of a line.
+    for line in patch.split_terminator('\n') {
+        text += "\n    | ";
+        text += &visible(line);
+    }
+    if left_out(stat).next().is_some() {
+        text += "\n    … and more, which is left out without --full:";
+    }
+    for file in left_out(stat) {
+        let part = match file.shown {
+            Coverage::Start => "the rest of",
+            Coverage::Whole | Coverage::Nothing => "all of",
+        };
+        text += &format!("\n    {part} {}", file_line(file));
+    }
+    text
+}
+
+/// Each file in a line, and their sum.
+pub fn stat_lines(stat: &[FileStat]) -> String {
+    if stat.is_empty() {
+        return String::new();
+    }
+    let lines = stat
+        .iter()
+        .map(|it| format!("\n    changes {}", file_line(it)));
+    let added: usize = stat.iter().map(|file| file.added).sum();
+    let removed: usize = stat.iter().map(|file| file.removed).sum();
+    let sum = format!("\n    {}, +{added} -{removed}", files(stat.len()));
+    lines.collect::<String>() + &sum
+}
+
+/// The warnings about lines that a patch lacks, for standard error.
+pub fn warnings(stat: &[FileStat]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    let cut = left_out(stat).count();
+    if cut > 0 {
+        let count = files(cut);
+        warnings.push(format!(
+            "The patch is cut: it lacks lines of {count}. Add --full, and read them before you judge."
+        ));
+    }
+    let binary = stat.iter().filter(|file| file.is_binary).count();
+    if binary > 0 {
+        let count = files(binary);
+        warnings.push(format!(
+            "The patch has only size and digest for the binary content of {count}. \
+             The option --text of diff shows the bytes."
+        ));
+    }
+    warnings
+}
+
+/// What a reviewer must know beside the patch, one fact a line.
+pub fn background(background: &Background) -> Vec<String> {
+    let mut facts = Vec::new();
+    if let Some(accepted) = background.accepts {
+        facts.push(format!(
+            "INCLUDES LINES THAT NOBODY DECIDED: compared with the last decided value, {}",
+            ref_value(accepted.decided)
+        ));
+    }
+    facts.extend(background.target.as_ref().map(target));
+    if let Some(contains) = &background.contains {
+        facts.extend(contains.shown.iter().map(contained));
+        if contains.more > 0 {
+            facts.push(format!("contains {} more changes", contains.more));
+        }
+    }
+    facts
+}
+
+/// Facts in lines of their own, below the first line of an output.
+pub fn indented(facts: &[String]) -> String {
+    facts.iter().map(|fact| format!("\n    {fact}")).collect()
+}
+
+fn target(target: &NamedCommit) -> String {
+    let standing = match (&target.decided_for, &target.in_history_of) {
+        (Some(name), _) => format!("which was decided for {name}"),
+        (None, Some(name)) => format!("which is in the history of {name}, but itself UNDECIDED"),
+        (None, None) => "which is UNDECIDED: no decision for another ref contains it".to_owned(),
+    };
+    format!("names commit {}, {standing}", target.commit)
+}
+
+fn contained(change: &ContainedChange) -> String {
+    let (id, state) = (change.change_id.short(), change.state);
+    if change.rejections.is_empty() {
+        return format!("contains {id} ({state}), whose commits would land with it");
+    }
+    let members = names(&change.rejections);
+    format!("CONTAINS {id} ({state}), WHICH WAS REJECTED by {members}")
+}
+
+fn left_out(stat: &[FileStat]) -> impl Iterator<Item = &FileStat> {
+    stat.iter().filter(|file| file.shown != Coverage::Whole)
+}
+
+fn file_line(file: &FileStat) -> String {
+    let mut facts = vec![format!("+{} -{}", file.added, file.removed)];
+    if file.is_binary {
+        facts.push("binary".to_owned());
+    }
+    match (file.old_mode.as_deref(), file.new_mode.as_deref()) {
+        (_, None) => facts.push("removed".to_owned()),
+        (None, Some(USUAL_MODE)) => facts.push("new".to_owned()),
+        (None, Some(new)) => facts.push(format!("new, {}", kind(new))),
+        (Some(old), Some(new)) if old != new => {
+            facts.push(format!("{} => {}", kind(old), kind(new)));
+        }
+        (Some(_), Some(USUAL_MODE)) => {}
+        (Some(_), Some(mode)) => facts.push(kind(mode)),
+    }
+    format!("{} ({})", file.label, facts.join(", "))
+}
+
+fn kind(mode: &str) -> String {
+    match mode {
+        "120000" => "symbolic link".to_owned(),
+        "160000" => "submodule".to_owned(),
+        _ => format!("mode {mode}"),
+    }
+}
+
+fn files(count: usize) -> String {
+    match count {
+        1 => "1 file".to_owned(),
+        _ => format!("{count} files"),
+    }
+}
