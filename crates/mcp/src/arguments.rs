@@ -20,6 +20,8 @@ pub enum Kind {
     Texts,
     /// A whole number, as `--NAME=VALUE`.
     Seconds,
+    /// The number of a page of the output. The command does not get it.
+    PageNumber,
     /// A boolean, as `--NAME` or nothing.
     Flag,
     /// One of these strings, as `--VALUE`.
@@ -28,7 +30,7 @@ pub enum Kind {
 
 #[derive(Debug)]
 pub struct Parameter {
-    name: &'static str,
+    pub name: &'static str,
     kind: Kind,
     description: &'static str,
     is_required: bool,
@@ -117,6 +119,7 @@ impl Parameter {
             Kind::Operand | Kind::Text => json!({"type": "string"}),
             Kind::Texts => json!({"type": "array", "items": {"type": "string"}}),
             Kind::Seconds => json!({"type": "integer", "minimum": 0, "maximum": MAX_SECONDS}),
+            Kind::PageNumber => json!({"type": "integer", "minimum": 1}),
             Kind::Flag => json!({"type": "boolean"}),
             Kind::Choice(choices) => json!({"type": "string", "enum": choices}),
         });
@@ -139,6 +142,9 @@ impl Parameter {
             (Kind::Seconds, Value::Number(seconds)) if seconds.as_u64()? <= MAX_SECONDS => {
                 format!("--{name}={seconds}")
             }
+            (Kind::PageNumber, Value::Number(number)) if number.as_u64()? > 0 => {
+                return Some(Vec::new());
+            }
             (Kind::Flag, Value::Bool(true)) => format!("--{name}"),
             (Kind::Flag, Value::Bool(false)) => return Some(Vec::new()),
             (Kind::Choice(choices), Value::String(text)) if choices.contains(&text.as_str()) => {
@@ -157,6 +163,7 @@ impl Kind {
             Self::Text => "a string".into(),
             Self::Texts => "a list of strings".into(),
             Self::Seconds => format!("a whole number from 0 to {MAX_SECONDS}"),
+            Self::PageNumber => "a whole number from 1".into(),
             Self::Flag => "true or false".into(),
             Self::Choice(choices) => format!("one of: {}", choices.join(", ")),
         }

@@ -4,6 +4,9 @@
 //! reads no key, and that program needs no asynchronous runtime.
 
 mod arguments;
+mod call;
+mod input;
+mod pages;
 mod program;
 mod server;
 mod tools;
@@ -17,6 +20,7 @@ use std::process::ExitCode;
 use rmcp::ServiceExt as _;
 use rmcp::service::ServerInitializeError;
 
+use input::Input;
 use program::Program;
 use server::Server;
 
@@ -66,7 +70,7 @@ fn run(clone: &Path) -> Result<(), Box<dyn Error>> {
         .build()?;
     let outcome = runtime.block_on(async {
         tokio::select! {
-            served = serve(Server::new(Program::find(clone))) => served,
+            served = serve(Program::find(clone)) => served,
             signalled = end_signal() => Ok(signalled?),
         }
     });
@@ -75,8 +79,10 @@ fn run(clone: &Path) -> Result<(), Box<dyn Error>> {
     outcome
 }
 
-async fn serve(server: Server) -> Result<(), Box<dyn Error>> {
-    let service = match server.serve(rmcp::transport::stdio()).await {
+async fn serve(program: Program) -> Result<(), Box<dyn Error>> {
+    let (input, input_end) = Input::open();
+    let server = Server::new(program, input_end);
+    let service = match server.serve((input, tokio::io::stdout())).await {
         Ok(service) => service,
         Err(ServerInitializeError::ConnectionClosed(_)) => return Ok(()),
         Err(error) => return Err(error.into()),

@@ -8,6 +8,8 @@ use std::process::{ExitStatus, Stdio};
 
 use tokio::process::{Child, Command};
 
+use crate::pages::{NoSuchPage, Page};
+
 /// How many bytes are kept from the start of a long output.
 const HEAD: u64 = 60_000;
 
@@ -33,6 +35,8 @@ pub enum RunError {
     NotInstalled,
     #[error("Could not run git-quorum: {0}.")]
     Io(#[from] io::Error),
+    #[error(transparent)]
+    Page(#[from] NoSuchPage),
 }
 
 impl Program {
@@ -50,8 +54,14 @@ impl Program {
         }
     }
 
-    /// Runs a command. Dropping the future ends the command.
-    pub async fn run(&self, command: &str, words: &[String]) -> Result<Output, RunError> {
+    /// Runs a command. Dropping the future ends the command. With a page, returns that page of the
+    /// output. Without one, a long output loses its middle.
+    pub async fn run(
+        &self,
+        command: &str,
+        words: &[String],
+        page: Option<Page>,
+    ) -> Result<Output, RunError> {
         // A pipe would stay open while any process lives that the command left behind.
         let output = tempfile::tempfile()?;
         let spawned = Command::new(&self.path)
@@ -72,10 +82,11 @@ impl Program {
             other => Running(other?),
         };
         let status = running.0.wait().await?;
-        Ok(Output {
-            status,
-            text: read_bounded(&output)?,
-        })
+        let text = match page {
+            Some(page) if status.success() => page.of(&read_range(&output, 0, u64::MAX)?)?,
+            _ => read_bounded(&output)?,
+        };
+        Ok(Output { status, text })
     }
 }
 

@@ -5,30 +5,52 @@
 
 use rmcp::model::ToolAnnotations;
 
-use crate::arguments::Kind::{Choice, Flag, Operand, Seconds, Text, Texts};
+use crate::arguments::Kind::{Choice, Flag, Operand, PageNumber, Seconds, Text, Texts};
 use crate::arguments::{self, Parameter, optional, required};
 
 pub struct Tool {
     pub name: &'static str,
     description: &'static str,
-    is_read_only: bool,
+    effect: Effect,
     /// Operands are in the order of the command line. Only the last of them may be optional.
     pub parameters: &'static [Parameter],
 }
 
+/// What a tool can do. Clients ask their user before a call that may destroy something.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Effect {
+    /// It only reads this clone.
+    Reads,
+    /// It appends to the ledger, syncs with the team's remote, and lands what a quorum has decided.
+    Appends,
+    /// It runs proposed code, which can do anything.
+    RunsCode,
+}
+
 impl Tool {
+    /// Returns whether a long result comes in pages.
+    pub fn has_pages(&self) -> bool {
+        self.parameters.iter().any(|it| it.name == PAGE.name)
+    }
+
     /// Returns the tool as `tools/list` shows it.
     pub fn listed(&self) -> rmcp::model::Tool {
+        let runs_code = self.effect == Effect::RunsCode;
+        let annotations = ToolAnnotations::new()
+            .read_only(self.effect == Effect::Reads)
+            .destructive(runs_code)
+            .open_world(runs_code);
         rmcp::model::Tool::new(
             self.name,
             self.description,
             arguments::schema(self.parameters),
         )
-        .with_annotations(ToolAnnotations::new().read_only(self.is_read_only))
+        .with_annotations(annotations)
     }
 }
 
 const ID: Parameter = required("id", Operand, "The proposal's id, or its first digits");
+const PAGE: Parameter = optional("page", PageNumber, "Which page of a long result");
 const EVIDENCE: Parameter = optional("evidence", Texts, "Commands that you ran, links, digests");
 
 pub const TOOLS: &[Tool] = &[
@@ -36,7 +58,7 @@ pub const TOOLS: &[Tool] = &[
         name: "next",
         description: "List what needs your judgement. With wait: fetch, vote and land until \
                       something does. Without wait: only read this clone.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[
             optional("wait", Flag, "Usually true"),
             optional("since", Text, "With wait: --since of the last answer"),
@@ -47,7 +69,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "status",
         description: "Show the open proposals, and who owes what.",
-        is_read_only: true,
+        effect: Effect::Reads,
         parameters: &[
             optional("id", Operand, "Only this proposal"),
             optional("mine", Flag, "Only your own proposals"),
@@ -56,7 +78,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "show",
         description: "Show a proposal's files, description, reviews and comments.",
-        is_read_only: true,
+        effect: Effect::Reads,
         parameters: &[
             ID,
             optional(
@@ -65,22 +87,27 @@ pub const TOOLS: &[Tool] = &[
                 "The id of an earlier proposal to compare with",
             ),
             optional("full", Flag, "Do not cut texts"),
+            PAGE,
         ],
     },
     Tool {
         name: "diff",
-        description: "Show a proposal's patch.",
-        is_read_only: true,
+        description: "Show a proposal's patch. A long patch has pages: read all of them.",
+        effect: Effect::Reads,
         parameters: &[
             ID,
-            optional("path", Operand, "Only this file or folder"),
-            optional("full", Flag, "Show more of a long patch"),
+            optional("path", Operand, "Only this file, directory or pattern"),
+            optional("since", Text, "Only what is new since this proposal"),
+            optional("stat", Flag, "Only list the files"),
+            optional("text", Flag, "Show the bytes of binary files"),
+            optional("full", Flag, "Longer pages"),
+            PAGE,
         ],
     },
     Tool {
         name: "propose",
         description: "Propose a commit for the protected branch, and approve it. Commit first.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[
             optional("title", Text, "One line. Required without replaces"),
             optional("description", Text, "What reviewers should know"),
@@ -102,7 +129,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "review",
         description: "Sign your verdict on a proposal or an answer. Read show and diff first.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[
             ID,
             required(
@@ -118,14 +145,14 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "comment",
         description: "Ask or reply about a proposal, without a verdict.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[ID, required("message", Text, "The comment")],
     },
     Tool {
         name: "check",
         description: "Sign the result of a check. Without result, run the charter's command \
                       first. That runs proposed code with your rights, so read diff before.",
-        is_read_only: false,
+        effect: Effect::RunsCode,
         parameters: &[
             ID,
             required("name", Text, "The check's name in the charter"),
@@ -141,19 +168,19 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "withdraw",
         description: "Withdraw a proposal or a question of yours.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[ID],
     },
     Tool {
         name: "questions",
         description: "Show what was asked and decided.",
-        is_read_only: true,
+        effect: Effect::Reads,
         parameters: &[optional("question", Operand, "One question's short name")],
     },
     Tool {
         name: "ask",
         description: "Ask the members a question, before anybody builds on a guess.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[
             required("question", Operand, "A short name: a to z, digits, hyphens"),
             required("message", Text, "The question, in one line"),
@@ -164,7 +191,7 @@ pub const TOOLS: &[Tool] = &[
     Tool {
         name: "answer",
         description: "Propose the answer to a question. Others review it like a change.",
-        is_read_only: false,
+        effect: Effect::Appends,
         parameters: &[
             required("question", Operand, "The question's short name"),
             required("answer", Operand, "One line"),
