@@ -98,6 +98,7 @@
 pub mod analysis;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod audit;
+mod backoff;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod cli;
 #[cfg_attr(not(clippy), doc(hidden))]
@@ -121,6 +122,7 @@ pub mod repo;
 pub mod signer;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod store;
+mod time;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod wording;
 
@@ -136,8 +138,10 @@ pub use crate::{
     client::changes::propose::{Propose, Proposed, Target, propose},
     client::changes::response::ProposalAnswer,
     client::changes::review::review,
+    client::changes::status::{Blocker, Duty, ProposalState, Status, Turn},
     client::evidence::verify::{Verified, Verify, verify},
-    client::runtime::sync::{Synced, Wait, Waited, sync, wait},
+    client::runtime::sync::{Synced, sync},
+    client::runtime::wait::{Wait, Waited, wait},
     client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch},
     client::{Answer, Bounded, Code, Error, Outcome, Result},
     client::{Context, Participant, Session, WriteOptions, Writer},

@@ -13,6 +13,8 @@ use clap::builder::Styles;
 use super::clean::clean;
 use crate::repo::{Repo, RepoError};
 
+use crate::client::changes::status::ProposalState;
+
 /// When to use colours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum When {
@@ -56,11 +58,13 @@ pub const HELP: Styles = Styles::styled()
 
 impl Role {
     /// The role of a proposal in this state.
-    pub fn of_state(state: &str) -> Role {
-        match state {
-            "decided" | "landed" | "contained" => Role::Good,
-            "open" | "approved" | "queued" => Role::Pending,
-            _ => Role::Bad,
+    pub fn of_state(state: ProposalState) -> Role {
+        if state.is_decided() || state == ProposalState::Contained {
+            Role::Good
+        } else if state.is_open() {
+            Role::Pending
+        } else {
+            Role::Bad
         }
     }
 

@@ -90,6 +90,15 @@ impl Error {
         self.code.retry()
     }
 
+    /// Whether a full disk can be the cause. Git does not always say so. Missing permissions stay.
+    pub(crate) fn may_be_full_disk(&self) -> bool {
+        let lasting = ["ermission", "not permitted", "Read-only file system"];
+        matches!(
+            self.code,
+            Code::CannotWrite | Code::Io | Code::Git | Code::SignState
+        ) && !lasting.iter().any(|cause| self.message.contains(cause))
+    }
+
     fn caused_by(self, source: impl std::error::Error + Send + Sync + 'static) -> Self {
         Self {
             source: Some(Box::new(source)),

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use crate::charter::{MemberName, RefName};
 use crate::id::{Digest, EntryId, ObjectFormat, Oid};
+use crate::ledger::RefProposal;
 use crate::store::BoundField;
 
 /// The next step after an answer.
@@ -98,6 +99,8 @@ pub enum NextStep {
     },
     /// Other members look at the proposal and judge it, and whoever asks waits for them.
     OthersReview(EntryId),
+    /// Other members run the checks of the proposal, and whoever asks waits for them.
+    OthersCheck(EntryId),
     /// The author of a proposal has to revise it, and whoever asks waits for that.
     AuthorRevises {
         /// The proposal.
@@ -345,4 +348,16 @@ pub enum Replacement {
     Delete,
     /// A better commit, because members rejected the old one.
     Revised,
+    /// A better commit, which replaces history as the old one does.
+    RevisedRewrite,
+}
+
+impl Replacement {
+    pub(super) fn revision_of(change: &RefProposal) -> Self {
+        if change.rewrite {
+            Self::RevisedRewrite
+        } else {
+            Self::Revised
+        }
+    }
 }

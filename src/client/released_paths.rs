@@ -20,7 +20,6 @@ pub mod actions {
     pub use crate::client::questions::ask as question;
     pub use crate::client::runtime::inbox;
     pub use crate::client::runtime::jobs as run;
-    pub use crate::client::runtime::sync;
     pub use crate::client::runtime::watch;
     pub use crate::client::setup::doctor;
     pub use crate::client::setup::init;
@@ -30,6 +29,12 @@ pub mod actions {
     pub use crate::client::setup::spot_checks;
     pub use crate::client::setup::switch_ledger as succeed;
     pub use crate::client::setup::team;
+
+    /// Syncing once, and waiting for a proposal.
+    pub mod sync {
+        pub use crate::client::runtime::sync::{Synced, WaitingView, sync};
+        pub use crate::client::runtime::wait::{Wait, Waited, wait};
+    }
 }
 
 /// What is known, as plain data.

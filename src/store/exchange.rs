@@ -11,7 +11,7 @@ use super::fetch::PatientFetch;
 use super::kept::{Resettled, resettle};
 use super::lane_events::{FetchedLane, LaneEvent, adopt_lane, lost_lanes};
 use super::load::find_ledgers;
-use super::loaded::Loaded;
+use super::loaded::{Loaded, note_moves};
 use super::set_back::{Shown, keep_set_back};
 use super::tracking::{ShownRefs, Untracked, track};
 use crate::charter::RefPattern;
@@ -98,12 +98,19 @@ fn fetch_and_adopt(
     // Refs that are gone are dropped first, because a new ref may need the place of an old one.
     let gone = drop_gone(repo, &loaded.refs, remote, &found.remote_refs, &before)?;
     fetch_changed(repo, &loaded.refs, remote, &before, &mut found)?;
-    let fetched = repo.list(&[&loaded.refs.incoming_prefix(remote)])?;
+    let incoming = loaded.refs.incoming_prefix(remote);
+    let mut fetched = repo.list(&[&incoming])?;
 
-    let edits = adopt_lanes(loaded, remote, &fetched, &mut found)?;
+    let mut edits = adopt_lanes(loaded, remote, &fetched, &mut found)?;
+    // Git moves the refs one by one, so no reader sees a new value before the votes that decided it.
+    let unstaged = unstage(&loaded.refs, remote, &fetched, &found.remote_refs);
+    note_moves(&mut fetched, &unstaged);
+    edits.extend(unstaged);
     let lost = lost_lanes(loaded, remote, &found.remote_refs);
     found.events.extend(lost);
     loaded.move_refs(repo, edits)?;
+    loaded.tips.retain(|name, _| !name.starts_with(&incoming));
+    loaded.tips.extend(fetched.clone());
 
     let shown = Shown {
         before: &before,
@@ -158,6 +165,35 @@ fn adopt_lanes(
         edits.extend(adopt_lane(loaded, &lane, &mut found.events)?);
     }
     Ok(edits)
+}
+
+/// Returns edits that move the staged values of protected refs to where readers look for them.
+fn unstage(
+    refs: &LedgerRefs,
+    remote: &str,
+    fetched: &BTreeMap<String, Oid>,
+    remote_refs: &BTreeMap<String, Oid>,
+) -> Vec<RefEdit> {
+    let mut edits = Vec::new();
+    for name in remote_refs.keys() {
+        let (staged, incoming) = (refs.staged(remote, name), refs.incoming(remote, name));
+        let Some(value) = fetched.get(&staged) else {
+            continue;
+        };
+        edits.push(RefEdit {
+            old: fetched
+                .get(&incoming)
+                .map_or(Expect::Absent, |old| Expect::Is(*old)),
+            name: incoming,
+            new: Some(*value),
+        });
+        edits.push(RefEdit {
+            name: staged,
+            old: Expect::Is(*value),
+            new: None,
+        });
+    }
+    edits
 }
 
 /// Returns the protected refs of a remote whose present values were fetched.
@@ -271,17 +307,22 @@ fn fetch_changed(
     here: &BTreeMap<String, Oid>,
     found: &mut Exchange,
 ) -> Result<(), ExchangeError> {
+    let has_changed = |name: &str, oid| here.get(&refs.incoming(remote, name)) != Some(oid);
+    // A protected ref can move again before the fetch. Then any lane may have the votes for that.
+    let mut listed = found.remote_refs.iter();
+    let needs_all_lanes =
+        listed.any(|(name, oid)| refs.read(name).is_none() && has_changed(name, oid));
     let mut refspecs = Vec::new();
     for (name, oid) in &found.remote_refs {
-        let is_wanted = match refs.read(name) {
+        let target = match refs.read(name) {
+            Some(LaneRef::Lane(_)) if needs_all_lanes => refs.incoming(remote, name),
+            _ if !has_changed(name, oid) => continue,
+            Some(LaneRef::Lane(_) | LaneRef::Proposal(_)) => refs.incoming(remote, name),
+            Some(LaneRef::Genesis | LaneRef::Remote(..) | LaneRef::Fork(..)) => continue,
             // A ref without a meaning in the ledger is a protected one.
-            None | Some(LaneRef::Lane(_) | LaneRef::Proposal(_)) => true,
-            Some(LaneRef::Genesis | LaneRef::Remote(..) | LaneRef::Fork(..)) => false,
+            None => refs.staged(remote, name),
         };
-        let incoming = refs.incoming(remote, name);
-        if is_wanted && here.get(&incoming) != Some(oid) {
-            refspecs.push(format!("+{name}:{incoming}"));
-        }
+        refspecs.push(format!("+{name}:{target}"));
     }
     PatientFetch::new(repo, remote, &mut found.events).run(&refspecs)?;
     Ok(())

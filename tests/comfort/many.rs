@@ -105,8 +105,8 @@ fn concurrent_entries_are_listed_in_the_same_order_in_every_clone() {
 fn a_long_list_of_proposals_is_cut() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];
-    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
     for number in 0..53 {
+        alice.git(&["checkout", "-q", "--detach", "origin/main"]);
         alice.commit("f", &number.to_string());
         alice.ok(&[
             "propose",

@@ -298,3 +298,35 @@ fn a_limit_on_file_sizes_is_reported_and_nothing_is_lost() {
     }
     assert!(failures > 1);
 }
+
+#[test]
+#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+fn watch_reports_a_full_disk_once_and_goes_on() {
+    use std::io::{BufRead as _, BufReader};
+
+    let team = Team::with_seats(&FOUR, 2);
+    let bob = &team.seats[1];
+    let disk = Mount::small(&bob.dir, 4096);
+    let proposal = team.seats[0].propose("a");
+    bob.sync();
+    bob.ok(&["approve", &proposal, "--local"]);
+    disk.fill_but(0);
+    let mut command = bob
+        .world
+        .command(env!("CARGO_BIN_EXE_git-quorum"), &bob.dir);
+    command.env("GIT_QUORUM_STATE", &bob.state).arg("watch");
+    let mut watch = command
+        .stdout(std::process::Stdio::piped())
+        .spawn()
+        .unwrap();
+    let mut lines = BufReader::new(watch.stdout.take().unwrap())
+        .lines()
+        .map(Result::unwrap);
+    let first = lines.next();
+    disk.empty();
+    let second = lines.find(|line| !line.starts_with(' '));
+    watch.kill().unwrap();
+    watch.wait().unwrap();
+    assert!(first.is_some_and(|line| line.starts_with("failed")));
+    assert_eq!(second.as_deref(), Some("works again"));
+}

@@ -111,14 +111,15 @@ fn each_lost_proposal_is_reported_until_its_author_gives_it_up() {
         [two.clone(), three.clone(), five.clone(), revised.clone()],
         "not {four}"
     );
-    // A new proposal replaces the lost one with the same title. Without such a title it replaces
-    // the oldest one.
+    // A new proposal replaces the lost one that asks for the same work, and no other one.
     bob.propose("three");
     assert_eq!(lost(bob), [two.clone(), five.clone(), revised.clone()]);
     // With `--replaces`, a new proposal replaces only the one that it names.
     bob.ok(&["propose", "--replaces", &five]);
-    assert_eq!(lost(bob), [two, revised.clone()]);
-    bob.propose("two, in other words");
+    assert_eq!(lost(bob), [two.clone(), revised.clone()]);
+    bob.propose("other work");
+    assert_eq!(lost(bob), [two.clone(), revised.clone()]);
+    bob.ok(&["withdraw", &two]);
     assert_eq!(lost(bob).join(" "), revised);
     bob.ok(&["withdraw", &revised]);
     assert_eq!(lost(bob), [""; 0]);
@@ -143,7 +144,7 @@ fn the_author_learns_who_rejected_a_proposal() {
         "{told}"
     );
     bob.propose("something else");
-    assert_eq!(lost(bob), [""; 0]);
+    assert_eq!(lost(bob), [two]);
 }
 
 #[test]

@@ -186,15 +186,21 @@ fn a_part_that_fails_does_not_block_the_others() {
     let day = Day::new(&EDITS[1..5]);
     let [alice, bob, _] = day.seats();
     day.fail(&day.batch());
-    // One by one, until the cause is found.
-    day.pass(&carry_one(&bob));
+    // Alice has had her batch in this slot, so bob makes that of the older half.
+    bob.git(&["config", "quorum.patience", "0"]);
+    let half = carry_one(&bob);
+    let parts = bob.ok(&["status", &half])["proposal"]["parts"].clone();
+    assert_eq!(parts.as_array().unwrap().len(), 2);
+    bob.git(&["config", "--unset", "quorum.patience"]);
+    day.pass(&half);
     assert_eq!(alice.sync()["lost"]["shown"], json!([]));
-    day.fail(&carry_one(&bob));
-    day.pass(&day.batch());
-    assert_eq!(
-        day.on_main(),
-        text(&[EDITS[0], EDITS[1], EDITS[3], EDITS[4]])
-    );
+    let culprit = carry_one(&bob);
+    day.fail(&culprit);
+    day.pass(&carry_one(&bob));
+    let first = bob.ok(&["status", &culprit])["change_id"].clone();
+    let mut landed = EDITS[..5].to_vec();
+    landed.remove(1 + day.waiting.iter().position(|id| first == *id).unwrap());
+    assert_eq!(day.on_main(), text(&landed));
 }
 
 #[test]
@@ -397,8 +403,10 @@ fn a_report_is_not_signed_for_a_renewal_that_nobody_tested() {
         &["check", &day.waiting[0], "tests", "--pass"],
     );
     let hint = format!("git quorum check {}", &renewal[..12]);
-    for answer in [refused, carol.ok(&["next"])] {
-        assert!(answer.to_string().contains(&hint), "{answer}");
-    }
+    assert!(refused.to_string().contains(&hint), "{refused}");
+    // The charter's command runs on the latest version, so `next` names the change.
+    let task = &carol.ok(&["next"])["tasks"]["shown"][0];
+    assert_eq!(task["proposal"], renewal);
+    assert!(task["command"].to_string().contains(&day.waiting[0][..12]));
     assert_eq!(carol.state(&renewal), "open");
 }

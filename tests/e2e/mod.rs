@@ -36,6 +36,7 @@ mod remotes;
 mod restore;
 mod reviewers;
 mod running;
+mod runtime;
 mod sandboxes;
 mod split;
 mod story;

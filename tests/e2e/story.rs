@@ -305,7 +305,7 @@ fn a_proposal_shows_each_state_from_open_to_superseded() {
         bob.ok(&["wait", &third, "--timeout", "5"])["proposal"]["state"],
         "decided"
     );
-    assert_eq!(alice.state(&first), "superseded");
+    assert_eq!(alice.state(&first), "rejected");
     let too_late = bob.no(6, "SUPERSEDED", &["review", &first, "--approve"]);
     assert!(
         too_late["message"]

@@ -57,7 +57,7 @@ fn found(founder: &MemberName, charter: &Charter, time: u64) -> Founded {
         charter: charter.clone(),
         member: founder.clone(),
         nonce: lab::NONCE,
-        v: FORMAT_VERSION,
+        v: charter.version().number,
     };
     let raw = lab::sign(
         &encode_genesis(&payload, ObjectFormat::Sha1, time).unwrap(),
@@ -73,14 +73,14 @@ fn found(founder: &MemberName, charter: &Charter, time: u64) -> Founded {
 }
 
 thread_local! {
-    /// Caches new ledgers by number of voters and time, because thousands of runs begin alike.
-    static FOUNDED: RefCell<BTreeMap<(usize, usize, u64), Founded>> = const { RefCell::new(BTreeMap::new()) };
+    /// Caches new ledgers by charter and time, because thousands of runs begin alike.
+    static FOUNDED: RefCell<BTreeMap<(String, u64), Founded>> = const { RefCell::new(BTreeMap::new()) };
 }
 
 impl Archive {
     /// Creates a ledger with this charter.
     pub fn new(founder: &MemberName, charter: &Charter, time: u64, real: bool) -> Archive {
-        let key = (charter.members().len(), charter.threshold().q, time);
+        let key = (serde_json::to_string(charter).unwrap(), time);
         let fresh = || found(founder, charter, time);
         let founded =
             FOUNDED.with_borrow_mut(|known| known.entry(key).or_insert_with(fresh).clone());
@@ -147,7 +147,9 @@ impl Archive {
             parents: ids,
             seq,
             statements,
-            v: FORMAT_VERSION,
+            v: dag
+                .charter(charter)
+                .map_or(FORMAT_VERSION, |it| it.charter.version().number),
         };
         let oids: Vec<_> = parents.iter().map(|p| self.minted[*p].oid).collect();
         let unsigned = encode(&payload, &oids, time).unwrap();

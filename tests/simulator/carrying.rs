@@ -1,15 +1,16 @@
-//! Simulates renewals, honest batches, and false batches of liars.
+//! Simulates the commits of renewals and batches, and false batches of liars.
 //!
 //! There are no Git objects here. The id of a commit shows whether the commit is the one that the
 //! rules determine. Some members never get the objects of some batches.
 
 use git_quorum::charter::MemberName;
+use git_quorum::client::runtime::tick::Merges;
 use git_quorum::client::{Error, Workspace as _};
-use git_quorum::consensus::{Proposal, Slot, Tally};
+use git_quorum::consensus::{Slot, Tally};
 use git_quorum::id::{EntryId, Oid};
-use git_quorum::ledger::{RefProposal, Statement};
+use git_quorum::ledger::{RefProposal, Statement, limits};
 
-use crate::simulator::member::SeatWriter;
+use crate::simulator::member::Desk;
 use crate::simulator::timeline::World;
 
 /// The first byte of a batch's commit id if the batch contains a change that nobody reviewed.
@@ -40,9 +41,11 @@ pub fn is_sound(tally: &Tally, seat: usize, id: EntryId) -> bool {
     !is_false(tally, id) && !lacks_objects
 }
 
-fn batch(tally: &Tally, slot: &Slot, parts: Vec<EntryId>, mark: u8) -> Option<Statement> {
+fn batch(tally: &Tally, slot: &Slot, mut parts: Vec<EntryId>, mark: u8) -> Option<RefProposal> {
     let base = tally.ref_change(slot.base)?.clone();
-    Some(Statement::Propose(RefProposal {
+    parts.truncate(limits::PARTS);
+    parts.sort();
+    Some(RefProposal {
         base: slot.base,
         because: vec![],
         from: base.to,
@@ -52,70 +55,38 @@ fn batch(tally: &Tally, slot: &Slot, parts: Vec<EntryId>, mark: u8) -> Option<St
         carries: parts,
         to: Some(commit(mark, slot.base)),
         ..base
-    }))
+    })
 }
 
-/// Makes the renewals and batches that are due, as the commands do. Returns whether another member
-/// must make a batch first.
-pub fn carry_over(writer: &mut SeatWriter<'_>) -> Result<bool, Error> {
-    let mut awaits = false;
-    let tally = writer.workspace().tally().clone();
-    for slot in tally.next_ref_slots() {
-        let candidates = tally.candidates_for_batch(&slot);
-        if candidates.is_empty() || writer.is_under_vote(&slot) {
-            continue;
-        }
-        let said = if candidates.len() > 1 {
-            if !writer.is_turn_for_batch(&slot)? {
-                awaits = true;
-                continue;
-            }
-            batch(&tally, &slot, candidates, TRUE)
-        } else {
-            let own = tally.proposal(candidates[0]);
-            let own = own.filter(|own| own.proposer == *writer.member());
-            own.and_then(|own| renewal(&tally, &slot, own.id))
-        };
-        if let Some(said) = said {
-            writer.append(vec![said], None)?;
-            writer.workspace_mut().saw("carried over");
-        }
+/// No two changes conflict here.
+impl Merges for Desk<'_> {
+    fn can_renew(&self, _: EntryId, _: &Slot) -> Result<bool, Error> {
+        Ok(self.world.plan.carries)
     }
-    // No batch carries a change that touches a check.
-    let is_renewed_alone = |first: &&Proposal| {
-        let change = tally.ref_change(first.id);
-        first.proposer == *writer.member()
-            && change
-                .is_some_and(|change| !change.is_renewal_or_batch() && !change.touches.is_empty())
-    };
-    let alone: Vec<_> = tally
-        .unsettled()
-        .filter(is_renewed_alone)
-        .map(|p| p.id)
-        .collect();
-    for first in alone {
-        let slot = tally.slot_for_renewal(first);
-        let Some(slot) = slot.filter(|slot| !writer.is_under_vote(slot)) else {
-            continue;
-        };
-        if let Some(said) = renewal(&tally, &slot, first) {
-            writer.append(vec![said], None)?;
-            writer.workspace_mut().saw("checked change renewed");
-        }
+
+    fn can_batch(&self, _: &[EntryId], _: &Slot) -> Result<bool, Error> {
+        Ok(true)
     }
-    Ok(awaits)
+
+    fn renewal(&self, change: EntryId, slot: &Slot) -> Result<Option<(RefProposal, usize)>, Error> {
+        Ok(renewal(self.tally(), slot, change).map(|renewal| (renewal, 0)))
+    }
+
+    fn batch(&self, parts: &[EntryId], slot: &Slot) -> Result<Option<RefProposal>, Error> {
+        Ok(batch(self.tally(), slot, parts.to_vec(), TRUE))
+    }
 }
 
-fn renewal(tally: &Tally, slot: &Slot, first: EntryId) -> Option<Statement> {
+fn renewal(tally: &Tally, slot: &Slot, first: EntryId) -> Option<RefProposal> {
     let from = tally.ref_change(slot.base)?.to;
     let old = tally.ref_change(first)?.clone();
-    Some(Statement::Propose(RefProposal {
+    Some(RefProposal {
         base: slot.base,
         from,
         renews: Some(first),
         to: Some(commit(0x61, slot.base)),
         ..old
-    }))
+    })
 }
 
 /// Returns a liar's batch. It contains a change that nobody reviewed, or leaves out a proposal that
@@ -130,7 +101,7 @@ pub fn lie(world: &mut World, tally: &Tally, name: &MemberName) -> Option<Statem
         parts.pop();
     }
     let mark = if world.rng.chance(70) { FALSE } else { TRUE };
-    batch(tally, &slot, parts, mark)
+    batch(tally, &slot, parts, mark).map(Statement::Propose)
 }
 
 /// Returns whether several accepted proposals wait for one slot. Then a batch is due.

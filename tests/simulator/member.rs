@@ -1,5 +1,5 @@
 //! Simulates a member's machine, and the command that its tool repeats. The command is the
-//! production [`Writer`]. This file provides what the writer needs: a [`Workspace`] in memory that
+//! production tick. This file provides what its [`Writer`] needs: a [`Workspace`] in memory that
 //! can crash between two writes, a [`Remote`] for a simulated server, and a [`Clock`] over virtual
 //! time.
 
@@ -8,6 +8,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use git_quorum::charter::{Charter, MemberName, ProposedCharter, RefName, Removal, Threshold};
+use git_quorum::client::runtime::events::Event;
+use git_quorum::client::runtime::tick::{Node, Ticker};
 use git_quorum::client::{Clock, Code, Error, Note, Remote, Timers, Workspace, Writer};
 use git_quorum::consensus::{
     Admission, Draft, Proposal, ShownLanes, Slot, State, Subject, Tally, UnpublishedBranch,
@@ -21,7 +23,7 @@ use git_quorum::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
 
 use crate::lab;
 use crate::simulator::archive::{Archive, No, Replica};
-use crate::simulator::carrying::{carry_over, is_sound};
+use crate::simulator::carrying::is_sound;
 use crate::simulator::plan::{Fault, Intent, Task};
 use crate::simulator::server::Lanes;
 use crate::simulator::timeline::{Answer, Violation, World, ref_name};
@@ -126,7 +128,7 @@ impl Clock for SeatClock {
 
 /// One clone of a seat while a command runs.
 pub struct Desk<'a> {
-    world: &'a mut World,
+    pub world: &'a mut World,
     seat: usize,
     clone: usize,
     /// The point at which the command crashes. A command that does not reach the point does not
@@ -304,6 +306,17 @@ impl World {
             shown: None,
         };
         Writer::new(desk, remote, clock, timers)
+    }
+
+    /// Returns the writer of a member that reaches the first server at once, and does not crash.
+    pub fn connected_writer(&mut self, seat: usize) -> SeatWriter<'_> {
+        let remote = Shown {
+            server: 0,
+            lanes: Lanes::new(),
+            own: None,
+            is_fetched: true,
+        };
+        self.writer((seat, 0), (Some(remote), true), None)
     }
 
     /// Runs one command of a member's tool. `remote` is a server with the lanes that it showed, or
@@ -610,56 +623,83 @@ fn settle(tally: &Tally) -> Statement {
     }
 }
 
-/// Runs a command of a member's tool. The command fetches, catches up with the sign state, appends
-/// what the member wants and what is due, and pushes.
+/// Runs a command of a member's tool: one tick of a new process.
 fn run(writer: &mut SeatWriter<'_>) -> Result<(), Error> {
-    writer.refresh()?;
     let Desk { seat, clone, .. } = *writer.workspace();
-    if writer.workspace().world.is_quiet(seat, clone) {
-        // This does what `finish` does, without the search for due votes. That search takes most of
-        // a run's time.
-        writer.push(&[])?;
-        writer.pass_on();
-        return Ok(());
+    let now = writer
+        .workspace()
+        .me()
+        .clock(writer.workspace().world.now)
+        .now;
+    let tick = Ticker::new(Duration::MAX).tick(&mut Command(writer), now)?;
+    if !tick.is_skipped {
+        writer
+            .workspace_mut()
+            .world
+            .keep_quiet(seat, clone, tick.pause);
     }
-    while let Some(task) = writer.workspace_mut().world.next_task(seat) {
-        let statement = writer.workspace().world.statement_for(seat, clone, task);
-        if let Some(statement) = statement {
-            writer.append(vec![statement], None)?;
-        }
-    }
-    let likes = writer.workspace().world.likes(seat, clone);
-    let approvals: Vec<_> = likes
-        .into_iter()
-        .take(limits::STATEMENTS / 2)
-        .map(lab::approve)
-        .collect();
-    if !approvals.is_empty() {
-        writer.append(approvals, None)?;
-    }
-    let reports = reporting::due(writer.workspace().world, seat, clone);
-    if !reports.is_empty() {
-        writer.append(reports, None)?;
-    }
-    writer.finish(&[])?;
-    let awaits = writer.workspace().world.plan.carries && carry_over(writer)?;
-    if writer.workspace().world.plan.carries {
-        writer.finish(&[])?;
-    }
-    let left = writer.waiting().iter().map(|waiting| waiting.left).min();
-    let world = &mut writer.workspace_mut().world;
-    let turn = awaits.then(|| Duration::from_millis(world.plan.unit));
-    let left = left.into_iter().chain(turn).min().unwrap_or(Duration::MAX);
-    world.keep_quiet(seat, clone, left);
     Ok(())
 }
 
-impl Desk<'_> {
-    /// Records that an interesting event happened.
-    pub fn saw(&mut self, what: &'static str) {
-        self.world.saw(what);
+/// A command that also says what its member wants, and whose checks take no time.
+struct Command<'w, 'a>(&'w mut SeatWriter<'a>);
+
+impl<'a> Node for Command<'_, 'a> {
+    type Workspace = Desk<'a>;
+    type Remote = Shown;
+
+    fn sync(&mut self, _: bool) -> Result<bool, Error> {
+        let writer = &mut *self.0;
+        writer.refresh()?;
+        let Desk { seat, clone, .. } = *writer.workspace();
+        if writer.workspace().world.is_quiet(seat, clone) {
+            // This does what `finish` does, without the search for due votes. That search takes
+            // most of a run's time.
+            writer.push(&[])?;
+            writer.pass_on();
+            return Ok(false);
+        }
+        while let Some(task) = writer.workspace_mut().world.next_task(seat) {
+            let statement = writer.workspace().world.statement_for(seat, clone, task);
+            if let Some(statement) = statement {
+                writer.append(vec![statement], None)?;
+            }
+        }
+        let likes = writer.workspace().world.likes(seat, clone).into_iter();
+        let approvals: Vec<_> = likes
+            .take(limits::STATEMENTS / 2)
+            .map(lab::approve)
+            .collect();
+        if !approvals.is_empty() {
+            writer.append(approvals, None)?;
+        }
+        Ok(true)
     }
 
+    fn writer(&mut self) -> Option<&mut SeatWriter<'a>> {
+        Some(self.0)
+    }
+
+    fn tally(&self) -> &Tally {
+        self.0.workspace().tally()
+    }
+
+    fn collect_jobs(&mut self) -> Result<Vec<Event>, Error> {
+        let Desk { seat, clone, .. } = *self.0.workspace();
+        let reports = reporting::due(self.0.workspace().world, seat, clone);
+        if !reports.is_empty() {
+            self.0.append(reports, None)?;
+        }
+        Ok(Vec::new())
+    }
+
+    /// The simulator judges every failure itself.
+    fn may_pass(&self, _: &Error) -> bool {
+        false
+    }
+}
+
+impl Desk<'_> {
     fn me(&self) -> &Seat {
         &self.world.seats[self.seat]
     }
@@ -809,7 +849,7 @@ impl Workspace for Desk<'_> {
     }
 
     fn is_sound(&self, proposal: EntryId) -> bool {
-        is_sound(self.tally(), self.me().member, proposal)
+        self.world.plan.checks_batches || is_sound(self.tally(), self.me().member, proposal)
     }
 
     /// Signs, records, writes and moves the lane, in the order of `store/append.rs`.
@@ -820,6 +860,13 @@ impl Workspace for Desk<'_> {
             .iter()
             .map(|parent| archive.number(dag.entry(*parent).id))
             .collect();
+        let carried = match entry.statements.first() {
+            Some(Statement::Propose(it)) if it.renews.is_some() && !it.touches.is_empty() => {
+                Some("checked change renewed")
+            }
+            Some(Statement::Propose(it)) if it.is_renewal_or_batch() => Some("carried over"),
+            _ => None,
+        };
         let minted = archive.mint(
             self.member(),
             entry.charter,
@@ -846,6 +893,7 @@ impl Workspace for Desk<'_> {
                 return Err(self.stop(End::Broken(violation)));
             }
         };
+        self.world.seen.extend(carried);
         let seat = self.seat;
         self.world
             .note(|w| format!("{} says {}", w.seats[seat].name, w.tell_entry(no)));

@@ -155,6 +155,8 @@ pub struct Plan {
     pub carries: bool,
     /// Whether a change needs reports of f + 1 members that a check has passed.
     pub checked: bool,
+    /// Whether the ledger has format version 2, whose batches are checked. Then all objects arrive.
+    pub checks_batches: bool,
 }
 
 impl Plan {
@@ -186,6 +188,7 @@ impl Plan {
             signed: false,
             carries: false,
             checked: false,
+            checks_batches: false,
         }
     }
 

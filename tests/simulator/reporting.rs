@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use git_quorum::charter::{Condition, Holders, MemberKind, MemberName};
+use git_quorum::charter::{Charter, Condition, Holders, MemberKind, MemberName};
 use git_quorum::consensus::{ConditionKind, Tally, parents_for};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{CheckReport, Statement};
+use serde_json::json;
 
 use crate::lab;
 use crate::simulator::adversary::{numbers, show, sign, somewhere};
@@ -28,11 +29,18 @@ pub fn check_of(count: usize) -> Condition {
     }
 }
 
+/// Returns the charter in version 2, where the check has a command and is not for the author.
+pub fn with_command(charter: &Charter) -> Charter {
+    let step = json!({"after": [], "answer": false, "name": name(), "run": "make test"});
+    let strict = lab::edited(charter, "/rules/checks/0/not_author", json!(true));
+    lab::edited(&strict.upgraded(), "/workflow/steps", json!([step]))
+}
+
 fn name() -> MemberName {
     lab::name("unit")
 }
 
-fn report(proposal: EntryId, passed: bool) -> Statement {
+pub fn report(proposal: EntryId, passed: bool) -> Statement {
     Statement::Check(CheckReport {
         evidence: vec![],
         log: None,

@@ -117,7 +117,12 @@ pub fn first_charter(plan: &Plan) -> git_quorum::charter::Charter {
             .checks
             .push(reporting::check_of(charter.threshold().f + 1));
     }
-    git_quorum::charter::Charter::new(charter.members().to_vec(), protect, vec![], rules).unwrap()
+    let members = charter.members().to_vec();
+    let charter = git_quorum::charter::Charter::new(members, protect, vec![], rules).unwrap();
+    if plan.checks_batches {
+        return reporting::with_command(&charter);
+    }
+    charter
 }
 
 /// The name of a ref that is protected, or can be.
@@ -127,8 +132,7 @@ pub fn ref_name(number: usize) -> String {
 
 impl World {
     pub fn new(plan: Plan) -> World {
-        // Ledgers of different times have different guides. Each charter needs a time of its own,
-        // because new ledgers are cached by time.
+        // Ledgers of different times have different guides.
         let kind = plan.refs as u64 + 8 * u64::from(plan.checked);
         let founded = 1_700_000_000 + plan.seed % 16 * 16 + kind;
         let archive = Archive::new(&name_of(0), &first_charter(&plan), founded, plan.signed);

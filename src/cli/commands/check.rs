@@ -21,9 +21,11 @@ use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
 };
+use crate::client::changes::no_result::announce_no_result;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::note_on_renewal;
-use crate::client::runtime::jobs::{charter_command, confirm_failure};
+use crate::client::changes::status::Blocker;
+use crate::client::runtime::jobs::{SecondOpinion, charter_command};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
@@ -39,7 +41,8 @@ use crate::ledger::{CheckReport, limits};
 ///
 /// Without a command, --pass or --fail, this runs the command that the charter names. Then
 /// XDG_CACHE_HOME is a folder that stays, and a failure is reported only if the command passes
-/// without the change.
+/// without the change. Otherwise a comment tells the author. If no other member could outweigh a
+/// failure, the command runs once more first.
 ///
 /// The folder has the files of submodules and of Git LFS too, if this clone has them. Nothing is
 /// downloaded. If some are missing, the command does not run, and nothing is reported.
@@ -161,7 +164,13 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
-    run_command(&args, &session, &mut report)?;
+    if let Err(error) = run_command(&args, &session, &mut report) {
+        if args.command.is_empty() && error.code == Code::CommandFailed {
+            let mut writer = Writer::open(session, &context, &options)?;
+            announce_no_result(&mut writer, report.proposal, &name, &error)?;
+        }
+        return Err(error.into());
+    }
     let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
@@ -183,6 +192,9 @@ pub fn run(args: CheckArgs) -> CommandResult {
 fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
     let consequence = match condition_of(answer, name) {
         Some(condition) if condition.satisfied => ", but another member reported that it passed",
+        Some(_) if answer.proposal.status.blocker != Some(Blocker::FailedCheck) => {
+            ", and another member runs it once more"
+        }
         Some(_) => ", and the proposal cannot be accepted without it",
         None => "",
     };
@@ -203,11 +215,7 @@ fn add_report(
 }
 
 /// Runs the command on the files of the proposal, and puts the result into the report.
-fn run_command(
-    args: &CheckArgs,
-    session: &Session,
-    report: &mut CheckReport,
-) -> Result<(), Failure> {
+fn run_command(args: &CheckArgs, session: &Session, report: &mut CheckReport) -> Result<(), Error> {
     let options = check_options(&args.environment, args.timeout);
     let is_of_charter = args.command.is_empty();
     let request = if is_of_charter {
@@ -229,13 +237,13 @@ fn run_command(
         let longest = limits::TEXT_BYTES.saturating_sub(lacking.len() + 1);
         if report.text.len() > longest {
             let message = format!("Beside what is missing, the text can have {longest} bytes.");
-            return Err(Error::new(Code::BadInput, message).into());
+            return Err(Error::new(Code::BadInput, message));
         }
     }
     let mut log = args.log.as_deref().map(create).transpose()?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
-    let outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
+    let mut outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
         if is_of_charter {
             quoted.print(piece);
         } else {
@@ -249,15 +257,11 @@ fn run_command(
         }
     })?;
     if let (Some(error), Some(path)) = (failed, &args.log) {
-        return Err(Error::file(path, error).into());
+        return Err(Error::file(path, error));
     }
-    if is_of_charter && !outcome.passed {
-        let before = session
-            .loaded
-            .tally
-            .ref_change(report.proposal)
-            .and_then(|change| change.from);
-        confirm_failure(&session.repo, before, &request, &AtomicBool::new(false))?;
+    if is_of_charter {
+        let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
+        outcome = second_opinion.settle(outcome, &request, &AtomicBool::new(false))?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);
@@ -288,8 +292,8 @@ fn text_of(answer: &ProposalAnswer, name: &MemberName, passed: bool) -> Text {
     text
 }
 
-fn create(path: &Path) -> Result<File, Failure> {
-    Ok(File::create(path).map_err(|error| Error::file(path, error))?)
+fn create(path: &Path) -> Result<File, Error> {
+    File::create(path).map_err(|error| Error::file(path, error))
 }
 
 /// Reads the file in pieces, because a log can be larger than the memory.

@@ -188,12 +188,7 @@ fn inbox_text(listed: &Listed) -> String {
     let mut lines = Vec::new();
     let mut rest = Vec::new();
     if let Some(state) = &listed.state {
-        if let Some(Outage { since, reason }) = &state.outage {
-            lines.push(format!(
-                "no exchange since {since}: {}",
-                quote::continued(reason)
-            ));
-        }
+        lines.extend(state.outage.iter().map(outage_line));
         if let Some(reason) = &state.not_landed {
             lines.push(format!("could not land: {}", quote::continued(reason)));
         }
@@ -215,6 +210,11 @@ fn inbox_text(listed: &Listed) -> String {
         lines.push(rest.join("; "));
     }
     lines.join("\n")
+}
+
+/// Since when syncs fail, and why.
+pub fn outage_line(Outage { since, reason }: &Outage) -> String {
+    format!("no exchange since {since}: {}", quote::continued(reason))
 }
 
 fn waiting_text(waiting: usize) -> Option<String> {

@@ -31,7 +31,7 @@ pub struct ProposeArgs {
     #[arg(long, value_name = "REF")]
     onto: Option<String>,
     /// Withdraw this proposal of yours and propose the commit in its place; the first digits of
-    /// its id are enough.
+    /// its id are enough. Implies --merge, unless that proposal rewrites history.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
     /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title].

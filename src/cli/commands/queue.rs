@@ -4,10 +4,14 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::SHOWN;
-use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::queue::{Conflict, Queue, QueuedChange, queue};
+use crate::client::changes::status::Blocker;
+use crate::client::{Bounded, SHOWN};
 use crate::quote;
+
+/// How many parts of a batch are named.
+const PARTS_SHOWN: usize = 8;
 
 /// Show which changes are in line for each protected ref, and which of them conflict.
 ///
@@ -35,10 +39,10 @@ pub fn run(args: QueueArgs) -> CommandResult {
 }
 
 fn text(queue: &Queue) -> Text {
-    if queue.refs.is_empty() {
-        return Text::from("nothing is in line");
-    }
     let mut lines = Vec::new();
+    if queue.refs.is_empty() {
+        lines.push(Text::from("nothing is in line"));
+    }
     for line in &queue.refs {
         lines.push(Text::from(line.name.to_string()));
         lines.extend(line.changes.iter().map(change_text));
@@ -48,8 +52,10 @@ fn text(queue: &Queue) -> Text {
             lines.push(Text::from(text));
         }
     }
-    if queue.more > 0 {
-        let more = format!("… and {} more: git quorum queue --all", queue.more);
+    lines.extend(queue.waiting_for_authors.shown.iter().map(proposal_text));
+    let more = queue.more + queue.waiting_for_authors.more;
+    if more > 0 {
+        let more = format!("… and {more} more: git quorum queue --all");
         lines.push(Text::of(Role::Faint, more));
     }
     Text::lines(lines)
@@ -57,16 +63,7 @@ fn text(queue: &Queue) -> Text {
 
 fn change_text(change: &QueuedChange) -> Text {
     let proposal = &change.proposal;
-    let state = proposal.state;
-    let mut text = Text::of(Role::Id, proposal.change_id.short())
-        .with(Role::Plain, "  ")
-        .with(Role::of_state(state.as_str()), format!("{state:<10}"))
-        .with(Role::Plain, format!(" {}", proposal.title));
-    text.push_str(&format!(
-        "\n    by {}; {}",
-        proposal.proposer,
-        waits_for(proposal)
-    ));
+    let mut text = proposal_text(proposal);
     match &change.conflicts {
         Some(conflicts) => {
             for conflict in conflicts {
@@ -81,20 +78,24 @@ fn change_text(change: &QueuedChange) -> Text {
     text
 }
 
-fn waits_for(proposal: &ProposalView) -> String {
-    match proposal.state {
-        ProposalState::Decided => "decided: `git quorum land` moves the ref".to_owned(),
-        ProposalState::Approved => "members vote on it".to_owned(),
-        ProposalState::Queued => format!(
+fn proposal_text(proposal: &ProposalView) -> Text {
+    let waits_for = match proposal.status.blocker {
+        Some(Blocker::Landing) => "decided: `git quorum land` moves the ref".to_owned(),
+        Some(Blocker::Votes) => "members vote on it".to_owned(),
+        Some(Blocker::Queue) => format!(
             "goes on after the vote, with the next command of {}",
             proposal.proposer
         ),
-        _ => format!(
-            "needs {} from {}",
-            proposal.needs,
-            texts::proposal::names(&proposal.missing)
-        ),
+        _ => texts::proposal::waits_for(proposal).unwrap_or("nobody is left to ask".to_owned()),
+    };
+    let (title, author) = (&proposal.title, &proposal.proposer);
+    let mut text = texts::proposal::heading(proposal);
+    text.push_str(&format!(" {title}\n    by {author}; {waits_for}"));
+    if !proposal.parts.is_empty() {
+        let parts = Bounded::first(proposal.parts.clone(), PARTS_SHOWN);
+        text.push_str(&format!("\n    carries {}", texts::proposal::ids(&parts)));
     }
+    text
 }
 
 fn conflict_text(conflict: &Conflict) -> String {

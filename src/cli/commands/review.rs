@@ -4,23 +4,24 @@ use super::trial::TrialArgs;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
 use crate::cli::reply::{never, reply};
+use crate::cli::running::QuotedOutput;
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
+use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{note_on_renewal, review, review_anyway};
-use crate::client::runtime::jobs::shell_command;
-use crate::client::{Code, Error, Writer};
+use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use crate::ledger::{Review, Verdict};
 
 /// Approve or reject a proposal, or abstain, and push.
 ///
 /// Votes that become due are cast at once. An approval needs all commits of the proposal in this
-/// clone, and they must be what the proposal says. It is refused when another proposal was decided
-/// in its place, and when the author has withdrawn or replaced it. The same review again adds
-/// nothing.
+/// clone, and they must be what the proposal says. It is refused when the author has withdrawn or
+/// replaced the proposal, and when the rules permit no renewal after another decision. If the
+/// proposal conflicts with a decision, the output says so. The same review again adds nothing.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
 #[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run"]))]
@@ -105,41 +106,26 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
     let session = shell::open_session(&context)?;
     let options = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
-    let mut evidence = args.evidence;
     let mut notes = Vec::from_iter(note_on_renewal(writer.session(), &args.id)?);
-    let mut proposal = writer.session().current_proposal(&args.id)?;
-    if let Some(line) = &args.run {
-        // The evidence is about this version, even if a renewal arrives while the command runs.
-        proposal = writer.session().change(&args.id)?;
-        // The writer has fetched. It holds the lock of the key, which others need meanwhile.
-        drop(writer);
-        let fetched = shell::open_session(&context)?;
-        let tried = args.trial.run(&fetched, proposal, shell_command(line))?;
-        if verdict == Verdict::Approve && !tried.view.passed {
-            let mut error = Error::new(
-                Code::CommandFailed,
-                format!("{} Nothing was signed.", tried.view.text),
-            );
-            if let Some(next) = tried.next {
-                error = error.next(next);
-            }
-            return Err(Failure::from(error).with_notes(tried.notes.iter().map(describe)));
-        }
-        evidence.extend(tried.view.evidence(line));
-        notes.extend(tried.notes);
-        writer = Writer::open(fetched, &context, &options)?;
-    }
-    let request = Review {
-        evidence,
-        proposal,
+    let mut request = Review {
+        evidence: args.evidence,
+        proposal: writer.session().current_proposal(&args.id)?,
         text,
         verdict,
     };
-    let seen = args.seen.as_deref();
-    let answer = if anyway {
-        review_anyway(&mut writer, request, seen)?
-    } else {
-        review(&mut writer, request, seen)?
+    let answer = match &args.run {
+        Some(line) => {
+            request.proposal = writer.session().change(&args.id)?;
+            let trial = args.trial.of(shell_command(line));
+            let mut tried = TriedReview::new(request, line, trial.options.clone());
+            (tried.trial, tried.seen, tried.anyway) = (trial, args.seen, anyway);
+            let mut output = QuotedOutput::default();
+            let print = &mut |piece: &[u8]| output.print(piece);
+            review_after_trial(writer, (&context, &options), tried, print, &mut notes)
+                .map_err(|error| Failure::from(error).with_notes(notes.iter().map(describe)))?
+        }
+        None if anyway => review_anyway(&mut writer, request, args.seen.as_deref())?,
+        None => review(&mut writer, request, args.seen.as_deref())?,
     };
     reply(answer.notes(notes), text_of, never)
 }

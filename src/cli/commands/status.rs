@@ -17,8 +17,9 @@ use crate::client::{Answer, Bounded, SHOWN};
 ///
 /// Reads only this clone; `git quorum sync` fetches first. A proposal is in one of these states:
 /// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
-/// queued (it waits for its turn), rejected, withdrawn, stale (its ref has moved on), superseded (a
-/// conflicting rival was decided), contained (the ref has everything that it would bring).
+/// queued (it waits for its turn), rejected, withdrawn or replaced, stale (its ref has moved on),
+/// conflicts or superseded (another change was decided first), contained (the ref has everything
+/// that it would bring). A change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say who owes what, and for how long this clone has seen that.
 #[derive(Debug, clap::Args)]
@@ -134,6 +135,7 @@ fn proposals_text(view: &Overview) -> Text {
         lines.push(Text::from("no open proposal"));
     }
     lines.extend(texts::proposal::open(&view.proposals));
+    lines.extend(texts::proposal::open(&view.waiting_for_authors));
     lines.extend(texts::proposal::lost(&view.lost));
     Text::lines(lines)
 }
@@ -181,6 +183,9 @@ fn subject_line(subject: &SubjectView) -> String {
         "{} is {value}: {} of {decided} decisions landed",
         subject.name, subject.landed
     );
+    if subject.landed_changes != subject.landed {
+        line.push_str(&format!(", with {} changes", subject.landed_changes));
+    }
     if !subject.rivals.is_empty() {
         line.push_str("; AGREEMENT IS BROKEN: two decisions for one slot");
     }

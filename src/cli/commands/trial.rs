@@ -8,8 +8,6 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::runtime::jobs::{Trial, Tried, try_proposal};
-use crate::client::{Answer, Result, Session};
-use crate::id::EntryId;
 use crate::quote;
 
 /// Run a command on a proposal, merged with its branch.
@@ -61,30 +59,24 @@ pub const DATA: Data = Data::of::<Tried>();
 
 pub fn run(args: TryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
-    let answer = args
-        .trial
-        .run(&session, session.change(&args.id)?, args.run)?;
+    let (id, trial) = (session.change(&args.id)?, args.trial.of(args.run));
+    let mut output = QuotedOutput::default();
+    let answer = try_proposal(&session, id, &trial, &mut |piece| output.print(piece))?;
+    drop(output);
     reply(answer.notes(session.notes.clone()), text_of, |tried| {
         tried.text.clone()
     })
 }
 
 impl TrialArgs {
-    /// Runs a command on a proposal, and prints its output.
-    pub fn run(
-        &self,
-        session: &Session,
-        id: EntryId,
-        command: Vec<OsString>,
-    ) -> Result<Answer<Tried>> {
-        let trial = Trial {
+    /// The trial of a command with these options.
+    pub fn of(&self, command: Vec<OsString>) -> Trial {
+        Trial {
             command,
             options: trial_options(self.timeout),
             clean: self.clean,
             incomplete: self.incomplete,
-        };
-        let mut output = QuotedOutput::default();
-        try_proposal(session, id, &trial, &mut |piece| output.print(piece))
+        }
     }
 }
 

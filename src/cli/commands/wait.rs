@@ -2,20 +2,21 @@
 
 use std::time::Duration;
 
+use super::next::outage_line;
 use super::sync::waiting_text;
 use crate::cli::reply::reply;
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
-use crate::client::runtime::sync::{Wait, Waited, wait};
+use crate::client::runtime::wait::{Wait, Waited, wait};
 
 /// Wait until a proposal is settled.
 ///
 /// A proposal is settled when it is decided, contained, rejected, withdrawn, stale or superseded.
-/// Meanwhile the command casts the votes that are due; a clone without a member only watches. Exit
-/// status 0: it is decided, or its ref has everything that it would bring. 6: it will not be
-/// decided, or not in time.
+/// Meanwhile the command casts the votes that are due; a clone without a member only watches. If the
+/// remote is away, it keeps trying. Exit status 0: it is decided, or its ref has everything that it
+/// would bring. 6: it will not be decided, or not in time.
 #[derive(Debug, clap::Args)]
 pub struct WaitArgs {
     /// The proposal's id; the first digits are enough.
@@ -46,7 +47,10 @@ pub fn run(args: WaitArgs) -> CommandResult {
 }
 
 fn show_progress(waited: &Waited) {
-    progress::say(&waiting_line(waited));
+    match &waited.outage {
+        Some(outage) => progress::say(&outage_line(outage)),
+        None => progress::say(&waiting_line(waited)),
+    }
 }
 
 fn waiting_line(waited: &Waited) -> String {
@@ -70,7 +74,9 @@ fn objection(waited: &Waited) -> String {
 
 fn waited_text(waited: &Waited) -> Text {
     let waiting = waited.waiting.iter().map(waiting_text).map(Text::from);
-    Text::lines(std::iter::once(texts::proposal::lines(&waited.proposal)).chain(waiting))
+    let outage = waited.outage.iter().map(outage_line).map(Text::from);
+    let proposal = std::iter::once(texts::proposal::lines(&waited.proposal));
+    Text::lines(proposal.chain(waiting).chain(outage))
 }
 
 fn not_decided(waited: &Waited) -> String {

@@ -2,6 +2,7 @@
 //! each thing that happens.
 
 use std::ffi::OsString;
+use std::io::ErrorKind::{QuotaExceeded, StorageFull};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
@@ -20,8 +21,8 @@ use crate::{interrupt, quote};
 ///
 /// One line for each proposal, review, comment, question, decision and landing, and for your work
 /// that lost. With --json, each line is an envelope. The command casts the votes that are due, and
-/// never judges a proposal. If the remote cannot be reached, it says so once and tries again.
-/// SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the background of a
+/// never judges a proposal. If the remote is away or the disk is full, it says so once and tries
+/// again. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the background of a
 /// script. Under nohup, SIGHUP does not.
 #[derive(Debug, clap::Args)]
 pub struct WatchArgs {
@@ -109,8 +110,11 @@ fn print_news(news: News) -> ControlFlow<()> {
         },
     };
     match printed {
-        Ok(()) => ControlFlow::Continue(()),
-        Err(_) => ControlFlow::Break(()),
+        // A log on a full disk loses a line. The member must go on voting.
+        Err(error) if !matches!(error.kind(), StorageFull | QuotaExceeded) => {
+            ControlFlow::Break(())
+        }
+        _ => ControlFlow::Continue(()),
     }
 }
 
@@ -143,6 +147,10 @@ fn event_text(event: &Event) -> String {
                 .unwrap_or_else(|| format!("is {reason}"));
             format!("your proposal {what}: {title}; `git quorum next` says more")
         }
+        EventKind::Failing => format!(
+            "your proposal fails a check: {title} ({}); `git quorum next` says more",
+            quote::line(reason)
+        ),
         EventKind::Failed => format!("failed, and is tried again: {}", quote::continued(reason)),
         EventKind::Recovered => "works again".to_owned(),
     }

@@ -102,6 +102,10 @@ pub fn step(next: &NextStep) -> Hint {
             ),
             wait_for(id),
         ),
+        NextStep::OthersCheck(id) => {
+            let command = wait_for(id);
+            Hint::both(format!("to wait for its checks: {command}"), command)
+        }
         NextStep::AuthorRevises { proposal, author } => {
             let command = wait_for(proposal);
             Hint::both(
@@ -429,7 +433,9 @@ pub fn repeat_advice(repeat: Repeat) -> String {
     let command = repeat_command(repeat);
     match repeat.with {
         // Without a new commit, the command proposes whatever is checked out.
-        Replacement::Revised => format!("commit the revision, then: {command}"),
+        Replacement::Revised | Replacement::RevisedRewrite => {
+            format!("commit the revision, then: {command}")
+        }
         Replacement::MergedByHand { .. } => format!(
             "{command}; resolve the conflicts and commit, then: git quorum propose --replaces {}",
             repeat.proposal.short()
@@ -459,6 +465,7 @@ pub fn repeat_command(repeat: Repeat) -> String {
         }
         Replacement::Delete => format!("git quorum propose --delete --replaces {id}"),
         Replacement::Revised => format!("git quorum propose --replaces {id}"),
+        Replacement::RevisedRewrite => format!("git quorum propose --replaces {id} --rewrite"),
     }
 }
 

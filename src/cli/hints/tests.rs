@@ -45,7 +45,8 @@ fn steps() -> Vec<NextStep> {
             proposal: id,
             name: "unit".parse().unwrap(),
         }),
-        N::RunCheck { .. } => Some(N::OthersReview(id)),
+        N::RunCheck { .. } => Some(N::OthersCheck(id)),
+        N::OthersCheck(_) => Some(N::OthersReview(id)),
         N::OthersReview(_) => Some(N::RejectFalse {
             proposal: id,
             field: BoundField::Change,

@@ -9,8 +9,10 @@ use crate::client::Bounded;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::objection::FailedCheck;
 use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
+use crate::client::changes::status::Blocker;
 use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
 use crate::id::{EntryId, Oid};
+use crate::quote;
 use crate::wording::{approval_count, with_commas};
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
@@ -23,14 +25,10 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     let ProposalView {
         approvals,
         rejections,
-        missing,
+        status,
         ..
     } = proposal;
-    let state = proposal.state;
-    let mut text = Text::of(Role::Id, proposal.change_id.short())
-        .with(Role::Plain, "  ")
-        .with(Role::of_state(state.as_str()), format!("{state:<10}"))
-        .with(Role::Plain, format!(" {:#}{end}", proposal.subject));
+    let mut text = heading(proposal).with(Role::Plain, format!(" {:#}{end}", proposal.subject));
     if let Some(ForcedMove { decided, found }) = proposal.accepts {
         let (decided, found) = (ref_value(decided), ref_value(found));
         text.push_str(&format!(
@@ -57,20 +55,57 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
             unmet.push(name.to_string());
         }
     }
-    if !unmet.is_empty() {
+    if !unmet.is_empty() && proposal.state.is_open() && status.open_batch.is_none() {
         text.push_str(&format!(", without {}", unmet.join(", ")));
     }
-    if !missing.is_empty() {
-        text.push_str(&format!(
-            "; needs {} from {}",
-            proposal.needs,
-            names(missing)
-        ));
+    if let Some(words) = waits_for(proposal) {
+        text.push_str(&format!("; {words}"));
+    }
+    if let Some(notice) = &status.no_result {
+        text.push_str(&format!("\n    {}", quote::line(notice)));
     }
     if !proposal.rivals.shown.is_empty() {
         text.push_str(&format!("\n    rivals: {}", ids(&proposal.rival_changes)));
     }
     text
+}
+
+/// The id and the state of a proposal, as the start of a line.
+pub fn heading(proposal: &ProposalView) -> Text {
+    let state = match (proposal.state, proposal.status.blocker) {
+        (ProposalState::Superseded, Some(Blocker::Conflict)) => "conflicts",
+        (ProposalState::Withdrawn, _) if proposal.status.replaced_by.is_some() => "replaced",
+        (state, _) => state.as_str(),
+    };
+    Text::of(Role::Id, proposal.change_id.short())
+        .with(Role::Plain, "  ")
+        .with(Role::of_state(proposal.state), format!("{state:<10}"))
+}
+
+/// What a proposal waits for, and from whom. `None` if it waits for no member.
+pub fn waits_for(proposal: &ProposalView) -> Option<String> {
+    let status = &proposal.status;
+    if let Some(new) = status.replaced_by {
+        return Some(format!("replaced by {}", new.short()));
+    }
+    if status.waits_for_author() {
+        let why = match status.blocker? {
+            Blocker::Conflict => "conflicts with a later decision, and ",
+            Blocker::FailedCheck => "a check cannot pass, so it ",
+            Blocker::MissingAnswer => "must cite an answer, and ",
+            Blocker::Outdated => "its ref has moved on, so it ",
+            _ => "",
+        };
+        return Some(format!("{why}waits for its author"));
+    }
+    if proposal.missing.is_empty() {
+        return None;
+    }
+    let needs = format!("needs {} from {}", proposal.needs, names(&proposal.missing));
+    Some(match status.open_batch {
+        Some(batch) => format!("in the batch {}, which {needs}", batch.short()),
+        None => needs,
+    })
 }
 
 /// The value of a ref. `None` means that the ref does not exist.

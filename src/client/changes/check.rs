@@ -5,9 +5,9 @@ use std::path::Path;
 use serde_json::json;
 
 use super::last_word::check_may_still_count;
-use super::proposal_step::after_objection;
 use super::response::ProposalAnswer;
 use super::review::{check_not_superseded, check_objects};
+use super::status::Blocker;
 use super::withdrawn::check_not_withdrawn;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -49,13 +49,19 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
     let passed = report.passed;
     writer.append(vec![Statement::Check(report)], None)?;
     writer.finish(&[])?;
-    let answer = ProposalAnswer::of(writer, id)?;
-    if passed || !answer.view.proposal.state.is_open() {
-        return Ok(answer);
+    let mut answer = ProposalAnswer::of(writer, id)?;
+    // Whoever reports a failure must not read that a review is the next step.
+    if !passed && let Some(NextStep::Review(change) | NextStep::OthersReview(change)) = answer.next
+    {
+        let proposal = &answer.view.proposal;
+        answer.next = Some(match proposal.status.blocker {
+            Some(Blocker::FailedCheck) => writer
+                .session()
+                .after_objection(proposal, Some(writer.member())),
+            _ => NextStep::OthersCheck(change),
+        });
     }
-    // Whoever reports a failure must not read that an approval is the next step.
-    let next = after_objection(&answer.view.proposal, Some(writer.member()));
-    Ok(answer.next(next))
+    Ok(answer)
 }
 
 /// Fails if a report is about another version than the one that was `tested`.

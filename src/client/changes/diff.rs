@@ -5,7 +5,6 @@ use serde::Serialize;
 
 use super::background::{Background, review_base};
 use super::proposal::ProposalView;
-use super::proposal_step::next_for;
 use super::show::charter_difference;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -163,7 +162,7 @@ pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<N
              if not: git quorum review {name} --abstain -m WHAT_YOU_CHECKED"
         ))));
     }
-    let usual = next_for(&session.view(id)?, member.as_ref()).filter(|step| session.can_take(step));
+    let usual = session.next_step(&session.view(id)?, member.as_ref());
     if matches!(usual, Some(NextStep::Review(_))) {
         return Ok(Some(NextStep::Do(format!(
             "judge it: git quorum approve {name} -m WHY, or git quorum reject {name} -m WHY"

@@ -4,7 +4,7 @@ use super::renewable::next_move;
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, Remote, Session, Workspace};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Review, Statement, Verdict};
 use crate::store::{ProposedMove, compute_binding};
@@ -54,9 +54,9 @@ pub(crate) fn expected_value(writer: &Writer, name: &RefName) -> Result<(EntryId
 }
 
 /// Completes a proposal with everything that its objects determine.
-pub(crate) fn bind(writer: &Writer, wanted: Wanted) -> Result<RefProposal> {
-    let loaded = &writer.session().loaded;
-    let (_, charter) = writer.session().charter()?;
+pub(crate) fn bind(session: &Session, wanted: Wanted) -> Result<RefProposal> {
+    let loaded = &session.loaded;
+    let (_, charter) = session.charter()?;
     let proposed = ProposedMove {
         charter,
         base: wanted.base,
@@ -84,8 +84,8 @@ pub(crate) fn bind(writer: &Writer, wanted: Wanted) -> Result<RefProposal> {
 
 /// Appends an entry that proposes, and that withdraws the replaced proposal if there is one. One
 /// entry holds both, so nobody ever sees the author without a proposal, or with two.
-pub(crate) fn append_proposal(
-    writer: &mut Writer,
+pub(crate) fn append_proposal<W: Workspace, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
     proposal: RefProposal,
     withdrawal: Option<Statement>,
 ) -> Result<EntryId> {

@@ -124,7 +124,8 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
                 last = PushReply::new(reasons, lines);
                 // Each host words a lost race differently, so check whether the refs have moved.
                 if participant.fetch_again().is_err() || !have_moved(participant, &found.moving) {
-                    return Err(last.landing_refused(participant.remote_name()));
+                    let refusal = last.landing_refused(participant.remote_name());
+                    return land_each_alone(participant, found, refusal);
                 }
             }
             outcome @ (PushOutcome::Done | PushOutcome::Elsewhere(_)) => {
@@ -134,6 +135,31 @@ fn move_refs(participant: &mut Participant, proposal: Option<&str>) -> Result<La
         }
     }
     Err(last.busy(participant.remote_name()))
+}
+
+/// Pushes each ref alone after the remote has refused them together. So a refused tag holds up no
+/// branch. Fails unless all of them move, and the error names those that did.
+fn land_each_alone(
+    participant: &mut Participant,
+    found: Landings,
+    mut refusal: Error,
+) -> Result<Landings> {
+    if found.moving.len() < 2 {
+        return Err(refusal);
+    }
+    let mut moved = Vec::new();
+    for Landing { update, .. } in &found.moving {
+        if participant.push_once(std::slice::from_ref(update))? == PushOutcome::Done {
+            moved.push(update.name.as_str());
+        }
+    }
+    if moved.len() == found.moving.len() {
+        return Ok(found);
+    }
+    if !moved.is_empty() {
+        refusal.message += &format!("\nLanded all the same: {}.", moved.join(", "));
+    }
+    Err(refusal)
 }
 
 /// Finds the moves that decisions allow, and compares them with their objects.

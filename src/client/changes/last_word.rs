@@ -1,7 +1,6 @@
 //! What the rules about the last word mean for a member (`ledger-spec/deciding.md`, section 5).
 
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::after_objection;
 use crate::charter::MemberName;
 use crate::client::Code;
 use crate::client::error::{Error, Result};
@@ -36,7 +35,7 @@ pub(crate) fn check_may_still_count(
         "You have {what}. That is final, so nothing was signed. Only a new version of the change can \
          get your support."
     );
-    let next = after_objection(&session.view(id)?, Some(writer.member()));
+    let next = session.after_objection(&session.view(id)?, Some(writer.member()));
     Err(Error::new(Code::TakenBack, message).next(next))
 }
 

@@ -1,13 +1,11 @@
 //! What waits for one member, in the order in which to do it; and how much waits for others.
 
-use std::collections::BTreeSet;
-
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::lost::LostProposal;
-use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::{after_objection, check_step, next_for};
+use super::lost::MERGES_TRIED;
+use super::proposal::ProposalView;
+use super::status::{Blocker, Duty, ProposalState};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -94,8 +92,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         None => own_name(session)?,
     };
     let open = session.open_proposals(usize::MAX)?.shown;
-    let lost = session.lost_proposals(&member, usize::MAX)?.shown;
-    let agenda = session.agenda(&member, &open, &lost, limit)?;
+    let agenda = session.agenda(&member, &open, limit)?;
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     Ok(Answer::yes(agenda).next(next).notes(session.notes.clone()))
 }
@@ -109,22 +106,45 @@ pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
 }
 
 impl Session {
-    /// What waits for a member, from proposals that were looked up before: open ones, and the
-    /// member's own that lost.
+    /// What waits for a member: its turns in the `open` proposals, its own lost ones, and questions.
     pub(crate) fn agenda(
         &self,
         member: &MemberName,
         open: &[ProposalView],
-        lost: &[LostProposal],
         limit: usize,
     ) -> Result<Agenda> {
-        let mut to_review = Vec::new();
-        let mut to_vote = Vec::new();
+        let mut tasks = self.answer_tasks(member);
+        let lost = self.waiting_for_authors(Some(member), usize::MAX)?.shown;
+        for (index, proposal) in lost.iter().enumerate() {
+            tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
+        }
+        let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
+        let mut waiting = 0;
         for proposal in open {
-            match next_for(proposal, Some(member)) {
-                Some(NextStep::Review(_)) => to_review.push(proposal),
-                Some(NextStep::Sync) => to_vote.push(proposal),
-                _ => {}
+            let mut is_own_turn = false;
+            for duty in proposal.status.duties_of(member) {
+                let Some(step) = self.step_for(proposal, member, duty) else {
+                    continue;
+                };
+                is_own_turn = true;
+                match duty {
+                    Duty::Review => to_review.push(proposal),
+                    Duty::Vote | Duty::Renew => to_vote.push(proposal),
+                    Duty::Check { .. } => {
+                        tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
+                    }
+                    Duty::Revise | Duty::ProposeAgain => {
+                        let reason = self.objection(proposal.id);
+                        tasks.push(Task::of(TaskKind::Revise, proposal, reason, step));
+                        // Whatever else is due is about a version that she is to replace.
+                        break;
+                    }
+                }
+            }
+            if proposal.status.blocker == Some(Blocker::Landing) {
+                to_land.push(proposal);
+            } else if !is_own_turn {
+                waiting += 1;
             }
         }
         // Revisions of changes that the member has reviewed come first: they are quick to review,
@@ -135,41 +155,10 @@ impl Session {
                 !missing_checks(proposal).is_empty(),
             )
         });
-        let decided: Vec<_> = open
-            .iter()
-            .filter(|proposal| !proposal.state.is_open())
-            .collect();
-
-        let reviews = to_review
-            .iter()
-            .map(|proposal| self.review_task(proposal, member));
-        let checks = open
-            .iter()
-            .flat_map(|proposal| check_tasks(proposal, member));
-        let answers = self.answer_tasks(member);
-        let mut tasks: Vec<_> = reviews.chain(checks).chain(answers).collect();
-        let mut own: Vec<_> = lost
-            .iter()
-            .map(|lost| self.lost_task(lost, member))
-            .collect();
-        own.extend(
-            open.iter()
-                .filter_map(|open| self.revise_task(open, member)),
-        );
-        own.sort_by_key(|task| task.kind != TaskKind::Revise);
-        let mut busy: BTreeSet<_> = tasks.iter().chain(&own).map(|task| task.proposal).collect();
-        busy.extend(to_vote.iter().map(|proposal| proposal.id));
-        let waiting = open
-            .iter()
-            .filter(|proposal| proposal.state.is_open() && !busy.contains(&proposal.id))
-            .count();
-
-        tasks.extend(own);
-        if let Some(task) = shared_task(TaskKind::Vote, NextStep::Sync, &to_vote) {
-            tasks.push(task);
-        }
-        if let Some(task) = shared_task(TaskKind::Land, NextStep::Land(None), &decided) {
-            tasks.push(task);
+        tasks.extend(to_review.iter().map(|it| self.review_task(it, member)));
+        tasks.extend(shared_task(TaskKind::Vote, NextStep::Sync, &to_vote));
+        if self.may_land() {
+            tasks.extend(shared_task(TaskKind::Land, NextStep::Land(None), &to_land));
         }
         tasks.extend(
             open.iter()
@@ -189,7 +178,7 @@ impl Session {
                 comment: None,
             });
         }
-        tasks.retain(|task| self.can_take(&task.step));
+        tasks.sort_by_key(|task| task.kind);
         Ok(Agenda {
             member: member.clone(),
             tasks: Bounded::first(tasks, limit),
@@ -273,21 +262,6 @@ impl Session {
         Task::of(TaskKind::Review, proposal, reason, step)
     }
 
-    /// The member's own open proposal that somebody rejects, or that failed a check. Others may
-    /// still support it, but its author should hear the reason first.
-    fn revise_task(&self, proposal: &ProposalView, member: &MemberName) -> Option<Task> {
-        let is_due = proposal.state == ProposalState::Open
-            && proposal.proposer == *member
-            && proposal.parts.is_empty()
-            && proposal.has_objection();
-        if !is_due {
-            return None;
-        }
-        let step = after_objection(proposal, Some(member));
-        let reason = self.objection(proposal.id);
-        Some(Task::of(TaskKind::Revise, proposal, reason, step))
-    }
-
     fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
         let due = self.questions_for(member).into_iter();
         due.filter_map(|id| self.answer_task(id)).collect()
@@ -307,7 +281,8 @@ impl Session {
         })
     }
 
-    fn lost_task(&self, lost: &LostProposal, member: &MemberName) -> Task {
+    fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
+        let lost = self.lost_proposal(proposal, tries_merge);
         let obstacle = lost.obstacle().unwrap_or_default();
         let (kind, reason) = match &lost.winner {
             // An objection comes before a conflict: members would object to the same commit again.
@@ -325,16 +300,7 @@ impl Session {
                 format!("{} has moved on", lost.subject),
             ),
         };
-        Task {
-            kind,
-            proposal: lost.id,
-            change_id: lost.change_id,
-            title: lost.title.clone(),
-            proposer: member.clone(),
-            reason,
-            step: lost.next(),
-            comment: None,
-        }
+        Task::of(kind, proposal, reason, lost.next())
     }
 }
 
@@ -351,16 +317,6 @@ impl Task {
             comment: None,
         }
     }
-}
-
-/// The checks that a member can run on a proposal.
-fn check_tasks(proposal: &ProposalView, member: &MemberName) -> Vec<Task> {
-    proposal
-        .open_steps
-        .checks_of(member)
-        .map(|check| check_step(proposal, check))
-        .map(|step| Task::of(TaskKind::Check, proposal, String::new(), step))
-        .collect()
 }
 
 /// One task for several proposals, because one command serves all of them. `None` if there are

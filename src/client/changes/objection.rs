@@ -56,7 +56,9 @@ impl Session {
         if !rejected.is_empty() {
             return rejected;
         }
-        let Some(report) = self.loaded.tally.report(id) else {
+        let tally = &self.loaded.tally;
+        let id = tally.version_that_cannot_pass(id).unwrap_or(id);
+        let Some(report) = tally.report(id) else {
             return String::new();
         };
         if let Some(failure) = failures(&report).first() {

@@ -1,30 +1,10 @@
-//! Which reviews and checks of a proposal are open (`ledger-spec/version-2.md`, section 2).
+//! The reviews and checks among the turns of a status.
 
 use std::collections::BTreeSet;
 
-use crate::charter::{MemberName, Workflow};
-use crate::consensus::{ConditionKind, ConditionReport, ProposalReport};
-use crate::ledger::Verdict;
-
-/// Returns whether a step is open: each step before it is satisfied, or is not touched.
-///
-/// `step` names a requirement or check, and `None` means the reviews of the quorum. `conditions`
-/// are those that the change touches.
-pub fn is_step_open(
-    workflow: &Workflow,
-    step: Option<&MemberName>,
-    conditions: &[ConditionReport],
-) -> bool {
-    let before: &[MemberName] = match step {
-        Some(name) => workflow.step(name).map_or(&[], |step| &step.after),
-        None => &workflow.review_after,
-    };
-    conditions
-        .iter()
-        .filter(|condition| !condition.satisfied)
-        .filter_map(|condition| condition.name.as_ref())
-        .all(|name| !before.contains(name))
-}
+use super::status::{Duty, Status, Turn};
+use crate::charter::MemberName;
+pub use crate::consensus::is_step_open;
 
 /// The open steps of a proposal that are not satisfied.
 #[derive(Debug, Clone, Default)]
@@ -47,35 +27,23 @@ pub struct OpenCheck {
 }
 
 impl OpenSteps {
-    pub(crate) fn of(workflow: &Workflow, report: &ProposalReport) -> Self {
-        let mut steps = Self::default();
-        for condition in &report.conditions {
-            let name = condition.name.as_ref();
-            if condition.satisfied || !is_step_open(workflow, name, &report.conditions) {
-                continue;
-            }
-            let mut members = condition.missing.clone();
-            let (ConditionKind::Check, Some(name)) = (condition.kind, name) else {
-                steps.reviewers.extend(members);
-                continue;
-            };
-            for result in &report.checks {
-                if result.check == *name && !result.passed {
-                    members.remove(&result.member);
-                }
-            }
-            steps.checks.push(OpenCheck {
-                name: name.clone(),
-                reporters: members,
-                has_command: workflow.step(name).is_some_and(|step| step.run.is_some()),
-            });
-        }
-        for opinion in &report.opinions {
-            if opinion.verdict != Verdict::Approve {
-                steps.reviewers.remove(&opinion.member);
+    pub(super) fn of(status: &Status) -> Self {
+        let mut checks = Vec::new();
+        for turns in status.turns.chunk_by(|a, b| a.duty == b.duty) {
+            if let Some(Turn {
+                duty: Duty::Check { name, has_command },
+                ..
+            }) = turns.first()
+            {
+                checks.push(OpenCheck {
+                    name: name.clone(),
+                    reporters: turns.iter().map(|turn| turn.member.clone()).collect(),
+                    has_command: *has_command,
+                });
             }
         }
-        steps
+        let reviewers = status.due_from(&Duty::Review).cloned().collect();
+        Self { reviewers, checks }
     }
 
     /// Returns the checks that are due from a member.

@@ -8,7 +8,6 @@ use serde::Serialize;
 use super::lost::LostProposal;
 use super::next::own_name;
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::next_for;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::charter::warnings::charter_warnings;
@@ -45,9 +44,10 @@ pub struct Overview {
     pub proposals: Bounded<ProposalView>,
     /// How many questions have no answer yet.
     pub questions: usize,
-    /// Proposals of this clone's member that lost, until the member proposes again or withdraws
-    /// them.
+    /// Proposals of this clone's member that lost, until the member replaces or withdraws them.
     pub lost: Bounded<LostProposal>,
+    /// Proposals of other members that lost, and wait for their authors.
+    pub waiting_for_authors: Bounded<ProposalView>,
     /// What members did against the rules.
     pub faults: Bounded<FaultView>,
     /// The pairs of votes that convict members.
@@ -76,6 +76,8 @@ pub struct SubjectView {
     pub decided: Bounded<EntryId>,
     /// How many of all decisions the ref holds.
     pub landed: usize,
+    /// How many changes these have brought. A batch is one decision for several changes.
+    pub landed_changes: usize,
     /// Decisions for one slot, of which there must be one only. Empty unless agreement is broken.
     pub rivals: Vec<EntryId>,
 }
@@ -157,11 +159,16 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         Some(author) => session.lost_proposals(author, limit)?,
         None => Bounded::default(),
     };
+    let mut others = Vec::new();
+    if !mine {
+        others = session.waiting_for_authors(None, usize::MAX)?.shown;
+        others.retain(|proposal| Some(&proposal.proposer) != author.as_ref());
+    }
     let can_land = proposals
         .shown
         .iter()
         .any(|proposal| proposal.state == ProposalState::Decided);
-    let next = if can_land && session.can_take(&NextStep::Land(None)) {
+    let next = if can_land && session.may_land() {
         Some(NextStep::Land(None))
     } else {
         lost.shown.first().map(LostProposal::next)
@@ -180,6 +187,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         proposals,
         questions: session.unanswered_questions(),
         lost,
+        waiting_for_authors: Bounded::first(others, limit),
         faults: first_faults(&faults, limit),
         evidence: evidence_of(&faults, limit),
         forks: forks(session),
@@ -212,15 +220,7 @@ pub fn proposal_status(
         opinions,
         ..
     } = session.report(id)?;
-    let member = session.member()?;
-    let next = match &member {
-        Some(member) if proposal.state.is_lost() => {
-            let lost = session.lost_proposals(member, usize::MAX)?.shown;
-            let own = lost.iter().find(|lost| lost.id == id);
-            own.map(LostProposal::next)
-        }
-        member => next_for(&proposal, member.as_ref()).filter(|step| session.can_take(step)),
-    };
+    let next = session.next_step(&proposal, session.member()?.as_ref());
     let view = ProposalStatus {
         id,
         change_id: proposal.change_id,
@@ -315,6 +315,7 @@ fn subject_view(
             shown: latest,
         },
         landed: progress.landed,
+        landed_changes: progress.last_landed.map_or(0, |id| tally.changes_up_to(id)),
         rivals: progress.rivals,
     })
 }

@@ -6,14 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::proposal::{ProposalState, ProposalView};
+use super::proposal::ProposalView;
+use super::status::Duty;
 use crate::charter::MemberName;
 use crate::client::clock::Clock;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::client::time::rfc3339;
 use crate::consensus::State;
 use crate::id::EntryId;
+use crate::time::rfc3339;
 
 /// What a change waits for.
 #[derive(
@@ -25,7 +26,7 @@ pub enum OwedKind {
     Review,
     /// A report on a check.
     Check,
-    /// The author's answer to a rejection or a failed check.
+    /// The author's answer to a rejection, a failed check or a conflict.
     Revision,
     /// A vote, which any exchange of the member casts.
     Vote,
@@ -107,30 +108,18 @@ fn can_go_on(session: &Session, change: EntryId) -> bool {
     matches!(state, Some(State::Open | State::Approved)) || tally.slot_for_renewal(change).is_some()
 }
 
-fn debts(proposal: &ProposalView) -> Vec<Debt> {
-    let steps = &proposal.open_steps;
-    let mut due = Vec::new();
-    due.extend(steps.reviewers.iter().map(|name| (name, OwedKind::Review)));
-    for check in &steps.checks {
-        due.extend(check.reporters.iter().map(|name| (name, OwedKind::Check)));
-    }
-    match proposal.state {
-        ProposalState::Open if proposal.has_objection() => {
-            due.push((&proposal.proposer, OwedKind::Revision))
-        }
-        ProposalState::Approved => {
-            due.extend(proposal.missing.iter().map(|name| (name, OwedKind::Vote)))
-        }
-        ProposalState::Queued => due.push((&proposal.proposer, OwedKind::Renewal)),
-        _ => {}
-    }
-    due.into_iter()
-        .map(|(member, kind)| Debt {
-            member: member.clone(),
-            kind,
-            change_id: proposal.change_id,
-        })
-        .collect()
+fn debts(proposal: &ProposalView) -> impl Iterator<Item = Debt> {
+    proposal.status.turns.iter().map(|turn| Debt {
+        member: turn.member.clone(),
+        kind: match turn.duty {
+            Duty::Review => OwedKind::Review,
+            Duty::Check { .. } => OwedKind::Check,
+            Duty::Revise | Duty::ProposeAgain => OwedKind::Revision,
+            Duty::Vote => OwedKind::Vote,
+            Duty::Renew => OwedKind::Renewal,
+        },
+        change_id: proposal.change_id,
+    })
 }
 
 fn by_member(debts: &FirstSeen, now: u64) -> Vec<Owed> {

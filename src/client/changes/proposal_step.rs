@@ -1,84 +1,118 @@
-//! The step that takes a proposal further.
+//! The step that takes a proposal further, as its status shows it to one member.
 
-use super::open_steps::OpenCheck;
-use super::proposal::{ProposalState, ProposalView};
+use super::proposal::ProposalView;
+use super::status::{Blocker, Duty};
 use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement};
-use crate::consensus::Need;
 
-/// Returns the next step for a proposal in this state. `member` is the member of the clone, or
-/// `None` for an observer.
-pub(crate) fn next_for(proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
-    let is_for_checks = proposal.needs == Need::Checks.name();
-    let waits_for_member = member.is_some_and(|member| {
-        proposal.missing.contains(member) && !proposal.rejections.contains(member)
-    });
-    let mut missing = proposal.missing.iter();
-    let has_only_failed = is_for_checks
-        && !proposal.failures.is_empty()
-        && missing.all(|member| proposal.has_failed_at(member));
-    match (proposal.state, member) {
-        (ProposalState::Open, Some(author))
-            if *author == proposal.proposer
-                && proposal.to.is_some()
-                && proposal.has_objection() =>
-        {
-            Some(after_objection(proposal, member))
+/// The setting that says that a landing account moves protected refs.
+const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+
+impl Session {
+    /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
+    pub(crate) fn next_step(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> Option<NextStep> {
+        let (id, status) = (proposal.change_id, &proposal.status);
+        let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
+        if let Some(member) = member {
+            for duty in status.duties_of(member) {
+                let waits_for_reviews = has_open_reviews && matches!(duty, Duty::Check { .. });
+                if !waits_for_reviews && let Some(step) = self.step_for(proposal, member, duty) {
+                    return Some(step);
+                }
+            }
         }
-        (ProposalState::Open, _) if has_only_failed => Some(after_objection(proposal, member)),
-        (ProposalState::Open, Some(member)) => Some(review_or_check(proposal, member)),
-        (ProposalState::Open, _) => Some(NextStep::OthersReview(proposal.change_id)),
-        (ProposalState::Approved, _) if waits_for_member => Some(NextStep::Sync),
-        (ProposalState::Approved, _) => Some(NextStep::OthersSync(proposal.change_id)),
-        (ProposalState::Queued, Some(member)) if *member == proposal.proposer => {
-            Some(NextStep::Sync)
-        }
-        (ProposalState::Queued, _) => Some(NextStep::OthersSync(proposal.change_id)),
-        (ProposalState::Decided, _) if proposal.to.is_some() || proposal.from.is_some() => {
-            Some(NextStep::Land(Some(proposal.change_id)))
-        }
-        _ => None,
-    }
-}
-
-/// Returns what a member can do for an open proposal.
-fn review_or_check(proposal: &ProposalView, member: &MemberName) -> NextStep {
-    let steps = &proposal.open_steps;
-    if steps.reviewers.contains(member) {
-        return NextStep::Review(proposal.change_id);
-    }
-    match steps.checks_of(member).next() {
-        Some(check) if steps.reviewers.is_empty() => check_step(proposal, check),
-        _ => NextStep::OthersReview(proposal.change_id),
-    }
-}
-
-/// Returns the step that runs a due check. It names the version, because checks do not carry over.
-pub(crate) fn check_step(view: &ProposalView, check: &OpenCheck) -> NextStep {
-    let (proposal, name) = (view.id, check.name.clone());
-    if check.has_command {
-        NextStep::RunCheck { proposal, name }
-    } else {
-        NextStep::Check { proposal, name }
-    }
-}
-
-/// What to do about an objection that a new version of the proposal has to answer. `member` is who
-/// asks, or `None` for an observer.
-pub(crate) fn after_objection(proposal: &ProposalView, member: Option<&MemberName>) -> NextStep {
-    let id = proposal.change_id;
-    if member != Some(&proposal.proposer) {
-        let author = proposal.proposer.clone();
-        return NextStep::AuthorRevises {
-            proposal: id,
-            author,
+        let Some(blocker) = status.blocker else {
+            return status.replaced_by.map(NextStep::Show);
         };
+        match blocker {
+            _ if status.state.is_lost() => None,
+            Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
+            Blocker::Landing => self.may_land().then_some(NextStep::Land(Some(id))),
+            Blocker::Checks => Some(NextStep::OthersCheck(id)),
+            Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
+            _ => Some(NextStep::OthersReview(id)),
+        }
     }
-    if proposal.to.is_none() {
-        return NextStep::Withdraw(id);
+
+    /// Returns the step by which a member does a duty. `None` if its `watch` does it.
+    pub(super) fn step_for(
+        &self,
+        proposal: &ProposalView,
+        member: &MemberName,
+        duty: &Duty,
+    ) -> Option<NextStep> {
+        // The charter's command runs on the latest version. A report by hand must name the version.
+        let id = proposal.change_id;
+        Some(match duty.clone() {
+            Duty::Revise | Duty::ProposeAgain if proposal.state.is_lost() => {
+                self.lost_proposal(proposal, true).next()
+            }
+            Duty::Revise | Duty::ProposeAgain => self.after_objection(proposal, Some(member)),
+            Duty::Review => NextStep::Review(id),
+            Duty::Check {
+                name,
+                has_command: false,
+            } => NextStep::Check {
+                proposal: proposal.id,
+                name,
+            },
+            Duty::Check { name, .. } if self.is_checked_by_watch(proposal, member, &name) => {
+                return None;
+            }
+            Duty::Check { name, .. } => NextStep::RunCheck { proposal: id, name },
+            Duty::Vote | Duty::Renew => NextStep::Sync,
+        })
     }
-    NextStep::Repeat(Repeat {
-        proposal: id,
-        with: Replacement::Revised,
-    })
+
+    /// Returns whether the member's `watch --checks` runs a check. Without a runner it waits for
+    /// approvals, so a check that comes before them is still the member's. So is one without a result.
+    fn is_checked_by_watch(
+        &self,
+        view: &ProposalView,
+        member: &MemberName,
+        check: &MemberName,
+    ) -> bool {
+        let blocks_reviews = view.status.due_from(&Duty::Review).next().is_none()
+            && !self.loaded.tally.is_reviewed(view.id);
+        is_watching(&self.repo, member, Mark::Checks)
+            && view.to.is_some()
+            && !blocks_reviews
+            && !given_up(&self.repo, member).contains(&(view.id, check.clone()))
+    }
+
+    /// Whether the user of this clone may land. Where a landing account lands, the host refuses
+    /// everybody else.
+    pub(crate) fn may_land(&self) -> bool {
+        !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false)
+    }
+
+    /// What to do about an objection that a new version of the proposal has to answer. `member` is
+    /// who asks, or `None` for an observer.
+    pub(crate) fn after_objection(
+        &self,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        let (id, author) = (proposal.change_id, proposal.proposer.clone());
+        if !proposal.parts.is_empty() {
+            return NextStep::Sync;
+        }
+        if member != Some(&author) {
+            return NextStep::AuthorRevises {
+                proposal: id,
+                author,
+            };
+        }
+        let with = match self.loaded.tally.ref_change(id) {
+            Some(change) if change.to.is_some() => Replacement::revision_of(change),
+            _ => return NextStep::Withdraw(id),
+        };
+        NextStep::Repeat(Repeat { proposal: id, with })
+    }
 }

@@ -7,15 +7,14 @@ use serde::Serialize;
 
 use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::next_for;
 use super::show::files;
 use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
-use crate::client::runtime::renew::carry_over;
+use crate::client::runtime::renew::vote_and_renew;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Bounded, Code, Context, NextStep, SHOWN};
+use crate::client::{Bounded, Code, Context, NextStep, Repeat, Replacement, SHOWN};
 use crate::consensus::{State, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Statement, Withdraw};
@@ -33,6 +32,7 @@ pub struct Propose {
     pub target: Target,
     /// The member's own proposal that the new one replaces: its id, or its first digits. It is
     /// withdrawn in the same entry, and the new proposal takes over what the request leaves out.
+    /// Unless the old one rewrites history, [`Target::Commit`] then acts as [`Target::Merge`].
     pub replaces: Option<String>,
     /// A title for reviewers: one line, at most 200 bytes. Only a replacement may leave it out.
     pub title: Option<String>,
@@ -92,8 +92,9 @@ impl Proposed {
             entries: writer.appended().to_vec(),
             proposal: writer.session().view(id)?,
         };
-        let next = next_for(&view.proposal, Some(writer.member()))
-            .filter(|step| writer.session().can_take(step));
+        let next = writer
+            .session()
+            .next_step(&view.proposal, Some(writer.member()));
         Ok(Answer::yes(view)
             .next(next)
             .notes(writer.session().notes.clone()))
@@ -123,14 +124,22 @@ pub fn propose(
         (onto, _) => choose_ref(writer.session(), onto.as_deref())?,
     };
     let (base, from) = expected_value(writer, &name)?;
-    let to = proposed_value(writer, context, &request.target, &name, from);
+    let is_branch = name.as_str().starts_with("refs/heads/");
+    let target = match (&request.target, &replaced) {
+        // The ref may have moved on while the author revised.
+        (Target::Commit(revision), Some(old)) if is_branch && !old.change.rewrite => {
+            Target::Merge(revision.clone())
+        }
+        (target, _) => target.clone(),
+    };
+    let to = proposed_value(writer, context, &target, &name, from);
     let moved = writer.session().forced_move(&name, base, from)?;
     // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
     let is_undone = moved.is_some_and(|decided| matches!(to, Ok(to) if to == decided));
     if !is_undone {
         check_forced_move(&name, moved, from, request.ratify)?;
     }
-    let to = to?;
+    let to = to.map_err(|error| keep_replacing(error, writer.session(), replaced.as_ref()))?;
     let because = answers_to_cite(writer.session(), &request.because, replaced.as_ref())?;
     if from == to {
         let message = format!("{name} {} already.", describe_value(to));
@@ -166,7 +175,7 @@ pub fn propose(
             id
         }
         None => {
-            let proposal = bind(writer, wanted)?;
+            let proposal = bind(writer.session(), wanted)?;
             append_proposal(writer, proposal, withdrawal)?
         }
     };
@@ -177,6 +186,19 @@ pub fn propose(
     let mut answer = Proposed::answer(writer, id, existing.is_some())?;
     answer.view.replaces = replaced.map(|replaced| replaced.id);
     Ok(answer)
+}
+
+/// Keeps `--replaces` in the hint after a conflict. Otherwise the old proposal would stay.
+fn keep_replacing(error: Error, session: &Session, replaced: Option<&Replaced>) -> Error {
+    match (error.next.as_deref(), replaced) {
+        (Some(&NextStep::MergeByHand { commit, onto }), Some(replaced)) => {
+            error.next(NextStep::Repeat(Repeat {
+                proposal: session.change_id(replaced.id),
+                with: Replacement::MergedByHand { commit, onto },
+            }))
+        }
+        _ => error,
+    }
 }
 
 /// What to do if a new commit is on the protected branch itself. Without a remote, the branch here
@@ -253,8 +275,7 @@ fn continuing_version(
     if replaced.is_withdrawn || !asks_for_the_same(writer.session(), replaced, request)? {
         return Ok(None);
     }
-    writer.finish(&[])?;
-    carry_over(writer)?;
+    vote_and_renew(writer)?;
     let session = writer.session();
     let tally = &session.loaded.tally;
     let latest = tally.current_version(replaced.id);

@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::proposal::{ProposalState, ProposalView};
+use super::proposal::ProposalView;
+use super::status::Blocker;
 use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
@@ -29,6 +30,8 @@ pub struct Queue {
     pub refs: Vec<RefQueue>,
     /// How many changes were left out.
     pub more: usize,
+    /// Changes that have lost their place in line, until their authors replace or withdraw them.
+    pub waiting_for_authors: Bounded<ProposalView>,
 }
 
 /// The changes in line for one ref.
@@ -80,43 +83,47 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
     let mut refs = Vec::new();
     for (name, proposals) in by_ref {
         refs.push(RefQueue {
+            batch: next_batch(session, &name, &proposals)?,
             changes: in_line(session, proposals)?,
-            batch: next_batch(session, &name)?,
             name,
         });
     }
-    Ok(Answer::yes(Queue { refs, more }).notes(session.notes.clone()))
+    let mut lost = session.waiting_for_authors(None, usize::MAX)?.shown;
+    lost.retain(|proposal| proposal.subject.ref_name().is_some());
+    let waiting_for_authors = Bounded::first(lost, limit);
+    Ok(Answer::yes(Queue {
+        refs,
+        more,
+        waiting_for_authors,
+    })
+    .notes(session.notes.clone()))
 }
 
 /// What the next batch for a ref would carry. Changes whose commits are not here are left out.
-fn next_batch(session: &Session, name: &RefName) -> Result<Vec<EntryId>> {
+fn next_batch(session: &Session, name: &RefName, line: &[ProposalView]) -> Result<Vec<EntryId>> {
     let tally = &session.loaded.tally;
-    let slot = tally.next_slot(&Subject::Ref(name.clone()));
-    let value = slot
-        .as_ref()
-        .and_then(|slot| tally.ref_change(slot.base)?.to);
-    let (Some(slot), Some(from)) = (slot, value) else {
+    let Some(slot) = tally.next_slot(&Subject::Ref(name.clone())) else {
         return Ok(Vec::new());
     };
-    let candidates = tally.candidates_for_batch(&slot);
-    let objects = session.loaded.objects();
-    if candidates.len() < 2 || !objects.contains(from)? {
-        return Ok(Vec::new());
+    let queued = line
+        .iter()
+        .filter(|it| it.status.blocker == Some(Blocker::Queue));
+    let mut waiting: Vec<_> = queued.map(|proposal| proposal.change_id).collect();
+    waiting.retain(|id| session.has_commits_for(*id, &slot));
+    waiting.sort_by_cached_key(|id| tally.age(*id));
+    for group in tally.groups(&slot, &waiting) {
+        let parts = fitting_parts(session.carrier(slot.base)?, &group.parts)?;
+        if parts.len() > 1 {
+            return Ok(parts);
+        }
     }
-    let mut parts = fitting_parts(session.carrier(slot.base)?, &candidates)?;
-    if parts.len() < 2 {
-        parts.clear();
-    }
-    Ok(parts)
+    Ok(Vec::new())
 }
 
 /// Sorts the changes of one ref, and looks for conflicts with those before.
 fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<QueuedChange>> {
     let tally = &session.loaded.tally;
-    proposals.sort_by_cached_key(|proposal| {
-        let first = tally.first_version(proposal.id);
-        (turn(proposal.state), session.time_of(first), first)
-    });
+    proposals.sort_by_cached_key(|proposal| (turn(proposal), tally.age(proposal.id)));
     let mut before: Vec<(EntryId, ChangedPaths)> = Vec::new();
     let mut changes = Vec::new();
     let stacks = session
@@ -125,6 +132,8 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
     for proposal in proposals {
         let paths = ChangedPaths::between(session.loaded.objects(), proposal.from, proposal.to);
         let conflicts = match paths {
+            // A batch has the files of its parts, which are in line themselves.
+            Ok(_) if !proposal.parts.is_empty() => Some(Bounded::default()),
             Ok(all) => {
                 let paths = all.without_edits_merged_by(session.charter()?.1.workflow());
                 let apart = before
@@ -146,13 +155,15 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
     Ok(changes)
 }
 
-/// Returns the place in the queue of a change in this state. Lower numbers come first.
-fn turn(state: ProposalState) -> usize {
-    match state {
-        ProposalState::Decided => 0,
-        ProposalState::Approved => 1,
-        ProposalState::Queued => 2,
-        _ => 3,
+/// Returns the rank of a change in the queue. Lower numbers come first.
+fn turn(proposal: &ProposalView) -> usize {
+    match proposal.status.blocker {
+        Some(Blocker::Landing) => 0,
+        Some(Blocker::Votes) => 1,
+        _ if !proposal.parts.is_empty() => 2,
+        Some(Blocker::Batch) => 3,
+        Some(Blocker::Queue) => 4,
+        _ => 5,
     }
 }
 

@@ -1,14 +1,15 @@
 //! What becomes of a proposal that lost its slot: the ref has its change already, its author's next
 //! command carries it to the latest decision, or its author must propose it again.
 
+use super::status::Blocker;
 use crate::charter::{MemberName, RefName};
 use crate::client::error::Error;
 use crate::client::session::Session;
-use crate::client::session::merge_cache::Claim;
-use crate::consensus::{Subject, Tally};
+use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
+use crate::store::Claim;
 use crate::store::{Carrier, FileConflict};
 
 /// What the next proposal about a ref builds on.
@@ -53,28 +54,41 @@ impl Session {
         ))
     }
 
-    /// Returns whether the next command of its author carries a proposal to the latest decision.
-    /// `value` is the value of its ref. Missing commits count as free of conflicts.
-    ///
-    /// The author's tool renews a proposal under the same conditions.
-    pub(crate) fn will_be_renewed(&self, id: EntryId, value: Option<Oid>) -> bool {
+    /// Returns what keeps a proposal from being carried to the latest decision. `None` if tools
+    /// carry it when its turn comes. `value` is the value of its ref. Missing commits count as free
+    /// of conflicts.
+    pub(crate) fn why_not_renewed(&self, id: EntryId, value: Option<Oid>) -> Option<Blocker> {
         let tally = &self.loaded.tally;
         let Some(slot) = tally.slot_for_renewal(id) else {
-            return false;
+            return Some(Blocker::Outdated);
         };
-        let Some(base) = tally.ref_change(slot.base) else {
-            return false;
+        let Some(base) = tally.ref_change(slot.base).filter(|base| base.to.is_some()) else {
+            return Some(Blocker::Outdated);
         };
         // If somebody moved the ref around the gate, people must look at what it holds.
         let as_decided = NextMove {
             base: slot.base,
             from: base.to,
         };
-        base.to.is_some()
-            && next_move(tally, &base.name, value) == Some(as_decided)
-            && !self.meets_a_decision(id)
-            && self.lacks_answer_for(id).is_none()
-            && !matches!(self.history_permits_renewal(id, base), Ok(false))
+        if self.lacks_answer_for(id).is_some() {
+            Some(Blocker::MissingAnswer)
+        } else if self.conflicts_with_decisions(id, slot.base) {
+            Some(Blocker::Conflict)
+        } else if next_move(tally, &base.name, value) != Some(as_decided)
+            || matches!(self.history_permits_renewal(id, base), Ok(false))
+        {
+            Some(Blocker::Outdated)
+        } else {
+            None
+        }
+    }
+
+    /// Returns whether the commits are here that it takes to carry a change into a slot.
+    pub(crate) fn has_commits_for(&self, id: EntryId, slot: &Slot) -> bool {
+        [id, slot.base].into_iter().all(|id| {
+            let commit = self.loaded.tally.ref_change(id).and_then(|it| it.to);
+            commit.is_some_and(|to| matches!(self.loaded.objects().contains(to), Ok(true)))
+        })
     }
 
     /// Returns whether the history of a decided value permits a renewal on it: it contains the start
@@ -92,24 +106,21 @@ impl Session {
         Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
     }
 
-    /// Returns whether a proposal conflicts with a later decision. Then only its author can go on.
-    pub(crate) fn meets_a_decision(&self, id: EntryId) -> bool {
+    /// Returns whether a proposal conflicts with the decisions up to `base`.
+    fn conflicts_with_decisions(&self, id: EntryId, base: EntryId) -> bool {
         let tally = &self.loaded.tally;
-        let Some(slot) = tally.slot_for_renewal(id) else {
-            return false;
-        };
         let claim = Claim::Conflicts {
             first: tally.first_version(id),
-            base: slot.base,
+            base,
             charter: tally.charter_in_force(),
         };
-        if let Some(known) = self.recall(claim) {
+        if let Some(known) = self.loaded.recall(claim) {
             return known;
         }
         let Some(conflicts) = self.conflicts_since(id) else {
             return false;
         };
-        self.remember(claim, !conflicts.is_empty());
+        self.loaded.remember(claim, !conflicts.is_empty());
         !conflicts.is_empty()
     }
 

@@ -5,7 +5,6 @@ use serde::Serialize;
 
 use super::last_word::notes_on_last_word;
 use super::proposal::ProposalView;
-use super::proposal_step::next_for;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::session::writer::Writer;
@@ -29,8 +28,9 @@ impl ProposalAnswer {
             entries: writer.appended().to_vec(),
             proposal: writer.session().view(id)?,
         };
-        let next = next_for(&view.proposal, Some(writer.member()))
-            .filter(|step| writer.session().can_take(step));
+        let next = writer
+            .session()
+            .next_step(&view.proposal, Some(writer.member()));
         let session = writer.session();
         let notes = notes_on_last_word(session, &view.proposal, writer.member());
         Ok(Answer::yes(view)

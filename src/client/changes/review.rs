@@ -175,10 +175,14 @@ pub(crate) fn check_not_superseded(writer: &Writer, id: EntryId) -> Result<()> {
         .first()
         .map(|won| tally.first_version(*won));
     let by = winner.map_or("another proposal".to_owned(), |id| id.short());
-    let message = format!(
-        "{by} was decided first. Approving or checking this version of {} has no effect.",
-        tally.first_version(id).short()
-    );
+    let change = tally.first_version(id).short();
+    let message = if can_be_renewed(writer, id) && writer.session().view(id)?.state.is_open() {
+        format!("{by} was decided first. {change} goes on as a renewal, and checks run on that.")
+    } else {
+        format!(
+            "{by} was decided first. Approving or checking this version of {change} has no effect."
+        )
+    };
     let goes_on = tally.current_version(id) != id || can_be_renewed(writer, id);
     let shown = match winner {
         Some(winner) if !goes_on => winner,

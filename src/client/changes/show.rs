@@ -7,8 +7,7 @@ use serde::Serialize;
 
 use super::background::{Background, review_base};
 use super::proposal::ProposalView;
-use super::proposal_step::next_for;
-use super::reviews::said_about;
+use crate::audit::judgements::said_about;
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
 use crate::client::error::Result;
@@ -17,12 +16,12 @@ use crate::client::list::Bounded;
 use crate::client::note::Note;
 use crate::client::questions::list::CitedAnswer;
 use crate::client::session::{Session, find_id};
-use crate::client::time::rfc3339;
 use crate::client::{NextStep, SHOWN};
 use crate::consensus::{Opinion, RoundReport, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Round, Statement};
 use crate::store::BindingError;
+use crate::time::rfc3339;
 use crate::wording::charter_changes;
 
 /// An entry, and what became of its proposal if it holds one.
@@ -117,9 +116,7 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
     };
     let member = session.member()?;
     let usual_step = match &about {
-        Some(about) => {
-            next_for(&about.proposal, member.as_ref()).filter(|step| session.can_take(step))
-        }
+        Some(about) => session.next_step(&about.proposal, member.as_ref()),
         None => None,
     };
     let mut next = match usual_step {

@@ -1,7 +1,13 @@
-//! Finds the proposal that replaces a withdrawn one.
+//! Finds the proposal that an author made in place of another one.
 
 use crate::client::session::Session;
+use crate::consensus::Proposal;
 use crate::id::EntryId;
+use crate::ledger::Statement;
+use crate::store::ChangedPaths;
+
+/// Among how many of its author's next proposals a repetition is looked for.
+const REPETITIONS_WITHIN: usize = 256;
 
 impl Session {
     /// Returns the proposal that `git quorum propose --replaces` made in place of this one, in its
@@ -11,6 +17,9 @@ impl Session {
     /// A replacement can be replaced too.
     pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {
         let tally = &self.loaded.tally;
+        if !tally.is_withdrawn(id) {
+            return None;
+        }
         let mut latest = None;
         let mut old = tally.proposal(tally.first_version(id))?;
         loop {
@@ -28,6 +37,51 @@ impl Session {
             };
             latest = Some(tally.current_version(new.id));
             old = new;
+        }
+    }
+
+    /// The proposal that the entry of another one withdraws, and so replaces.
+    pub(crate) fn replaced_by(&self, proposal: &Proposal) -> Option<EntryId> {
+        let entry = self.loaded.tally.dag().entry(proposal.place.entry);
+        entry
+            .statements
+            .iter()
+            .find_map(|statement| match statement {
+                Statement::Withdraw(withdraw) => Some(withdraw.proposal),
+                _ => None,
+            })
+    }
+
+    /// Returns a later proposal by the same author that asks for the same work, without
+    /// `--replaces`. It has the same change, or the same title and a file in common.
+    pub(super) fn repetition(&self, lost: &Proposal) -> Option<EntryId> {
+        let tally = &self.loaded.tally;
+        let first = tally.proposal(tally.first_version(lost.id))?;
+        let seq = tally.dag().entry(first.place.entry).seq;
+        let later = tally.proposals_by(&first.proposer, seq + 1);
+        let repeated = later.take(REPETITIONS_WITHIN).find(|new| {
+            new.slot.subject == first.slot.subject
+                && self.replaced_by(new).is_none()
+                && self.is_same_work(first, new)
+        });
+        repeated.map(|new| new.id)
+    }
+
+    fn is_same_work(&self, old: &Proposal, new: &Proposal) -> bool {
+        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let has_same_title = tally.content(old).title() == tally.content(new).title();
+        let (Some(old), Some(new)) = (tally.ref_change(old.id), tally.ref_change(new.id)) else {
+            return has_same_title;
+        };
+        if new.is_renewal_or_batch() {
+            return false;
+        }
+        if old.change == new.change || !has_same_title {
+            return old.change == new.change;
+        }
+        match [old, new].map(|it| ChangedPaths::between(objects, it.from, it.to)) {
+            [Ok(old), Ok(new)] => old.meets_any(&new),
+            _ => true,
         }
     }
 }

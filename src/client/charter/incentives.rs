@@ -5,10 +5,10 @@ use serde::Serialize;
 
 use crate::analysis::game::{Game, MOST_PLAYERS, Player, Solution};
 use crate::analysis::reviewers::{Counts, counts};
+use crate::audit::review_records::review_records;
 use crate::charter::{MemberName, Threshold};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
-use crate::client::evidence::review_records::review_records;
 use crate::client::input::parse_name;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
@@ -70,7 +70,7 @@ pub fn incentives(
         own_approval_counts: charter.rules().own_approval_counts,
     };
     let measured = if measure {
-        Some(counts(&review_records(session, |_, _| true)))
+        Some(counts(&review_records(&session.loaded, |_, _| true)))
     } else {
         None
     };

@@ -16,12 +16,12 @@ use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
-use crate::client::time::rfc3339;
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::{PAYLOAD_TYPE, Subject};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Repo, public_address};
 use crate::signer::AuditorKey;
+use crate::time::rfc3339;
 
 /// A request to attest the source level of a ref.
 #[derive(Debug, Clone)]

@@ -13,10 +13,10 @@ use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::file::{json_line, write_new};
 use crate::client::session::{Session, check_whole};
-use crate::client::time::rfc3339;
 use crate::client::{Context, Identity, NextStep, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
+use crate::time::rfc3339;
 
 /// A checkpoint that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

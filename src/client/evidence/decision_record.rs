@@ -1,17 +1,18 @@
 //! Everything that the ledger knows about how one proposal was judged and decided.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::merged::{MergeFact, merges};
-use crate::client::time::rfc3339;
 use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Entry, Round, Statement, Verdict};
 use crate::repo::Objects;
+use crate::time::rfc3339;
 
 /// A member, as a charter lists it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -202,27 +203,6 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
 /// The proposal on which the checks of a proposal count: its decided batch, or else itself.
 fn checked_as(tally: &Tally, id: EntryId) -> EntryId {
     tally.deciding_batch(id).unwrap_or(id)
-}
-
-/// The entries that judge a proposal in any version, by the time that they claim. Entries of one
-/// time come after their ancestors. Those of a member stay in the order in which the member made
-/// them, even if its clock was set back.
-pub(crate) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
-    let dag = tally.dag();
-    let judged = tally.versions(id).chain(tally.deciding_batch(id));
-    let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();
-    let mut indices = Vec::from_iter(distinct);
-    indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
-    let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
-    let mut timed = Vec::new();
-    for index in indices {
-        let entry = dag.entry(index);
-        let time = latest.entry(&entry.member).or_default();
-        *time = entry.time.max(*time);
-        timed.push((*time, entry));
-    }
-    timed.sort_by_key(|(time, _)| *time);
-    timed.into_iter().map(|(_, entry)| entry).collect()
 }
 
 /// Adds what an entry says about the proposal. Reviews count for all versions, and reports on

@@ -6,10 +6,10 @@ use serde::Serialize;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
-use crate::client::time::rfc3339;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, Statement};
+use crate::time::rfc3339;
 use crate::wording::{discount_detail, discount_reason};
 
 /// An entry of the ledger.

@@ -12,8 +12,6 @@ pub mod fault;
 pub mod faults;
 pub mod log;
 pub mod proof;
-pub(crate) mod review_records;
-pub(crate) mod sample;
 pub mod spot_checks;
 pub mod verify;
 pub mod why;

@@ -6,8 +6,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::review_records::changes_of;
-use super::sample::is_drawn;
+use crate::audit::review_records::changes_of;
+use crate::audit::sample::is_drawn;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};

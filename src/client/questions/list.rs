@@ -10,11 +10,11 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
-use crate::client::time::rfc3339;
 use crate::client::{Code, NextStep};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
+use crate::time::rfc3339;
 
 /// Questions of the ledger.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,84 +1,43 @@
-//! Unattended landing: continues after a refusal, and reports each obstacle once.
+//! The landing step of a tick.
 
-use std::collections::BTreeSet;
-
+use crate::client::Outcome;
 use crate::client::changes::land::land;
-use crate::client::changes::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
-use crate::client::{Code, Outcome};
 use crate::id::EntryId;
 use crate::ledger::LaneRef;
 use crate::store::{PushOutcome, RefUpdate};
 
-/// The pause after the first failed landing, in milliseconds. Each further failure doubles it.
-const FIRST_PAUSE: u64 = 1_000;
-/// The longest pause between two attempts, in milliseconds.
-const LONGEST_PAUSE: u64 = 60_000;
 /// The most proposal refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
 
-/// A change in whether landing works.
-pub(crate) enum LandingNews {
-    Failed(Error),
-    Recovered,
-}
-
-/// The state that unattended landing keeps between attempts.
+/// Lands decisions without anybody beside it.
 #[derive(Default)]
-pub(crate) struct Lander {
-    obstacle: Option<Obstacle>,
+pub(super) struct Lander {
     /// Whether the remote has refused to delete proposal refs.
     keeps_proposals: bool,
 }
 
-/// Why the last attempt failed, when, and how long to pause after it.
-struct Obstacle {
-    code: Code,
-    at: i64,
-    pause: u64,
-}
-
 impl Lander {
-    /// Lands the decided proposals, unless an attempt has just failed. `now` is in milliseconds.
-    pub fn attempt(
-        &mut self,
-        participant: &mut Participant,
-        decided: &[&ProposalView],
-        now: i64,
-    ) -> Option<LandingNews> {
-        if decided.is_empty() {
+    /// Lands everything that can land. Fails if some decision did not.
+    pub fn land(&mut self, participant: &mut Participant) -> Result<()> {
+        let tally = &participant.session().loaded.tally;
+        let mut is_behind = false;
+        for name in tally.proposed_refs() {
+            let progress = tally.ref_progress(name, participant.current(name.as_str())?);
+            is_behind |= progress.is_some_and(|progress| !progress.ahead.is_empty());
+        }
+        if !is_behind {
             self.delete_landed_proposals(participant);
-            return self.recover();
+            return Ok(());
         }
-        if self
-            .obstacle
-            .as_ref()
-            .is_some_and(|last| now.abs_diff(last.at) < last.pause)
-        {
-            return None;
+        let answer = land(participant, None)?;
+        if let (Outcome::No(code), Some(stuck)) = (answer.outcome, answer.view.stuck.first()) {
+            let name = &stuck.name;
+            let message = format!("No decision can move {name}. `git quorum verify` says why.");
+            return Err(Error::new(code, message));
         }
-        let Err(error) = land_what_can_land(participant, decided) else {
-            return self.recover();
-        };
-        let (is_new, pause) = match &self.obstacle {
-            Some(last) => (last.code != error.code, LONGEST_PAUSE.min(2 * last.pause)),
-            None => (true, FIRST_PAUSE),
-        };
-        self.obstacle = Some(Obstacle {
-            code: error.code,
-            at: now,
-            pause,
-        });
-        if is_new {
-            Some(LandingNews::Failed(error))
-        } else {
-            None
-        }
-    }
-
-    fn recover(&mut self) -> Option<LandingNews> {
-        self.obstacle.take().map(|_| LandingNews::Recovered)
+        Ok(())
     }
 
     /// Deletes the refs of landed proposals, which only a gate with `proc-receive` does by itself.
@@ -89,13 +48,17 @@ impl Lander {
         }
         let refs = &participant.session().loaded.refs;
         let mut deletions = Vec::new();
-        for name in participant.remote_ref_names() {
+        for name in participant
+            .remote_refs()
+            .into_iter()
+            .flat_map(|it| it.keys())
+        {
             if deletions.len() < MAX_DELETIONS
-                && let Some(LaneRef::Proposal(id)) = refs.read(&name)
+                && let Some(LaneRef::Proposal(id)) = refs.read(name)
                 && has_landed(participant, id) == Some(true)
             {
                 deletions.push(RefUpdate {
-                    name,
+                    name: name.clone(),
                     value: None,
                     rewrite: true,
                 });
@@ -114,31 +77,4 @@ fn has_landed(participant: &Participant, id: EntryId) -> Option<bool> {
     let name = &tally.ref_change(id)?.name;
     let progress = tally.ref_progress(name, participant.current(name.as_str()).ok()?)?;
     Some(tally.is_decided(id) && progress.has_landed(tally.proposal(id)?))
-}
-
-/// Fails if some decision did not land.
-fn land_what_can_land(participant: &mut Participant, decided: &[&ProposalView]) -> Result<()> {
-    let answer = match land(participant, None) {
-        Ok(answer) => answer,
-        Err(error) => {
-            // All refs go in one push, and a refused tag must not hold up a branch.
-            let refs: BTreeSet<_> = decided.iter().map(|proposal| &proposal.subject).collect();
-            if refs.len() > 1 {
-                for proposal in decided {
-                    let _ = land(participant, Some(&proposal.id.to_string()));
-                }
-            }
-            return Err(error);
-        }
-    };
-    match (answer.outcome, answer.view.stuck.first()) {
-        (Outcome::No(code), Some(stuck)) => {
-            let message = format!(
-                "No decision can move {}. `git quorum verify` says why.",
-                stuck.name
-            );
-            Err(Error::new(code, message))
-        }
-        _ => Ok(()),
-    }
 }

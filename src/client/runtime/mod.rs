@@ -1,10 +1,16 @@
 //! The loop of a member, and the commands that run it.
+//!
+//! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
+//! it in a clone. [`watch`], [`wait`] and [`inbox`] differ only in when they stop.
 
+pub mod events;
 pub mod inbox;
 pub mod jobs;
-pub(crate) mod landing;
+mod landing;
+mod member_loop;
 pub(crate) mod renew;
 pub(crate) mod seen_tasks;
 pub mod sync;
+pub mod tick;
+pub mod wait;
 pub mod watch;
-pub(crate) mod watch_mark;

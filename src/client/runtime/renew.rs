@@ -1,15 +1,16 @@
-//! Carrying proposals over to the latest decision (`ledger-spec/deciding.md`, section 5, "Renewing"
-//! and "Batches"). Approvals stay valid, so nobody is asked again.
+//! Carries changes over to the latest decision, alone or in a batch (`ledger-spec/deciding.md`,
+//! section 5, and `ledger-spec/version-2.md`, section 4). Approvals stay, so nobody is asked again.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::time::Duration;
 
-use crate::charter::RefName;
-use crate::client::changes::draft::{Wanted, append_proposal, bind, expected_value};
+use crate::client::changes::draft::{Wanted, append_proposal, bind};
 use crate::client::error::Result;
-use crate::client::session::participant::Participant;
+use crate::client::session::remote::Remote;
+use crate::client::session::workspace::{MemberClone, Workspace};
 use crate::client::session::writer::Writer;
-use crate::consensus::Slot;
-use crate::id::{EntryId, Oid};
+use crate::consensus::{Group, Slot, TimerEvent};
+use crate::id::EntryId;
 use crate::ledger::RefProposal;
 use crate::store::{can_form_batch, fitting_parts, merge_parts};
 
@@ -17,191 +18,228 @@ use crate::store::{can_form_batch, fitting_parts, merge_parts};
 /// one push cost.
 const PUSH_AT_COST: usize = 1 << 20;
 
-/// Casts the votes that are due, carries over what waits, and pushes. Returns the batches that the
-/// member made, and the renewals of its own proposals.
-pub(crate) fn finish_and_renew(participant: &mut Participant) -> Result<Vec<EntryId>> {
-    participant.finish(&[])?;
-    match participant {
-        Participant::Member(writer) => carry_over(writer),
-        Participant::Observer(_) => Ok(Vec::new()),
-    }
+/// A workspace that has the objects of changes, and can merge them.
+pub trait Merges: Workspace {
+    /// Whether the objects permit to carry a change into the open slot of its ref.
+    fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool>;
+
+    /// Whether at least two of these changes fit together.
+    fn can_batch(&self, parts: &[EntryId], slot: &Slot) -> Result<bool>;
+
+    /// Makes the renewal of a change, and returns it with the bytes that its merges cost.
+    fn renewal(&self, change: EntryId, slot: &Slot) -> Result<Option<(RefProposal, usize)>>;
+
+    /// Makes a batch of those changes that fit together. An earlier one goes before a later one.
+    fn batch(&self, parts: &[EntryId], slot: &Slot) -> Result<Option<RefProposal>>;
 }
 
-/// Carries over what waits, and pushes. Returns the batches that the member made, and the renewals
-/// of its own proposals.
-pub(crate) fn carry_over(writer: &mut Writer) -> Result<Vec<EntryId>> {
-    let mut renewed = Vec::new();
-    let mut awaited = BTreeSet::new();
-    let slots: Vec<_> = writer.session().loaded.tally.next_ref_slots().collect();
+/// What a member has carried over, and what it waits for.
+#[derive(Debug, Default)]
+pub(crate) struct Renewals {
+    /// The batches that it made, and the renewals of its own changes.
+    pub made: Vec<EntryId>,
+    /// The slots that it leaves to another member's batch or renewal, and for how much longer.
+    pub awaited: BTreeMap<Slot, Duration>,
+}
+
+/// What a member does about the changes that wait for a slot.
+enum Move {
+    Made(EntryId),
+    Wait(Duration),
+    Nothing,
+}
+
+/// Casts the votes that are due, carries over what waits, and pushes.
+pub(crate) fn vote_and_renew<W: Merges, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
+) -> Result<Renewals> {
+    writer.finish(&[])?;
+    let mut renewals = Renewals::default();
+    let slots: Vec<_> = writer.workspace().tally().next_ref_slots().collect();
     for slot in slots {
-        match make_batch(writer, &slot)? {
-            Batch::Made(id) => renewed.push(id),
-            Batch::Awaited => drop(awaited.insert(slot)),
-            Batch::Needless => {}
+        // One at a time: two changes with all approvals in one slot would split the votes.
+        loop {
+            match fill(writer, &slot)? {
+                Move::Made(id) => renewals.made.push(id),
+                Move::Wait(left) => {
+                    renewals.awaited.insert(slot, left);
+                    break;
+                }
+                Move::Nothing => break,
+            }
+            writer.finish(&[])?;
         }
     }
-    let mut unpushed_cost = 0;
-    for id in own_proposals(writer) {
-        let Some((renewal, cost)) = renew(writer, id, &mut awaited)? else {
-            continue;
-        };
-        renewed.push(renewal);
-        unpushed_cost += cost;
+    renewals.made.extend(renew_unreviewed(writer)?);
+    Ok(renewals)
+}
+
+/// Carries the oldest group of waiting changes into a slot, if it is the member's turn.
+fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Result<Move> {
+    // How many units of patience the members before this one have had.
+    let mut turns = 0;
+    for group in waiting_groups(writer, slot)? {
+        let workspace = writer.workspace();
+        if group.parts.len() > 1 && workspace.can_batch(&group.parts, slot)? {
+            let tally = workspace.tally();
+            let own_turn = tally.turn_for_batch(slot, writer.member());
+            let makers = tally.batch_makers(slot).len();
+            if let Some(left) = time_until(writer, slot, turns + own_turn.unwrap_or(makers))? {
+                return Ok(Move::Wait(left));
+            }
+            if own_turn.is_some()
+                && let Some(batch) = writer.workspace().batch(&group.parts, slot)?
+            {
+                return Ok(Move::Made(append_proposal(writer, batch, None)?));
+            }
+            turns += makers;
+        }
+        // Without a batch, each change needs its author.
+        for id in &group.changes {
+            if is_own(writer, *id)
+                && let Some((renewal, _)) = writer.workspace().renewal(*id, slot)?
+            {
+                return Ok(Move::Made(append_proposal(writer, renewal, None)?));
+            }
+        }
+        if group.is_awaited {
+            turns += 1;
+            if let Some(left) = time_until(writer, slot, turns)? {
+                return Ok(Move::Wait(left));
+            }
+        }
+    }
+    Ok(Move::Nothing)
+}
+
+/// Returns the groups of changes that can go into a slot. There are none while the slot is taken.
+fn waiting_groups<W: Merges, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
+    slot: &Slot,
+) -> Result<Vec<Group>> {
+    let waiting = writer.workspace().tally().waiting_for(slot);
+    if waiting.is_empty() || writer.is_under_vote(slot) || writer.yield_to_checks(slot)? {
+        return Ok(Vec::new());
+    }
+    let mut renewable = Vec::new();
+    for id in waiting {
+        if writer.workspace().can_renew(id, slot)? {
+            renewable.push(id);
+        }
+    }
+    Ok(writer.workspace().tally().groups(slot, &renewable))
+}
+
+/// Returns how long it takes until a free slot has waited for so many turns. `None` if it has.
+fn time_until<W: Merges, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
+    slot: &Slot,
+    turns: usize,
+) -> Result<Option<Duration>> {
+    let left = writer.wait_in_queue(slot, TimerEvent::Vacant, turns)?;
+    Ok(Some(left).filter(|left| !left.is_zero()))
+}
+
+fn is_own<W: Merges, R: Remote<W>>(writer: &Writer<W, R>, id: EntryId) -> bool {
+    let proposal = writer.workspace().tally().proposal(id);
+    proposal.is_some_and(|proposal| proposal.proposer == *writer.member())
+}
+
+/// Renews the member's changes that lack approvals, so that reviews and checks can go on.
+fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Vec<EntryId>> {
+    let tally = writer.workspace().tally();
+    let mut own: Vec<_> = tally
+        .unsettled()
+        .filter(|it| it.proposer == *writer.member() && tally.first_version(it.id) == it.id)
+        .map(|first| (first.place, first.id))
+        .collect();
+    own.sort();
+    let (mut made, mut unpushed_cost) = (Vec::new(), 0);
+    for (_, id) in own {
+        let workspace = writer.workspace();
+        if let Some(slot) = workspace.tally().slot_for_renewal(id)
+            && !workspace.tally().is_reviewed(id)
+            && workspace.can_renew(id, &slot)?
+            && let Some((renewal, cost)) = workspace.renewal(id, &slot)?
+        {
+            made.push(append_proposal(writer, renewal, None)?);
+            unpushed_cost += cost;
+        }
         if unpushed_cost >= PUSH_AT_COST {
             writer.finish(&[])?;
             unpushed_cost = 0;
         }
     }
-    if !renewed.is_empty() {
+    if !made.is_empty() {
         writer.finish(&[])?;
     }
-    Ok(renewed)
+    Ok(made)
 }
 
-/// The first versions of the member's own proposals that are not settled, the earliest first.
-fn own_proposals(writer: &Writer) -> Vec<EntryId> {
-    let tally = &writer.session().loaded.tally;
-    let mut own: Vec<_> = tally
-        .unsettled()
-        .filter(|p| p.proposer == *writer.member() && tally.first_version(p.id) == p.id)
-        .map(|p| (p.place, p.id))
-        .collect();
-    own.sort();
-    own.into_iter().map(|(_, id)| id).collect()
-}
+impl Merges for MemberClone {
+    fn can_renew(&self, change: EntryId, slot: &Slot) -> Result<bool> {
+        let Some(name) = slot.subject.ref_name() else {
+            return Ok(false);
+        };
+        let value = self.session.ref_value(name.as_str())?;
+        Ok(self.session.has_commits_for(change, slot)
+            && self.session.why_not_renewed(change, value).is_none())
+    }
 
-/// What became of a batch.
-enum Batch {
-    /// The member made it.
-    Made(EntryId),
-    /// Another member is to make it. Proposals that could be part of it wait.
-    Awaited,
-    /// There is nothing to carry together.
-    Needless,
-}
+    fn can_batch(&self, parts: &[EntryId], slot: &Slot) -> Result<bool> {
+        Ok(can_form_batch(self.session.carrier(slot.base)?, parts)?)
+    }
 
-/// Makes one batch of the accepted proposals that wait for a slot, if it is the member's turn.
-fn make_batch(writer: &mut Writer, slot: &Slot) -> Result<Batch> {
-    let tally = &writer.session().loaded.tally;
-    let candidates = tally.candidates_for_batch(slot);
-    if candidates.len() < 2 || is_taken(writer, slot)? {
-        return Ok(Batch::Needless);
+    fn renewal(&self, change: EntryId, slot: &Slot) -> Result<Option<(RefProposal, usize)>> {
+        let base = self.tally().ref_change(slot.base);
+        let (Some(first), Some(from)) =
+            (self.tally().ref_change(change), base.and_then(|it| it.to))
+        else {
+            return Ok(None);
+        };
+        let mut carrier = self.session.carrier(slot.base)?;
+        let Some(merged) = carrier.store(change, from)? else {
+            return Ok(None);
+        };
+        let wanted = Wanted {
+            name: first.name.clone(),
+            base: slot.base,
+            from: Some(from),
+            to: Some(merged),
+            title: first.title.clone(),
+            text: first.text.clone(),
+            because: first.because.clone(),
+            renews: Some(change),
+            carries: Vec::new(),
+        };
+        // Approvals are for the change of the first version, whatever was merged.
+        let renewal = RefProposal {
+            change: first.change,
+            ..bind(&self.session, wanted)?
+        };
+        Ok(Some((renewal, carrier.cost())))
     }
-    let Some((name, from)) = value_to_build_on(writer, slot)? else {
-        return Ok(Batch::Needless);
-    };
-    if !can_form_batch(writer.session().carrier(slot.base)?, &candidates)? {
-        return Ok(Batch::Needless);
-    }
-    if !writer.is_turn_for_batch(slot)? {
-        let is_over = writer.is_batch_overdue(slot)?;
-        return Ok(if is_over {
-            Batch::Needless
-        } else {
-            Batch::Awaited
-        });
-    }
-    let fitting = fitting_parts(writer.session().carrier(slot.base)?, &candidates)?;
-    let Some(merged) = merge_parts(writer.session().carrier(slot.base)?, from, &fitting)? else {
-        return Ok(Batch::Needless);
-    };
-    let wanted = Wanted {
-        name,
-        base: slot.base,
-        from: Some(from),
-        to: Some(merged.to),
-        title: RefProposal::batch_title(merged.parts.len()),
-        text: String::new(),
-        because: Vec::new(),
-        renews: None,
-        carries: merged.parts,
-    };
-    let batch = bind(writer, wanted)?;
-    let id = append_proposal(writer, batch, None)?;
-    // Its merges can use up the gate's limit for one push.
-    if !writer.session().charter()?.1.workflow().lines.is_empty() {
-        writer.finish(&[])?;
-    }
-    Ok(Batch::Made(id))
-}
 
-/// Whether a proposal in the slot is under vote, or holds the slot while its checks run.
-fn is_taken(writer: &mut Writer, slot: &Slot) -> Result<bool> {
-    Ok(writer.is_under_vote(slot) || writer.yield_to_checks(slot)?)
-}
-
-/// The ref of a slot, and the decided value that the next decision builds on. `None` if there is
-/// none here, or if somebody moved the ref around the gate. Then people must look at what it holds.
-fn value_to_build_on(writer: &Writer, slot: &Slot) -> Result<Option<(RefName, Oid)>> {
-    let session = writer.session();
-    let base = session.loaded.tally.ref_change(slot.base);
-    let Some((name, from)) = base.and_then(|base| Some((base.name.clone(), base.to?))) else {
-        return Ok(None);
-    };
-    let is_as_decided = expected_value(writer, &name)? == (slot.base, Some(from));
-    let is_here = session.loaded.objects().contains(from)?;
-    if is_as_decided && is_here {
-        Ok(Some((name, from)))
-    } else {
-        Ok(None)
+    fn batch(&self, parts: &[EntryId], slot: &Slot) -> Result<Option<RefProposal>> {
+        let Some(base @ RefProposal { to: Some(from), .. }) = self.tally().ref_change(slot.base)
+        else {
+            return Ok(None);
+        };
+        let fitting = fitting_parts(self.session.carrier(slot.base)?, parts)?;
+        let Some(merged) = merge_parts(self.session.carrier(slot.base)?, *from, &fitting)? else {
+            return Ok(None);
+        };
+        let wanted = Wanted {
+            name: base.name.clone(),
+            base: slot.base,
+            from: Some(*from),
+            to: Some(merged.to),
+            title: RefProposal::batch_title(merged.parts.len()),
+            text: String::new(),
+            because: Vec::new(),
+            renews: None,
+            carries: merged.parts,
+        };
+        bind(&self.session, wanted).map(Some)
     }
-}
-
-/// Renews a proposal, if it is its turn and it has no conflict with what changed since. `awaited`
-/// are the slots for which another member makes a batch, and those that were found taken. Returns
-/// the renewal, and the cost of its merges.
-///
-/// `Session::proposal_state` tells the author when no command will renew a proposal. So each
-/// condition here has its counterpart there.
-fn renew(
-    writer: &mut Writer,
-    id: EntryId,
-    awaited: &mut BTreeSet<Slot>,
-) -> Result<Option<(EntryId, usize)>> {
-    let tally = &writer.session().loaded.tally;
-    let Some(slot) = tally.slot_for_renewal(id) else {
-        return Ok(None);
-    };
-    // Two reviewed proposals in one slot would split the votes, so the second one waits.
-    if tally.is_reviewed(id) && (awaited.contains(&slot) || is_taken(writer, &slot)?) {
-        awaited.insert(slot);
-        return Ok(None);
-    }
-    let session = writer.session();
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let Some(first) = tally.ref_change(id).cloned() else {
-        return Ok(None);
-    };
-    let Some((_, from)) = value_to_build_on(writer, &slot)? else {
-        return Ok(None);
-    };
-    let is_here = match first.to {
-        Some(change) => objects.contains(change)?,
-        None => false,
-    };
-    if !is_here || session.lacks_answer_for(id).is_some() || session.meets_a_decision(id) {
-        return Ok(None);
-    }
-    let mut carrier = session.carrier(slot.base)?;
-    let Some(merged) = carrier.store(id, from)? else {
-        return Ok(None);
-    };
-    let cost = carrier.cost();
-    let wanted = Wanted {
-        name: first.name.clone(),
-        base: slot.base,
-        from: Some(from),
-        to: Some(merged),
-        title: first.title.clone(),
-        text: first.text.clone(),
-        because: first.because.clone(),
-        renews: Some(id),
-        carries: Vec::new(),
-    };
-    // Approvals are for the change of the first version, whatever was merged.
-    let renewal = RefProposal {
-        change: first.change,
-        ..bind(writer, wanted)?
-    };
-    Ok(Some((append_proposal(writer, renewal, None)?, cost)))
 }

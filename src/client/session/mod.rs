@@ -3,14 +3,12 @@
 pub(crate) mod binding;
 pub(crate) mod close_lane;
 pub(crate) mod identity;
-pub(crate) mod landing_account;
-pub(crate) mod merge_cache;
 pub(crate) mod missing_refs;
 pub(crate) mod participant;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
 pub(crate) mod timer_file;
-pub(crate) mod timers;
+pub(crate) mod watch_mark;
 pub(crate) mod workspace;
 pub(crate) mod writer;
 
@@ -237,12 +235,18 @@ impl Session {
         })
     }
 
-    /// Reads the ledger again if its refs have moved since it was read.
-    pub(crate) fn reload_if_moved(&mut self) -> Result<()> {
-        if self.repo.list(&[self.loaded.refs.prefix()])? != self.loaded.tips {
+    /// Whether the refs of the ledger have moved since it was read.
+    pub(crate) fn has_moved(&self) -> Result<bool> {
+        Ok(self.repo.list(&[self.loaded.refs.prefix()])? != self.loaded.tips)
+    }
+
+    /// Reads the ledger again if its refs have moved. Returns whether they have.
+    pub(crate) fn reload_if_moved(&mut self) -> Result<bool> {
+        let has_moved = self.has_moved()?;
+        if has_moved {
             self.reload()?;
         }
-        Ok(())
+        Ok(has_moved)
     }
 
     /// Reads the ledger again, as its refs show it.
@@ -306,8 +310,9 @@ impl Session {
         let refs = &self.loaded.refs;
         let mut tracking = BTreeMap::new();
         if let Some(remote) = usual_remote(&self.repo)? {
-            let seen = self.repo.list(&[&refs.incoming_prefix(&remote)])?;
-            if self.kept_remotes(&seen)?.holds(&remote) {
+            // The same listing as that of the lanes, so the values agree with the entries.
+            let seen = &self.loaded.tips;
+            if self.kept_remotes(seen)?.holds(&remote) {
                 let mut values = BTreeMap::new();
                 for name in names {
                     if let Some(value) = seen.get(&refs.incoming(&remote, name)) {

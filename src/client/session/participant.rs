@@ -1,6 +1,8 @@
 //! Who exchanges entries with a remote: a member that casts the votes that are due, or an observer
 //! without a key. An observer can do whatever needs no signature: watch, and land what is decided.
 
+use std::collections::BTreeMap;
+
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote as _};
 use super::writer::Writer;
 use crate::charter::MemberName;
@@ -131,13 +133,25 @@ impl Participant {
         self.remote().map_or("", |remote| remote.name())
     }
 
-    /// The names of the refs that the remote showed last.
-    pub(crate) fn remote_ref_names(&self) -> Vec<String> {
-        let shown = self
-            .remote()
-            .into_iter()
-            .flat_map(|remote| remote.refs().keys());
-        shown.cloned().collect()
+    /// The refs that the remote showed last. `None` without a remote.
+    pub(crate) fn remote_refs(&self) -> Option<&BTreeMap<String, Oid>> {
+        self.remote().map(GitRemote::refs)
+    }
+
+    /// The writer of a member. `None` for an observer.
+    pub(crate) fn writer(&mut self) -> Option<&mut Writer> {
+        match self {
+            Participant::Member(writer) => Some(writer),
+            Participant::Observer(_) => None,
+        }
+    }
+
+    /// Releases the key, and returns the session.
+    pub(crate) fn into_session(self) -> Session {
+        match self {
+            Participant::Member(writer) => writer.into_session(),
+            Participant::Observer(observer) => observer.session,
+        }
     }
 
     /// Fetches again.

@@ -7,10 +7,10 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-use super::timers::Timers;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
+use crate::consensus::Timers;
 use crate::consensus::{Slot, Timer, TimerEvent};
 use crate::fault;
 use crate::id::EntryId;
@@ -29,6 +29,8 @@ struct Stored {
     entered: bool,
     #[serde(default)]
     queued: bool,
+    #[serde(default)]
+    vacant: bool,
     started: i64,
 }
 
@@ -99,7 +101,8 @@ impl TimerFile {
             base: timer.slot.base,
             round: timer.round,
             entered: timer.event == TimerEvent::Entered,
-            queued: timer.event == TimerEvent::Queued,
+            queued: matches!(timer.event, TimerEvent::Queued | TimerEvent::Vacant),
+            vacant: timer.event == TimerEvent::Vacant,
             started,
         }
     }
@@ -121,7 +124,9 @@ impl TimerFile {
 impl Stored {
     /// `None` for a subject that this program does not know.
     fn timer(&self) -> Option<Timer> {
-        let event = if self.queued {
+        let event = if self.vacant {
+            TimerEvent::Vacant
+        } else if self.queued {
             TimerEvent::Queued
         } else if self.entered {
             TimerEvent::Entered

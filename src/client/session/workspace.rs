@@ -7,13 +7,13 @@ use std::path::PathBuf;
 
 use super::identity::Identity;
 use super::timer_file::TimerFile;
-use super::timers::Timers;
 use crate::charter::MemberName;
 use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::{MEMBER_KEY, Session, check_whole};
+use crate::consensus::Timers;
 use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_encoding};
 use crate::id::EntryId;
 use crate::ledger::{Precommit, Round, Statement};
@@ -138,7 +138,7 @@ impl MemberClone {
         if let Some(known) = self.examined.borrow().get(&proposal) {
             return *known;
         }
-        let found = self.session.soundness(proposal);
+        let found = self.session.loaded.soundness(proposal);
         if found != Soundness::Unknown {
             self.examined.borrow_mut().insert(proposal, found);
         }

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
-use super::timers::Timers;
 use super::workspace::{MemberClone, Workspace};
 use crate::charter::Charter;
 use crate::client::clock::Clock;
@@ -19,6 +19,7 @@ use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
+use crate::consensus::Timers;
 use crate::consensus::{
     Admission, Discount, Draft, DueVote, Slot, State, Tally, Timer, TimerEvent, Waiting, own_tips,
     parents_for,
@@ -69,6 +70,11 @@ impl Writer {
     /// Returns the session, which holds the loaded ledger.
     pub fn session(&self) -> &Session {
         &self.workspace.session
+    }
+
+    /// Releases the key, and returns the session.
+    pub(crate) fn into_session(self) -> Session {
+        self.workspace.session
     }
 
     /// Fetches again if the last push may have landed a decision, so that answers show it.
@@ -538,34 +544,42 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     /// Returns whether the member leaves a slot to a renewal or batch that only waits for checks. Starts
     /// the timer that ends the wait. Each further renewal or batch gets a timer of its own.
     pub fn yield_to_checks(&mut self, slot: &Slot) -> Result<bool> {
-        if !self.charter_in_force()?.1.version().checks_batches {
-            return Ok(false);
-        }
         let tally = self.workspace.tally();
-        let mut carried = tally.carried_into(slot);
-        carried.retain(|id| self.workspace.is_sound(*id));
-        if !carried.iter().any(|id| tally.awaits_checks(*id)) {
-            return Ok(false);
-        }
-        let count = u32::try_from(carried.len()).unwrap_or(u32::MAX);
-        Ok(!self.wait_in_queue(slot, Round::new(count), HOLD_PATIENCES)?)
+        let is_held = self.charter_in_force()?.1.version().checks_batches
+            && self
+                .carried_into(slot)
+                .iter()
+                .any(|id| tally.awaits_checks(*id));
+        Ok(is_held
+            && !self
+                .wait_in_queue(slot, TimerEvent::Queued, HOLD_PATIENCES)?
+                .is_zero())
     }
 
     /// Whether it is the member's turn to make a batch in a slot. Each member before it gets one
     /// unit of patience.
     pub fn is_turn_for_batch(&mut self, slot: &Slot) -> Result<bool> {
-        let Some(before) = self.workspace.tally().turn_for_batch(slot, self.member()) else {
-            return Ok(false);
-        };
-        self.wait_in_queue(slot, Round::FIRST, before)
+        match self.workspace.tally().turn_for_batch(slot, self.member()) {
+            Some(before) => Ok(self
+                .wait_in_queue(slot, TimerEvent::Vacant, before)?
+                .is_zero()),
+            None => Ok(false),
+        }
     }
 
-    /// Whether every voting member has had its turn to make a batch in a slot. Then nobody waits for
-    /// one any longer: each member makes one batch at most, and a part of it may be withdrawn.
+    /// Whether every voting member has had its turn to make a batch in a slot.
     pub fn is_batch_overdue(&mut self, slot: &Slot) -> Result<bool> {
-        let (_, charter) = self.charter_in_force()?;
-        let voters = charter.threshold().n;
-        self.wait_in_queue(slot, Round::FIRST, voters)
+        let makers = self.workspace.tally().batch_makers(slot).len();
+        Ok(self
+            .wait_in_queue(slot, TimerEvent::Vacant, makers)?
+            .is_zero())
+    }
+
+    /// The renewals and batches of a slot that have all approvals and match their objects.
+    fn carried_into(&self, slot: &Slot) -> Vec<EntryId> {
+        let mut carried = self.workspace.tally().carried_into(slot);
+        carried.retain(|id| self.workspace.is_sound(*id));
+        carried
     }
 
     fn charter_in_force(&self) -> Result<(EntryId, &Charter)> {
@@ -577,22 +591,31 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok((id, &node.charter))
     }
 
-    /// Starts a timer of the queue if it is not running. Returns whether the timer has run for
-    /// `patiences` units of patience.
-    fn wait_in_queue(&mut self, slot: &Slot, round: Round, patiences: usize) -> Result<bool> {
+    /// Starts a timer of the queue if it is not running. Returns how long it takes until the timer
+    /// has run for `patiences` units of patience.
+    pub(crate) fn wait_in_queue(
+        &mut self,
+        slot: &Slot,
+        event: TimerEvent,
+        patiences: usize,
+    ) -> Result<Duration> {
         let now = self.clock.now();
+        let carried = u32::try_from(self.carried_into(slot).len()).unwrap_or(u32::MAX);
         let timer = Timer {
             charter: self.charter_in_force()?.0,
             slot: slot.clone(),
-            round,
-            event: TimerEvent::Queued,
+            round: Round::new(carried),
+            event,
         };
         self.timers.start(std::slice::from_ref(&timer), now);
         let patience = self.timers.patience(self.charter_in_force()?.1, now);
         let waited = patience.elapsed.get(&timer).copied().unwrap_or_default();
         self.workspace.save_timers(&self.timers)?;
         let patiences = u32::try_from(patiences).unwrap_or(u32::MAX);
-        Ok(waited >= patience.unit.saturating_mul(patiences))
+        Ok(patience
+            .unit
+            .saturating_mul(patiences)
+            .saturating_sub(waited))
     }
 
     /// Adds every vote that is due to the draft, one after the other. Returns whether the entry is

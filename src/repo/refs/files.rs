@@ -83,8 +83,11 @@ impl Reading {
             Err(error) if is_gone(&error) => return Some(()),
             Err(_) => return None,
         };
+        // Writers move lanes before the refs that they back. Those have earlier names, and are read
+        // first, as Git reads them.
+        let mut entries = entries.collect::<Result<Vec<_>, _>>().ok()?;
+        entries.sort_by_cached_key(fs::DirEntry::file_name);
         for entry in entries {
-            let entry = entry.ok()?;
             let file_name = entry.file_name();
             let part = file_name.to_str()?;
             // Locks, and files of other programs.

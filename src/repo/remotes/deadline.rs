@@ -18,7 +18,6 @@ impl Repo {
     ///
     /// After the deadline no network process starts. Local work goes on.
     #[must_use]
-    #[allow(dead_code)]
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(deadline),

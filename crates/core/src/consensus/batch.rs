@@ -29,33 +29,48 @@ impl Tally {
             .find(|batch| self.is_decided(*batch))
     }
 
+    /// Returns how many changes a decision and those before it have brought.
+    pub fn changes_up_to(&self, decided: EntryId) -> usize {
+        // The root of a chain of refs is a charter, and brings no change.
+        match self.proposal(decided) {
+            Some(last) if last.slot.subject.ref_name().is_some() => {
+                last.changes_before + self.parts(decided).len().max(1)
+            }
+            _ => 0,
+        }
+    }
+
     /// Returns whether a decision is a version of a proposal, or a batch that carries it. `first`
     /// is the first version of the proposal.
     pub(super) fn brings(&self, decided: EntryId, first: EntryId) -> bool {
         self.first_version(decided) == first || self.parts(decided).binary_search(&first).is_ok()
     }
 
-    /// Returns the proposals that a batch in this slot can carry, sorted. Approvals that were taken
-    /// back do not count. Does not look at objects.
+    /// Returns the proposals that the next batch in this slot can carry, sorted. Approvals that were
+    /// taken back do not count. Does not look at objects.
     pub fn candidates_for_batch(&self, slot: &Slot) -> Vec<EntryId> {
-        let Some(node) = self.dag.charter(self.charter_in_force()) else {
-            return Vec::new();
-        };
-        let mut candidates = Vec::new();
-        for proposal in self.unsettled() {
-            let has_lost_its_slot = proposal.slot != *slot && proposal.slot.subject == slot.subject;
-            if has_lost_its_slot
-                && let Some(change) = self.content(proposal).as_ref_change()
-                && !change.is_renewal_or_batch()
+        let groups = self.groups(slot, &self.waiting_for(slot));
+        let mut all = groups.into_iter().map(|group| group.parts);
+        let mut parts = all
+            .find(|parts| parts.iter().any(|part| !self.has_failed(*part)))
+            .unwrap_or_default();
+        parts.sort();
+        parts
+    }
+
+    /// Returns those of the changes that wait for a slot which the rules let a batch carry.
+    pub(super) fn possible_parts(&self, slot: &Slot, waiting: &[EntryId]) -> Vec<EntryId> {
+        let mut parts = Vec::new();
+        for id in waiting {
+            if let Some(node) = self.dag.charter(self.charter_in_force())
+                && let Some(change) = self.ref_change(*id)
+                && self.proposal(*id).is_some_and(|first| first.slot != *slot)
                 && can_be_checked_in_batch(&node.charter, change)
-                && self.slot_for_renewal(proposal.id).as_ref() == Some(slot)
-                && self.is_reviewed(proposal.id)
-                && !self.must_be_checked_alone(proposal.id)
             {
-                candidates.push(proposal.id);
+                parts.push(*id);
             }
         }
-        candidates
+        parts
     }
 
     /// Returns the renewals and batches in open slots. Nobody has to approve them, so a tool looks
@@ -150,19 +165,25 @@ impl Tally {
 
     /// Returns how many members may make a batch in this slot before a member does. Returns `None`
     /// if the member does not vote, or has made a batch there.
+    pub fn turn_for_batch(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
+        let makers = self.batch_makers(slot);
+        makers.iter().position(|name| *name == member)
+    }
+
+    /// Returns the voting members that have made no batch in a slot, in the order of their turns.
     ///
     /// Members that precommitted the base come first, because they are likely to be active still.
-    pub fn turn_for_batch(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
-        if self.batches_by(slot, member).next().is_some() {
-            return None;
-        }
-        let charter = &self.dag.charter(self.charter_in_force())?.charter;
-        let mut voters: Vec<_> = charter.voters().map(|voter| &voter.name).collect();
+    pub fn batch_makers(&self, slot: &Slot) -> Vec<&MemberName> {
+        let charter = self.dag.charter(self.charter_in_force());
+        let (Some(node), Some(decision)) = (charter, self.decision(slot.base)) else {
+            return Vec::new();
+        };
+        let mut voters: Vec<_> = node.charter.voters().map(|voter| &voter.name).collect();
         let count = voters.len();
         voters.rotate_left(slot.guide_place(Round::FIRST, count).min(count));
-        let decision = self.decision(slot.base)?;
         voters.sort_by_key(|name| !decision.precommits.contains_key(*name));
-        voters.iter().position(|name| *name == member)
+        voters.retain(|name| self.batches_by(slot, name).next().is_none());
+        voters
     }
 
     /// Checks what a batch needs beyond other proposals. `slot` and `root` are those of the batch,

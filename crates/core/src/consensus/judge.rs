@@ -64,6 +64,7 @@ impl Tally {
             charter: entry.charter,
             root,
             height: self.height(&slot),
+            changes_before: self.changes_up_to(slot.base),
             slot,
             place: at,
         })

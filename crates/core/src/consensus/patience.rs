@@ -15,9 +15,10 @@ pub enum TimerEvent {
     Voted,
     /// The member went to the round.
     Entered,
-    /// The member first saw accepted proposals that wait for this slot. The round is the first one.
-    /// With a round k > 0: it first saw k renewals and batches with all approvals in the slot.
+    /// The member first saw k renewals and batches with all approvals in the slot. The round is k.
     Queued,
+    /// The member first saw changes wait for a free slot that has k of these. The round is k.
+    Vacant,
 }
 
 /// A timer of one member, for one round of a slot under one charter.

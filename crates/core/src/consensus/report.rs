@@ -172,7 +172,7 @@ impl Tally {
     }
 
     /// Returns whether so many voting members reject a proposal that a quorum cannot approve it.
-    pub(super) fn is_rejected(&self, charter: EntryId, proposal: EntryId) -> bool {
+    pub fn is_rejected(&self, charter: EntryId, proposal: EntryId) -> bool {
         let Some(node) = self.dag.charter(charter) else {
             return false;
         };

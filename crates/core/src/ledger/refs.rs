@@ -143,6 +143,13 @@ impl LedgerRefs {
         }
     }
 
+    /// Returns the name under which a sync keeps a fetched protected ref, until it has admitted the
+    /// lanes of the same fetch.
+    pub fn staged(&self, remote: &str, name: &str) -> String {
+        let other = name.strip_prefix("refs/").unwrap_or(name);
+        format!("{}staged/{other}", self.incoming_prefix(remote))
+    }
+
     /// Returns the text that the names of all refs begin with that a fetch copies from a remote.
     pub fn incoming_prefix(&self, remote: &str) -> String {
         format!("{}{INCOMING}{}/", self.prefix, remote_part(remote))

@@ -172,7 +172,7 @@ fn ids(ids: &[EntryId]) -> String {
 }
 
 fn undecided(proposal: &Undecided) -> Text {
-    let state = proposal.state.as_str();
+    let state = proposal.state;
     let rest = format!(
         "  {:#}  {} (by {}, {})",
         proposal.subject, proposal.title, proposal.proposer, proposal.proposed

@@ -9,11 +9,11 @@ mod rows;
 use std::collections::HashMap;
 
 use super::fault::FaultView;
-use super::review_records::review_records;
-use super::sample::draw;
 use super::verify::{Verify, audited_values, view_violation};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
+use crate::audit::review_records::review_records;
+use crate::audit::sample::draw;
 use crate::audit::{Policy, Verification, decisions_about};
 use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
@@ -21,11 +21,11 @@ use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole};
-use crate::client::time::rfc3339;
 use crate::client::{Context, NextStep};
 use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
+use crate::time::rfc3339;
 use crate::wording::charter_changes;
 use period::{History, Moment, Period};
 use questions::{approval_matrix, delays, exceptions};
@@ -90,7 +90,7 @@ pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result
     let mut report = report_of(&session, request)?;
     let history = History::new(&session.loaded.tally);
     let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
-    let records = review_records(&session, |change, name| {
+    let records = review_records(&session.loaded, |change, name| {
         report.name.as_ref().is_none_or(|asked| asked == name)
             && belongs_to(&period, history.of_entry(change))
     });

@@ -2,11 +2,11 @@
 
 use crate::client::error::{Error, Result};
 use crate::client::session::find_id;
-use crate::client::time::parse_date;
 use crate::client::{Code, NextStep};
 use crate::consensus::{Decision, Tally};
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
+use crate::time::parse_date;
 
 /// When something happened: its place in the history of entries, and the time that a member claims.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,20 +1,22 @@
 //! Runs the checks that are due from a member, one at a time, and reports them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
+use std::fs::File;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::command::{RunOptions, runner};
-use super::due::{candidates, has_quorum};
+use super::command::{RunOptions, SecondOpinion, charter_command, runner};
 use super::job::Job;
 use super::turns::Turns;
-use crate::charter::MemberName;
+use crate::backoff::Backoff;
 use crate::client::Retry;
-use crate::client::changes::check::{CheckOutcome, check};
+use crate::client::changes::check::{CheckOutcome, check, check_whole, outcome_of, prepare_check};
+use crate::client::changes::no_result::announce_no_result;
 use crate::client::error::{Error, Result};
-use crate::client::runtime::watch_mark::mark_given_up;
 use crate::client::session::Session;
 use crate::client::session::timer_file::TimerFile;
+use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::writer::Writer;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
@@ -22,8 +24,14 @@ use crate::ledger::CheckReport;
 use crate::quote;
 use crate::store::{Soundness, check_binding};
 
-/// When a check without a result is tried again, in milliseconds.
-const RETRY_AFTER: i64 = 600_000;
+/// The first and the longest pause before a check without a result runs again.
+const BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
+
+/// The file with the timers of turns.
+const TURNS: &str = "turns.json";
+
+/// How much output a log keeps, in bytes.
+const LOG_BYTES: usize = 1 << 24;
 
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,11 +61,21 @@ pub struct Checker {
     options: RunOptions,
     /// Whether code that no quorum approves may run, if there is a runner.
     runs_unapproved: bool,
-    job: Option<Job>,
-    /// When checks ended without a result.
-    given_up: BTreeMap<(EntryId, MemberName), i64>,
+    run: Option<Run>,
+    /// Whether a check is due that this member may run later.
+    is_waiting: bool,
+    /// The checks that ended without a result.
+    given_up: BTreeMap<CheckOf, Backoff>,
     /// The open proposals that match their objects.
     bound: BTreeSet<EntryId>,
+}
+
+/// A check that was started, and is not reported yet.
+struct Run {
+    check: CheckOf,
+    /// Another charter may name another command.
+    charter: EntryId,
+    job: Job<CheckOutcome>,
 }
 
 impl Checker {
@@ -66,7 +84,8 @@ impl Checker {
         Self {
             options,
             runs_unapproved: true,
-            job: None,
+            run: None,
+            is_waiting: false,
             given_up: BTreeMap::new(),
             bound: BTreeSet::new(),
         }
@@ -81,19 +100,29 @@ impl Checker {
 
     /// Whether a check was started and is not reported yet.
     pub fn is_busy(&self) -> bool {
-        self.job.is_some()
+        self.run.is_some()
+    }
+
+    /// Whether a check runs, or can become due although no entry arrives.
+    pub(crate) fn has_work(&self) -> bool {
+        self.is_busy() || self.is_waiting
+    }
+
+    /// Whether a command has ended, and its result is not reported yet.
+    pub(crate) fn has_ended(&mut self) -> bool {
+        self.run
+            .as_mut()
+            .is_some_and(|run| run.job.wait(Duration::ZERO).is_some())
     }
 
     /// Waits until the command ends, but no longer than `limit`. Returns `false` at once if no
     /// command runs. Close the [`Writer`] first, because it locks the key.
     pub fn wait(&mut self, limit: Duration) -> bool {
-        match &mut self.job {
-            Some(job) if job.result.is_none() => {
-                job.wait(limit);
-                true
-            }
-            _ => false,
+        let is_running = self.is_busy() && !self.has_ended();
+        if let Some(run) = &mut self.run {
+            run.job.wait(limit);
         }
+        is_running
     }
 
     /// Reports the check that has ended, and starts the next one if it is the member's turn. `now`
@@ -102,97 +131,113 @@ impl Checker {
     /// # Errors
     /// If the report cannot be pushed now. The next call tries again, without another run.
     pub fn advance(&mut self, writer: &mut Writer, now: i64) -> Result<Vec<CheckNews>> {
-        let mut news = Vec::from_iter(self.report(writer, now)?);
-        let session = writer.session();
-        if self
-            .job
-            .as_ref()
-            .is_none_or(|job| !is_approved(session, job.proposal))
-            && let Some((proposal, name)) = self.choose(writer, now)?
-            && (self.job.is_none() || is_approved(session, proposal))
-        {
-            // Any member can propose a command that never ends. It gives way, and runs again later.
-            self.job = None;
-            let log = log_file(writer, &name)?;
-            match Job::start(session, proposal, &name, &self.options, &log) {
-                Ok(job) => {
-                    self.job = Some(job);
-                    let text = format!("{name}, with its output in {}", quote::path(&log));
-                    news.push(CheckNews {
-                        proposal,
-                        stage: CheckStage::Started,
-                        text,
-                    });
-                }
-                Err(error) => news.push(self.give_up(proposal, &name, &error, now)),
+        let ended = self.collect(writer, now)?;
+        let started = self.start(writer, &BTreeSet::new(), now)?;
+        Ok(ended.into_iter().chain(started).collect())
+    }
+
+    /// Reports the check that has ended, and ends one whose report cannot matter any more.
+    pub(crate) fn collect(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
+        let Some(mut run) = self.run.take().filter(|run| run.is_wanted(writer)) else {
+            return Ok(None);
+        };
+        let took = run.job.started.elapsed();
+        let signed = match run.job.wait(Duration::ZERO) {
+            Some(Ok(outcome)) => sign(writer, &run.check, outcome, took).map(Some),
+            Some(Err(error)) => return self.give_up(writer, &run.check, error, now).map(Some),
+            None => Ok(None),
+        };
+        match signed {
+            Ok(Some(news)) => Ok(Some(news)),
+            Err(error) if error.retry() == Retry::Never && !error.may_be_full_disk() => {
+                self.give_up(writer, &run.check, &error, now).map(Some)
+            }
+            unfinished => {
+                self.run = Some(run);
+                unfinished
             }
         }
-        mark_given_up(&session.repo, writer.member(), self.given_up.keys());
+    }
+
+    /// Starts the check that is due from the member. Starts none in the `awaited` slots: a batch or
+    /// a renewal of older changes is about to come there.
+    pub(crate) fn start(
+        &mut self,
+        writer: &mut Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<Option<CheckNews>> {
+        let running = self.run.as_ref().map(|run| run.check.0);
+        let mut news = None;
+        if running.is_none_or(|id| !is_approved(writer.session(), id))
+            && let Some(check) = self.choose(writer, awaited, now)?
+            && (running.is_none() || is_approved(writer.session(), check.0))
+        {
+            // Any member can propose a command that never ends. It gives way, and runs again later.
+            self.run = None;
+            let log = cache_file(writer, &format!("{}.log", check.1))?;
+            news = Some(
+                match Run::start(writer.session(), &check, &self.options, &log) {
+                    Ok(run) => {
+                        self.run = Some(run);
+                        CheckNews {
+                            proposal: check.0,
+                            stage: CheckStage::Started,
+                            text: format!("{}, with its output in {}", check.1, quote::path(&log)),
+                        }
+                    }
+                    Err(error) => self.give_up(writer, &check, &error, now)?,
+                },
+            );
+        }
+        mark_given_up(
+            &writer.session().repo,
+            writer.member(),
+            self.given_up.keys(),
+        );
         Ok(news)
     }
 
-    fn report(&mut self, writer: &mut Writer, now: i64) -> Result<Option<CheckNews>> {
-        let Some(mut job) = self.job.take() else {
-            return Ok(None);
-        };
-        if !job.is_wanted(writer.session(), writer.member()) {
-            return Ok(None);
-        }
-        job.wait(Duration::ZERO);
-        let outcome = match &job.result {
-            Some(Ok(outcome)) => outcome,
-            Some(Err(error)) => return Ok(Some(self.give_up(job.proposal, &job.name, error, now))),
-            None => {
-                self.job = Some(job);
-                return Ok(None);
-            }
-        };
-        match sign(writer, &job, outcome) {
-            Ok(news) => Ok(Some(news)),
-            Err(error) if error.retry() == Retry::Never => {
-                Ok(Some(self.give_up(job.proposal, &job.name, &error, now)))
-            }
-            Err(error) => {
-                self.job = Some(job);
-                Err(error)
-            }
-        }
-    }
-
+    /// Tells the authors that a check has no result, and pauses it.
     fn give_up(
         &mut self,
-        proposal: EntryId,
-        name: &MemberName,
+        writer: &mut Writer,
+        check: &CheckOf,
         error: &Error,
         now: i64,
-    ) -> CheckNews {
-        self.given_up.insert((proposal, name.clone()), now);
-        let text = format!(
-            "{name}: {} To run it again: git quorum check {} {name}",
-            error.message,
-            proposal.short()
-        );
-        CheckNews {
+    ) -> Result<CheckNews> {
+        let backoff = self.given_up.entry(check.clone()).or_default();
+        backoff.fail(now, BACKOFF.0, BACKOFF.1);
+        let (proposal, name) = (check.0, &check.1);
+        announce_no_result(writer, proposal, name, error)?;
+        let (why, id) = (&error.message, writer.session().change_id(proposal).short());
+        Ok(CheckNews {
             proposal,
             stage: CheckStage::GivenUp,
-            text,
-        }
+            text: format!("{name}: {why} To run it again: git quorum check {id} {name}"),
+        })
     }
 
     /// Returns the proposal and the check to run now. `None` if it is not the member's turn.
-    fn choose(&mut self, writer: &Writer, now: i64) -> Result<Option<(EntryId, MemberName)>> {
+    fn choose(
+        &mut self,
+        writer: &Writer,
+        awaited: &BTreeSet<Slot>,
+        now: i64,
+    ) -> Result<Option<CheckOf>> {
         let tally = &writer.session().loaded.tally;
         self.given_up
-            .retain(|_, since| now.saturating_sub(*since) < RETRY_AFTER);
+            .retain(|(id, _), _| tally.state(*id) == Some(State::Open));
         self.bound
             .retain(|id| tally.state(*id) == Some(State::Open));
-        let file = turns_file(writer)?;
+        self.is_waiting = false;
+        let file = cache_file(writer, TURNS)?;
         let mut turns = Turns::read(&file);
         turns.begin_look();
         let mut due = Vec::new();
         // The timers of all slots run, whichever check comes first.
         for slot in tally.next_ref_slots() {
-            if !writer.is_under_vote(&slot) {
+            if !awaited.contains(&slot) && !writer.is_under_vote(&slot) {
                 due.extend(self.choose_in(writer, &slot, &mut turns, now)?);
             }
         }
@@ -208,35 +253,29 @@ impl Checker {
         slot: &Slot,
         turns: &mut Turns,
         now: i64,
-    ) -> Result<Option<(EntryId, MemberName)>> {
+    ) -> Result<Option<CheckOf>> {
         let (session, member) = (writer.session(), writer.member());
         let (_, charter) = session.charter()?;
         let (_, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
         let patience = timers.patience(charter, now).unit;
-        let has_runner = runner(&session.repo)?.is_some();
-        for candidate in candidates(&session.loaded.tally, charter, slot) {
-            let proposal = candidate.proposal;
-            let may_run = (has_runner && self.runs_unapproved) || candidate.is_approved;
-            if !may_run || !self.verify(session, proposal)? {
-                continue;
-            }
-            let mut awaits_others = false;
-            for due in candidate.checks {
-                if self.given_up.contains_key(&(proposal, due.name.clone())) {
-                    continue;
+        let runs_unapproved = self.runs_unapproved && runner(&session.repo)?.is_some();
+        let mut candidates = Vec::new();
+        for report in session.loaded.tally.order_of_checks(slot) {
+            if runs_unapproved || report.has_quorum() {
+                self.is_waiting = true;
+                if self.verify(session, report.id)? {
+                    candidates.push(report);
                 }
-                let passed = turns.wait_for(proposal, &due.name, patience, now);
-                if due.turn_of(member).is_some_and(|turn| turn <= passed) {
-                    return Ok(Some((proposal, due.name)));
-                }
-                awaits_others |= passed < due.turns();
-            }
-            // Only one proposal wins the slot, so a run on its rival would be in vain.
-            if awaits_others && candidate.is_approved {
-                break;
             }
         }
-        Ok(None)
+        Ok(session
+            .loaded
+            .tally
+            .next_check(&candidates, member, |id, name| {
+                let backoff = self.given_up.get(&(id, name.clone()));
+                let is_paused = backoff.is_some_and(|it| !it.left(now).is_zero());
+                (!is_paused).then(|| turns.wait_for(id, name, patience, now))
+            }))
     }
 
     /// Verifies that the files of a proposal are those of its ref with the change that members
@@ -257,7 +296,7 @@ impl Checker {
             return Ok(false);
         }
         let is_bound = if change.is_renewal_or_batch() {
-            session.soundness(id) == Soundness::Sound
+            session.loaded.soundness(id) == Soundness::Sound
         } else {
             check_binding(tally, session.loaded.objects(), id).is_ok()
         };
@@ -273,50 +312,81 @@ fn is_approved(session: &Session, id: EntryId) -> bool {
         .loaded
         .tally
         .report(id)
-        .is_some_and(|report| has_quorum(&report))
+        .is_some_and(|report| report.has_quorum())
 }
 
-fn sign(writer: &mut Writer, job: &Job, outcome: &CheckOutcome) -> Result<CheckNews> {
-    let (proposal, name) = (job.proposal, &job.name);
-    check(
-        writer,
-        CheckReport {
-            evidence: Vec::new(),
-            log: Some(outcome.log),
-            name: name.clone(),
-            passed: outcome.passed,
-            proposal,
-            text: outcome.text.clone(),
-        },
-    )?;
+impl Run {
+    /// Starts the command of the charter. Its output goes to the file `log`.
+    fn start(session: &Session, check: &CheckOf, options: &RunOptions, log: &Path) -> Result<Self> {
+        let (proposal, name) = (check.0, &check.1);
+        let request = charter_command(session, proposal, name, options)?;
+        let prepared = prepare_check(session, proposal, &request.scratch)?;
+        check_whole(session, proposal, &prepared)?;
+        let second_opinion = SecondOpinion::on(session, proposal, name)?;
+        let mut log = File::create(log).map_err(|error| Error::file(log, error))?;
+        let job = Job::start(move |stop| {
+            let mut room = LOG_BYTES;
+            let ran = prepared.run_until(&request, stop, &mut |piece| {
+                // The report does not depend on the log.
+                let _ = log.write_all(piece.get(..room).unwrap_or(piece));
+                room = room.saturating_sub(piece.len());
+            });
+            drop(prepared);
+            second_opinion.settle(outcome_of(&request, ran)?, &request, stop)
+        });
+        Ok(Self {
+            check: check.clone(),
+            charter: session.loaded.tally.charter_in_force(),
+            job,
+        })
+    }
+
+    /// Whether the member's report can still matter.
+    fn is_wanted(&self, writer: &Writer) -> bool {
+        let (tally, (proposal, name)) = (&writer.session().loaded.tally, &self.check);
+        let has_reported = tally
+            .check_results(*proposal)
+            .iter()
+            .any(|result| result.check == *name && result.member == *writer.member());
+        !has_reported
+            && tally.charter_in_force() == self.charter
+            && matches!(tally.state(*proposal), Some(State::Open | State::Approved))
+    }
+}
+
+fn sign(
+    writer: &mut Writer,
+    (proposal, name): &CheckOf,
+    outcome: &CheckOutcome,
+    took: Duration,
+) -> Result<CheckNews> {
+    let report = CheckReport {
+        evidence: Vec::new(),
+        log: Some(outcome.log),
+        name: name.clone(),
+        passed: outcome.passed,
+        proposal: *proposal,
+        text: outcome.text.clone(),
+    };
+    check(writer, report)?;
     let text = if outcome.passed {
-        let file = turns_file(writer)?;
+        let file = cache_file(writer, TURNS)?;
         let mut turns = Turns::read(&file);
-        turns.record_run(name, job.started.elapsed());
+        turns.record_run(name, took);
         turns.save(&file)?;
         format!("{name} passed")
     } else {
         format!("{name} FAILED. {}", outcome.text)
     };
     Ok(CheckNews {
-        proposal,
+        proposal: *proposal,
         stage: CheckStage::Reported,
         text,
     })
 }
 
-fn turns_file(writer: &Writer) -> Result<PathBuf> {
-    Ok(writer
-        .session()
-        .repo
-        .cache_folder()?
-        .join(format!("{}.turns.json", writer.member())))
-}
-
-fn log_file(writer: &Writer, check: &MemberName) -> Result<PathBuf> {
-    Ok(writer
-        .session()
-        .repo
-        .cache_folder()?
-        .join(format!("{}.{check}.log", writer.member())))
+/// Returns the path of one of the member's files in the cache.
+fn cache_file(writer: &Writer, suffix: &str) -> Result<PathBuf> {
+    let directory = writer.session().repo.cache_folder()?;
+    Ok(directory.join(format!("{}.{suffix}", writer.member())))
 }

@@ -2,11 +2,11 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::charter::MemberName;
-use crate::client::changes::check::outcome_of;
+use crate::client::changes::check::{CheckOutcome, outcome_of};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
@@ -92,6 +92,67 @@ pub fn charter_command(
     Ok(request)
 }
 
+/// The further runs that come before a failure of the charter's command is signed.
+pub(crate) struct SecondOpinion {
+    repo: Repo,
+    /// The value of the ref without the change.
+    before: Option<Oid>,
+    /// The proposed commit, if no other holder could outweigh a failure.
+    again: Option<Oid>,
+}
+
+impl SecondOpinion {
+    pub fn on(session: &Session, proposal: EntryId, check: &MemberName) -> Result<Self> {
+        let tally = &session.loaded.tally;
+        let due = tally.due_checks(&session.report(proposal)?);
+        let is_final = due
+            .iter()
+            .any(|due| due.name == *check && due.has_no_spare_run);
+        let change = tally.ref_change(proposal);
+        Ok(Self {
+            repo: session.repo.clone(),
+            before: change.and_then(|change| change.from),
+            again: if is_final {
+                change.and_then(|change| change.to)
+            } else {
+                None
+            },
+        })
+    }
+
+    /// Returns what to report after a first run. Its log stays that of the report.
+    ///
+    /// # Errors
+    /// As [`confirm_failure`].
+    pub fn settle(
+        &self,
+        first: CheckOutcome,
+        request: &IsolatedCommand,
+        stop: &AtomicBool,
+    ) -> Result<CheckOutcome> {
+        if first.passed || stop.load(Ordering::Relaxed) {
+            return Ok(first);
+        }
+        confirm_failure(&self.repo, self.before, request, stop)?;
+        match self.again {
+            Some(commit) if passes(&self.repo, commit, request, stop)? => Ok(CheckOutcome {
+                passed: true,
+                text: format!(
+                    "The second run succeeded. The first one did not: {}",
+                    first.text
+                ),
+                log: first.log,
+            }),
+            _ => Ok(first),
+        }
+    }
+}
+
+fn passes(repo: &Repo, commit: Oid, request: &IsolatedCommand, stop: &AtomicBool) -> Result<bool> {
+    let prepared = repo.objects()?.prepare(commit, &request.scratch)?;
+    Ok(outcome_of(request, prepared.run_until(request, stop, &mut |_| {}))?.passed)
+}
+
 /// Confirms that a change causes the failure of a command: the command passes on `before`, the
 /// value of the ref without the change. The command ends early when `stop` is set.
 ///
@@ -104,17 +165,13 @@ pub fn confirm_failure(
     stop: &AtomicBool,
 ) -> Result<()> {
     let why = match before {
-        Some(commit) => {
-            let prepared = repo.objects()?.prepare(commit, &request.scratch)?;
-            if outcome_of(request, prepared.run_until(request, stop, &mut |_| {}))?.passed {
-                return Ok(());
-            }
-            "It also fails without the change"
-        }
+        Some(commit) if passes(repo, commit, request, stop)? => return Ok(()),
+        Some(_) => "It also fails without the change",
         None => "The ref has no earlier value to compare with",
     };
-    let message =
-        format!("The command failed. {why}, so this machine may lack a tool. Nothing was signed.");
+    let message = format!(
+        "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
+    );
     let next = "install what is missing, or pass variables with --env; if the change is at fault, \
                 report that with --fail";
     Err(Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned())))

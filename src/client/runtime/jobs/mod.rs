@@ -1,12 +1,14 @@
-//! Running commands on proposed files: trials by a reviewer, and checks that the charter names.
+//! Commands that run on proposed files: checks beside the loop, and trials by a reviewer.
 
 mod checker;
 mod command;
-mod due;
 mod job;
 mod trial;
+mod tried_review;
 mod turns;
 
 pub use checker::{CheckNews, CheckStage, Checker};
+pub(crate) use command::SecondOpinion;
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
+pub use tried_review::{TriedReview, review_after_trial};

@@ -26,6 +26,8 @@ pub struct Proposal {
     pub root: EntryId,
     /// How many decisions of the chain come before the slot.
     pub height: usize,
+    /// How many changes these decisions have brought. A batch brings several.
+    pub(crate) changes_before: usize,
     /// The position of the statement in the ledger.
     pub place: Place,
 }

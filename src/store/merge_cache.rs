@@ -6,9 +6,9 @@
 use std::fmt;
 use std::path::PathBuf;
 
-use crate::client::session::Session;
+use super::loaded::Loaded;
+use super::soundness::{Soundness, examine};
 use crate::id::{Digest, EntryId};
-use crate::store::{Soundness, examine};
 
 /// How many findings the file keeps.
 const KEPT: usize = 1024;
@@ -42,10 +42,10 @@ impl fmt::Display for Claim {
     }
 }
 
-impl Session {
+impl Loaded {
     /// Compares a renewal or batch with its objects, unless this clone has done so before.
     pub(crate) fn soundness(&self, id: EntryId) -> Soundness {
-        let (tally, objects) = (&self.loaded.tally, self.loaded.objects());
+        let (tally, objects) = (&self.tally, self.objects());
         let commit = tally.ref_change(id).and_then(|change| change.to);
         // Git prunes a merge that no ref keeps.
         let is_here = commit.is_some_and(|to| matches!(objects.contains(to), Ok(true)));
@@ -71,7 +71,8 @@ impl Session {
 
     /// Remembers whether a claim holds. Ignores failures: then it is computed again.
     pub(crate) fn remember(&self, claim: Claim, holds: bool) {
-        let (Some(path), Ok(sharing)) = (self.findings_path(), self.repo.sharing()) else {
+        let (Some(path), Ok(sharing)) = (self.findings_path(), self.objects().repo().sharing())
+        else {
             return;
         };
         let known = std::fs::read_to_string(&path).unwrap_or_default();
@@ -82,12 +83,16 @@ impl Session {
 
     /// `None` if the charter merges no lines. Then findings are cheap.
     fn findings_path(&self) -> Option<PathBuf> {
-        let (_, charter) = self.charter().ok()?;
+        let charter = &self
+            .tally
+            .dag()
+            .charter(self.tally.charter_in_force())?
+            .charter;
         if charter.workflow().lines.is_empty() {
             return None;
         }
         // Another version of the program may find something else.
         let name = concat!("merges-", env!("CARGO_PKG_VERSION"));
-        Some(self.repo.git_dir().join("quorum").join(name))
+        Some(self.objects().repo().git_dir().join("quorum").join(name))
     }
 }

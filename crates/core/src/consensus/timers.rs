@@ -1,11 +1,12 @@
-//! The timers of rule 5: when each was started, and how long it has run. Pure; a
-//! [`Workspace`](crate::client::Workspace) stores them. Losing them causes delays, but is safe.
+//! The timers of rule 5: when each was started, and how long it has run. The caller stores them.
+//! Losing them causes delays, but is safe.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use super::patience::{Patience, Timer};
+use super::tally::Tally;
 use crate::charter::Charter;
-use crate::consensus::{Patience, Tally, Timer};
 use crate::id::EntryId;
 
 /// Started timers of one member of one ledger.

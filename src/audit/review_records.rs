@@ -2,23 +2,23 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::decision_record::judging;
+use super::arrivals::decisions_about;
+use super::judgements::judging;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
-use crate::audit::decisions_about;
 use crate::charter::RefName;
-use crate::client::session::Session;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Dag, EntryIndex, Statement, Verdict};
 use crate::repo::Objects;
+use crate::store::Loaded;
 
 /// Returns the wanted changes of refs, each by its first version. Leaves out batches, because members
 /// review their parts.
 pub(crate) fn review_records(
-    session: &Session,
+    loaded: &Loaded,
     is_wanted: impl Fn(EntryId, &RefName) -> bool,
 ) -> Vec<ChangeRecord<'_>> {
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let (tally, objects) = (&loaded.tally, loaded.objects());
     let history = History {
         tally,
         objects,

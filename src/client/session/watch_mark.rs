@@ -1,5 +1,5 @@
 //! Shows other processes of a clone that a member's `watch` runs. The mark is a lock on a file, so
-//! it ends with its process. Without the mark, `inbox` only repeats the exchange that `watch` does.
+//! it ends with its process. Without the mark, `next --wait` repeats the sync that `watch` does.
 
 use std::fs::{File, TryLockError};
 use std::path::PathBuf;
@@ -11,15 +11,15 @@ use crate::repo::Repo;
 
 /// What a `watch` does for its member.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Duty {
+pub(crate) enum Mark {
     Exchanges,
     Checks,
 }
 
-fn path(repo: &Repo, member: &MemberName, duty: Duty) -> PathBuf {
-    let doing = match duty {
-        Duty::Exchanges => "watching",
-        Duty::Checks => "checking",
+fn path(repo: &Repo, member: &MemberName, mark: Mark) -> PathBuf {
+    let doing = match mark {
+        Mark::Exchanges => "watching",
+        Mark::Checks => "checking",
     };
     repo.git_dir()
         .join("quorum")
@@ -29,26 +29,26 @@ fn path(repo: &Repo, member: &MemberName, duty: Duty) -> PathBuf {
 /// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch with
 /// `--local` or `--remote`, and where files cannot be locked. With these options, the watch might
 /// not exchange entries with the default remote.
-pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, duty: Duty) -> Option<File> {
+pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> Option<File> {
     if options.local || options.remote.is_some() {
         return None;
     }
     let member = Identity::resolve(repo, options).ok()?.member;
-    let file = repo.sharing().ok()?.open(&path(repo, &member, duty)).ok()?;
+    let file = repo.sharing().ok()?.open(&path(repo, &member, mark)).ok()?;
     file.lock_shared().ok()?;
     Some(file)
 }
 
-/// Returns whether a `watch` of this member does this duty in this clone.
-pub(crate) fn is_watching(repo: &Repo, member: &MemberName, duty: Duty) -> bool {
-    File::open(path(repo, member, duty))
+/// Returns whether a `watch` of this member has set this mark in this clone.
+pub(crate) fn is_watching(repo: &Repo, member: &MemberName, mark: Mark) -> bool {
+    File::open(path(repo, member, mark))
         .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
 }
 
 /// A proposal, and the name of a check on it.
 pub(crate) type CheckOf = (EntryId, MemberName);
 
-fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
+pub(crate) fn given_up_path(repo: &Repo, member: &MemberName) -> PathBuf {
     repo.git_dir()
         .join("quorum")
         .join(format!("unchecked-{member}"))

@@ -1,6 +1,6 @@
 //! What members said about a proposal, votes aside: in which order, and what they took back.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::charter::MemberName;
 use crate::consensus::Tally;
@@ -96,4 +96,25 @@ fn judgement(statement: &Statement) -> Option<(Matter, Verdict)> {
         }
         _ => None,
     }
+}
+
+/// The entries that judge a proposal in any version, by the time that they claim. Entries of one
+/// time come after their ancestors. Those of a member stay in the order in which the member made
+/// them, even if its clock was set back.
+pub(crate) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
+    let dag = tally.dag();
+    let judged = tally.versions(id).chain(tally.deciding_batch(id));
+    let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();
+    let mut indices = Vec::from_iter(distinct);
+    indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
+    let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
+    let mut timed = Vec::new();
+    for index in indices {
+        let entry = dag.entry(index);
+        let time = latest.entry(&entry.member).or_default();
+        *time = entry.time.max(*time);
+        timed.push((*time, entry));
+    }
+    timed.sort_by_key(|(time, _)| *time);
+    timed.into_iter().map(|(_, entry)| entry).collect()
 }

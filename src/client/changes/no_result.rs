@@ -1,0 +1,81 @@
+//! Tells authors that a check had no result (`ledger-spec/version-2.md`, "Running checks"). The
+//! notice is a comment, which no rule reads.
+
+use crate::charter::MemberName;
+use crate::client::Code;
+use crate::client::error::{Error, Result};
+use crate::client::excerpt::{REASON, start_of};
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::consensus::ProposalReport;
+use crate::id::EntryId;
+use crate::ledger::{Comment, Statement};
+
+/// How a notice begins.
+const START: &str = "could not check ";
+
+/// How a notice about this version or batch ends.
+fn end(tested: EntryId) -> String {
+    format!("\nTested: {tested}")
+}
+
+/// Tells the author of a proposal, or those of all parts of a batch, that the member's run of a
+/// check had no result. Says the same only once. `error` is why there is no result.
+pub fn announce_no_result(
+    writer: &mut Writer,
+    tested: EntryId,
+    check: &MemberName,
+    error: &Error,
+) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    let Some(change) = tally.ref_change(tested) else {
+        return Ok(());
+    };
+    // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
+    let branch = change.name.as_str().trim_start_matches("refs/heads/");
+    let cause = match error.code {
+        Code::CommandFailed if change.from.is_some() => format!(
+            "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
+        ),
+        code => code.meaning().to_owned(),
+    };
+    let text = format!("{START}{check}: {cause}{}", end(tested));
+    let mut notices = Vec::new();
+    let changes = match tally.parts(tested) {
+        [] => std::slice::from_ref(&tested),
+        parts => parts,
+    };
+    for proposal in changes {
+        let mut earlier = tally.comments(*proposal).into_iter();
+        if !earlier.any(|(entry, old)| entry.member == *writer.member() && old.text == text) {
+            let (proposal, text) = (*proposal, text.clone());
+            notices.push(Statement::Comment(Comment { proposal, text }));
+        }
+    }
+    if !notices.is_empty() {
+        writer.append(notices, None)?;
+    }
+    writer.finish(&[])
+}
+
+impl Session {
+    /// Returns a notice on a change by a holder that has still not reported on `tested`, which is
+    /// its latest version or its batch.
+    pub(super) fn no_result(&self, id: EntryId, tested: &ProposalReport) -> Option<String> {
+        let tally = &self.loaded.tally;
+        let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
+        let (entry, notice) = comments.find(|(entry, comment)| {
+            comment.text.starts_with(START)
+                && comment.text.ends_with(&end(tested.id))
+                && tally
+                    .due_checks(tested)
+                    .iter()
+                    .any(|due| due.holders.contains(&entry.member))
+        })?;
+        Some(format!(
+            "{} {}",
+            entry.member,
+            start_of(&notice.text, REASON)
+        ))
+    }
+}

@@ -1,0 +1,386 @@
+//! The status of a change: its state, what blocks it, and whose turn it is.
+//!
+//! [`Session::status`] is the only place that works this out. Every list, task, hint and event is a
+//! projection of its result.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::ref_standing::RefStanding;
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject};
+use crate::id::EntryId;
+use crate::ledger::Verdict;
+
+/// The state of a proposal, according to the ledger and to the value of its ref.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum ProposalState {
+    /// It needs approvals.
+    Open,
+    /// A quorum approves it, and votes are under way.
+    Approved,
+    /// It is decided, and its ref does not hold it yet.
+    Decided,
+    /// Its ref holds it, or a later decision.
+    Landed,
+    /// So many members reject it that a quorum cannot approve it.
+    Rejected,
+    /// Its proposer withdrew or replaced it.
+    Withdrawn,
+    /// Its ref has moved on, or is no longer protected.
+    Stale,
+    /// Everybody has approved it who must, and a rival was decided. Its author's next command
+    /// renews it when its turn comes.
+    Queued,
+    /// Another change was decided first, and no renewal can follow. `blocker` says why.
+    Superseded,
+    /// It was not decided, and its ref has everything that it would bring. Its commit came in with
+    /// another change, or its files have these contents already.
+    Contained,
+}
+
+impl ProposalState {
+    /// The name of the state in JSON and in text.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Open => "open",
+            Self::Approved => "approved",
+            Self::Decided => "decided",
+            Self::Landed => "landed",
+            Self::Rejected => "rejected",
+            Self::Withdrawn => "withdrawn",
+            Self::Stale => "stale",
+            Self::Queued => "queued",
+            Self::Superseded => "superseded",
+            Self::Contained => "contained",
+        }
+    }
+
+    /// Whether it is decided.
+    pub fn is_decided(self) -> bool {
+        matches!(self, Self::Decided | Self::Landed)
+    }
+
+    /// Whether it lost: members rejected it, a rival was decided, or its ref has moved on.
+    pub fn is_lost(self) -> bool {
+        matches!(self, Self::Rejected | Self::Superseded | Self::Stale)
+    }
+
+    /// Whether it can still be decided, as it is or renewed.
+    pub fn is_open(self) -> bool {
+        matches!(self, Self::Open | Self::Approved | Self::Queued)
+    }
+}
+
+impl std::fmt::Display for ProposalState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.pad(self.as_str())
+    }
+}
+
+/// What keeps a change from landing.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Blocker {
+    /// Approvals are missing.
+    Reviews,
+    /// Passed checks are missing.
+    Checks,
+    /// Votes are missing.
+    Votes,
+    /// The ref has not moved to the decision.
+    Landing,
+    /// It has all approvals, and waits for its turn.
+    Queue,
+    /// An open batch carries it.
+    Batch,
+    /// A member rejects it.
+    Objection,
+    /// A check cannot pass.
+    FailedCheck,
+    /// It conflicts with a change that was decided first.
+    Conflict,
+    /// The charter now asks it to cite a decided answer.
+    MissingAnswer,
+    /// Its ref has moved on, and the rules permit no renewal.
+    Outdated,
+}
+
+/// What a member does when it is its turn.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Duty {
+    /// Answer a rejection or a failed check with a better commit.
+    Revise,
+    /// Propose the same work on the latest value of the ref.
+    ProposeAgain,
+    /// Judge the change.
+    Review,
+    /// Run a check, and report how it ended.
+    Check {
+        /// The name of the check.
+        name: MemberName,
+        /// Whether the charter names its command.
+        has_command: bool,
+    },
+    /// Vote. Any sync does that.
+    Vote,
+    /// Renew the change. Any sync does that.
+    Renew,
+}
+
+/// Something that a change waits for from one member.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Turn {
+    /// Whose turn it is.
+    pub member: MemberName,
+    /// What is due.
+    pub duty: Duty,
+}
+
+/// Where a change stands.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Status {
+    /// How far it is.
+    #[serde(skip)]
+    pub state: ProposalState,
+    /// What keeps it from landing. Absent if it has landed, or if nobody works on it any more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocker: Option<Blocker>,
+    /// Whose turn it is. A member's most urgent duty comes first.
+    #[serde(skip)]
+    pub turns: Vec<Turn>,
+    /// The undecided batch that carries it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub open_batch: Option<EntryId>,
+    /// The change id of the proposal that its author made in its place.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub replaced_by: Option<EntryId>,
+    /// Who could not run a check that is due, and why.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub no_result: Option<String>,
+    /// What is missing, and from whom, also where it is not their turn yet.
+    #[serde(skip)]
+    pub(super) lacks: (Need, BTreeSet<MemberName>),
+}
+
+impl Status {
+    /// Returns the duties of a member, the most urgent one first.
+    pub fn duties_of(&self, member: &MemberName) -> impl Iterator<Item = &Duty> {
+        let own = self.turns.iter().filter(move |it| it.member == *member);
+        own.map(|turn| &turn.duty)
+    }
+
+    /// Returns the members that have this duty.
+    pub fn due_from(&self, duty: &Duty) -> impl Iterator<Item = &MemberName> {
+        let turns = self.turns.iter().filter(move |turn| turn.duty == *duty);
+        turns.map(|turn| &turn.member)
+    }
+
+    /// Returns whether only a new proposal by its author takes the change further.
+    pub fn waits_for_author(&self) -> bool {
+        let mut duties = self.turns.iter().map(|turn| &turn.duty);
+        (self.state.is_lost() || self.blocker == Some(Blocker::FailedCheck))
+            && duties.any(|duty| matches!(duty, Duty::Revise | Duty::ProposeAgain))
+    }
+
+    fn ask(&mut self, members: impl IntoIterator<Item = MemberName>, duty: &Duty) {
+        for member in members {
+            let duty = duty.clone();
+            self.turns.push(Turn { member, duty });
+        }
+    }
+}
+
+impl Session {
+    /// Returns the status of a proposal.
+    pub(super) fn status(
+        &self,
+        proposal: &Proposal,
+        report: &ProposalReport,
+        standing: &RefStanding<'_>,
+    ) -> Status {
+        let (tally, id) = (&self.loaded.tally, proposal.id);
+        let state = self.proposal_state(id, report.state, standing);
+        let mut status = Status {
+            state,
+            blocker: None,
+            turns: Vec::new(),
+            open_batch: None,
+            replaced_by: None,
+            no_result: None,
+            lacks: (Need::Nothing, BTreeSet::new()),
+        };
+        match state {
+            ProposalState::Open | ProposalState::Queued => {
+                self.add_objection(&mut status, proposal, report);
+                self.add_open_steps(&mut status, proposal, report);
+            }
+            ProposalState::Approved => {
+                status.blocker = Some(Blocker::Votes);
+                status.lacks = (report.needs, report.missing.clone());
+                status.ask(&report.missing - &rejections(report), &Duty::Vote);
+            }
+            ProposalState::Decided => {
+                status.blocker = tally.ref_change(id).and(Some(Blocker::Landing))
+            }
+            ProposalState::Landed => {}
+            ProposalState::Withdrawn | ProposalState::Contained => {
+                status.replaced_by = self.successor(id).map(|new| self.change_id(new));
+            }
+            ProposalState::Rejected | ProposalState::Stale | ProposalState::Superseded => {
+                status.replaced_by = self.repetition(proposal);
+                if status.replaced_by.is_none() && self.is_work_of_a_member(proposal) {
+                    self.add_objection(&mut status, proposal, report);
+                    if status.blocker.is_none() {
+                        status.blocker = self.why_not_renewed(id, standing.value(proposal));
+                        status.ask([proposal.proposer.clone()], &Duty::ProposeAgain);
+                    }
+                }
+            }
+        }
+        status
+    }
+
+    /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
+    fn add_objection(&self, status: &mut Status, proposal: &Proposal, report: &ProposalReport) {
+        let tally = &self.loaded.tally;
+        // A queued change has a quorum behind it, whoever else rejects it.
+        let is_rejected = status.state != ProposalState::Queued && !rejections(report).is_empty();
+        status.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
+            Some(Blocker::FailedCheck)
+        } else if is_rejected || status.state == ProposalState::Rejected {
+            Some(Blocker::Objection)
+        } else {
+            return;
+        };
+        // Nobody revises a batch: its parts go on without it.
+        if tally.parts(proposal.id).is_empty() {
+            status.ask([proposal.proposer.clone()], &Duty::Revise);
+        }
+    }
+
+    /// Adds what a change needs that can still be decided, as it is or carried over.
+    fn add_open_steps(&self, status: &mut Status, proposal: &Proposal, report: &ProposalReport) {
+        let tally = &self.loaded.tally;
+        let blocker = if status.state == ProposalState::Open {
+            status.ask(tally.due_reviewers(report), &Duty::Review);
+            // A version that has lost its slot waits for its renewal, which needs new checks.
+            if report.state == State::Open {
+                status.lacks = (report.needs, report.missing.clone());
+                status.no_result = self.no_result(proposal.id, report);
+                for check in tally.due_checks(report) {
+                    let (name, has_command) = (check.name, check.has_command);
+                    status.ask(check.holders, &Duty::Check { name, has_command });
+                }
+            } else {
+                status.lacks = (Need::Approvals, missing_approvers(report));
+            }
+            match status.lacks {
+                (Need::Checks, _) => Blocker::Checks,
+                _ => Blocker::Reviews,
+            }
+        } else if let Some(batch) = self.open_batch(proposal.id) {
+            status.open_batch = Some(batch.id);
+            status.no_result = self.no_result(proposal.id, &batch);
+            status.lacks = (batch.needs, batch.missing);
+            Blocker::Batch
+        } else {
+            status.lacks = (Need::Renewal, BTreeSet::from([proposal.proposer.clone()]));
+            status.ask([proposal.proposer.clone()], &Duty::Renew);
+            Blocker::Queue
+        };
+        status.blocker.get_or_insert(blocker);
+    }
+
+    /// Returns the report on a batch that carries a change and can still be decided.
+    fn open_batch(&self, id: EntryId) -> Option<ProposalReport> {
+        let tally = &self.loaded.tally;
+        tally
+            .batches_with(tally.first_version(id))
+            .filter(|batch| matches!(tally.state(*batch), Some(State::Open | State::Approved)))
+            .filter(|batch| tally.version_that_cannot_pass(*batch).is_none())
+            .min_by_key(|batch| tally.has_failed(*batch))
+            .and_then(|batch| tally.report(batch))
+    }
+
+    /// Whether work is lost with a proposal, and its author can take it up again. That is not so for
+    /// a batch, and for an answer: its question is answered, whoever proposed the winner.
+    fn is_work_of_a_member(&self, proposal: &Proposal) -> bool {
+        let is_member = self
+            .charter()
+            .is_ok_and(|(_, charter)| charter.member(&proposal.proposer).is_some());
+        is_member
+            && !matches!(proposal.slot.subject, Subject::Question(_))
+            && self.loaded.tally.parts(proposal.id).is_empty()
+    }
+
+    /// Returns the state of a proposal, from its state in the ledger and the value of its ref.
+    pub(crate) fn proposal_state(
+        &self,
+        id: EntryId,
+        in_ledger: State,
+        standing: &RefStanding<'_>,
+    ) -> ProposalState {
+        let tally = &self.loaded.tally;
+        // What becomes of a change shows in its latest version, or in the batch that brought it.
+        let latest = tally.current_version(id);
+        if latest != id
+            && let Some(state) = tally.state(latest)
+        {
+            return self.proposal_state(latest, state, standing);
+        }
+        match in_ledger {
+            State::Open | State::Approved if self.is_overtaken(id, standing) => {}
+            State::Open => return ProposalState::Open,
+            State::Approved => return ProposalState::Approved,
+            State::Decided if self.has_landed(id, standing) => return ProposalState::Landed,
+            State::Decided => return ProposalState::Decided,
+            State::Rejected => return ProposalState::Rejected,
+            State::Withdrawn => return ProposalState::Withdrawn,
+            State::Stale | State::Queued | State::Superseded => {}
+        }
+        let value = tally.proposal(id).and_then(|it| standing.value(it));
+        if self.is_contained(id, value) {
+            return ProposalState::Contained;
+        }
+        if tally.is_withdrawn(id) {
+            return ProposalState::Withdrawn;
+        }
+        if tally.is_rejected(tally.charter_in_force(), id) {
+            return ProposalState::Rejected;
+        }
+        match (in_ledger, self.why_not_renewed(id, value)) {
+            (_, None) if tally.is_reviewed(id) => ProposalState::Queued,
+            (_, None) => ProposalState::Open,
+            (State::Superseded, _) | (State::Queued, Some(Blocker::Conflict)) => {
+                ProposalState::Superseded
+            }
+            _ => ProposalState::Stale,
+        }
+    }
+}
+
+/// Returns the members whose latest review rejects a proposal.
+pub(super) fn rejections(report: &ProposalReport) -> BTreeSet<MemberName> {
+    let opinions = report.opinions.iter();
+    let against = opinions.filter(|opinion| opinion.verdict == Verdict::Reject);
+    against.map(|opinion| opinion.member.clone()).collect()
+}
+
+/// Returns the members whose approval would help to satisfy a condition.
+fn missing_approvers(report: &ProposalReport) -> BTreeSet<MemberName> {
+    report
+        .conditions
+        .iter()
+        .filter(|condition| !condition.satisfied && condition.kind != ConditionKind::Check)
+        .flat_map(|condition| condition.missing.iter().cloned())
+        .collect()
+}

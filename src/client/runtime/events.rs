@@ -1,0 +1,243 @@
+//! What happens to changes, as events: the difference between two statuses.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::jobs::{CheckNews, CheckStage};
+use crate::charter::MemberName;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::{Blocker, ProposalState};
+use crate::client::error::Result;
+use crate::client::session::Session;
+use crate::id::EntryId;
+
+/// Something that happened.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+pub struct Event {
+    /// What happened.
+    #[serde(rename = "event")]
+    pub kind: EventKind,
+    /// The proposal or question. `None` if the event is about the remote.
+    pub proposal: Option<EntryId>,
+    /// The id of its first version. Renewals keep it.
+    pub change_id: Option<EntryId>,
+    /// The title of the proposal. Empty if there is none.
+    pub title: String,
+    /// Who proposed, judged, commented or asked. `None` for other events.
+    pub member: Option<MemberName>,
+    /// Why it happened. Empty if the kind says everything.
+    pub reason: String,
+    /// What stops the member's own lost proposal, such as the lines that conflict.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<String>,
+}
+
+/// A kind of event.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum EventKind {
+    /// A member made a proposal.
+    Proposed,
+    /// A member approved a proposal.
+    Approved,
+    /// A member rejected a proposal.
+    Rejected,
+    /// The watching member started a check.
+    Checking,
+    /// The watching member reported a check.
+    Checked,
+    /// A check had no result, so nothing was reported.
+    Unchecked,
+    /// A proposal was decided.
+    Decided,
+    /// The ref holds a decision.
+    Landed,
+    /// The ref has everything that an undecided proposal would bring.
+    Contained,
+    /// The watching member's own proposal can no longer be decided.
+    Lost,
+    /// Entries could not be exchanged, or a decision could not land. It is tried again.
+    Failed,
+    /// What failed before works again.
+    Recovered,
+    /// A check cannot pass on the watching member's own proposal. The reason says who reports that.
+    Failing,
+    /// A member asked a question.
+    Asked,
+    /// A member commented on a proposal. The reason is the start of the comment.
+    Commented,
+}
+
+impl Event {
+    /// An event about the sync with the remote.
+    pub(super) fn of_remote(kind: EventKind, reason: String) -> Self {
+        Self {
+            kind,
+            proposal: None,
+            change_id: None,
+            title: String::new(),
+            member: None,
+            obstacle: None,
+            reason,
+        }
+    }
+
+    fn of_proposal(session: &Session, id: EntryId, kind: EventKind, reason: String) -> Self {
+        let content = session.loaded.tally.content_of(id);
+        Self {
+            proposal: Some(id),
+            change_id: Some(session.change_id(id)),
+            title: content.map_or("", |content| content.title()).to_owned(),
+            ..Self::of_remote(kind, reason)
+        }
+    }
+
+    pub(super) fn of_check(session: &Session, news: CheckNews) -> Self {
+        let kind = match news.stage {
+            CheckStage::Started => EventKind::Checking,
+            CheckStage::Reported => EventKind::Checked,
+            CheckStage::GivenUp => EventKind::Unchecked,
+        };
+        Self::of_proposal(session, news.proposal, kind, news.text)
+    }
+
+    fn by(self, member: Option<&MemberName>) -> Self {
+        let member = member.cloned();
+        Self { member, ..self }
+    }
+}
+
+/// The changes at one moment.
+pub(super) struct Moment {
+    /// All proposals.
+    known: BTreeSet<EntryId>,
+    /// All questions and comments, by entry.
+    remarks: BTreeMap<EntryId, Event>,
+    /// Those that are not settled, or that have not landed, by change id.
+    pub open: BTreeMap<EntryId, ProposalView>,
+}
+
+impl Moment {
+    pub fn of(session: &Session) -> Result<Self> {
+        let open = session.open_proposals(usize::MAX)?.shown.into_iter();
+        Ok(Self {
+            remarks: remarks(session),
+            known: session.loaded.tally.proposals().map(|it| it.id).collect(),
+            open: open.map(|view| (view.change_id, view)).collect(),
+        })
+    }
+
+    /// Moves on to the moment that `session` shows, and returns what has happened since. `member`
+    /// is who watches.
+    pub fn advance(
+        &mut self,
+        session: &Session,
+        member: Option<&MemberName>,
+    ) -> Result<Vec<Event>> {
+        let before = std::mem::replace(self, Self::of(session)?);
+        let new = self.known.difference(&before.known);
+        let ids = new
+            .chain(before.open.keys())
+            .map(|id| session.change_id(*id));
+        let mut events = Vec::new();
+        for id in ids.collect::<BTreeSet<_>>() {
+            let view = match self.open.get(&id) {
+                Some(open) => open,
+                None => &session.view(session.latest_version(id))?,
+            };
+            let old = before.open.get(&id);
+            events.extend(progress(session, old, view));
+            if member == Some(&view.proposer) {
+                events.extend(setback(session, old, view));
+            }
+        }
+        let remarks = self.remarks.iter();
+        let new = remarks.filter(|(entry, _)| !before.remarks.contains_key(entry));
+        events.extend(new.map(|(_, event)| event.clone()));
+        Ok(events)
+    }
+}
+
+/// Returns an event for each question and comment, by entry.
+fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
+    let tally = &session.loaded.tally;
+    let mut events = BTreeMap::new();
+    for (id, asked) in tally.questions() {
+        let event = Event {
+            title: asked.title.clone(),
+            ..Event::of_proposal(session, id, EventKind::Asked, String::new())
+        };
+        events.insert(id, event.by(session.asker(id)));
+    }
+    for proposal in tally
+        .proposals()
+        .filter(|it| !tally.comments(it.id).is_empty())
+    {
+        let latest = session.latest_version(proposal.id);
+        for comment in session.comments_on(proposal.id) {
+            let event = Event::of_proposal(session, latest, EventKind::Commented, comment.start);
+            events.insert(comment.entry.id, event.by(Some(&comment.entry.member)));
+        }
+    }
+    events
+}
+
+/// What everybody learns of a change. `old` is its earlier view, or `None` if it is new.
+fn progress(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -> Vec<Event> {
+    let mut events = Vec::new();
+    let mut add = |kind, member, reason: &str| {
+        events.push(Event::of_proposal(session, new.id, kind, reason.to_owned()).by(member));
+    };
+    match old {
+        None => add(EventKind::Proposed, Some(&new.proposer), ""),
+        Some(old) if old.id != new.id && new.renews.is_some() => {
+            add(EventKind::Proposed, Some(&new.proposer), "renewed");
+        }
+        Some(_) => {}
+    }
+    for member in new.approvals.iter().filter(|it| **it != new.proposer) {
+        if !old.is_some_and(|old| old.approvals.contains(member)) {
+            add(EventKind::Approved, Some(member), "");
+        }
+    }
+    for member in new.rejections.iter().filter(|it| **it != new.proposer) {
+        if !old.is_some_and(|old| old.rejections.contains(member)) {
+            let reason = session.review_reason(new.id, member).unwrap_or_default();
+            add(EventKind::Rejected, Some(member), &reason);
+        }
+    }
+    if new.state.is_decided() && !old.is_some_and(|old| old.state.is_decided()) {
+        add(EventKind::Decided, None, "");
+    }
+    match new.state {
+        ProposalState::Landed => add(EventKind::Landed, None, ""),
+        ProposalState::Contained => add(EventKind::Contained, None, ""),
+        _ => {}
+    }
+    events
+}
+
+/// What only the author learns: her change has begun to wait for her.
+fn setback(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -> Option<Event> {
+    let is_known = old.is_some_and(|old| old.status.blocker == Some(Blocker::FailedCheck));
+    if !new.status.waits_for_author() {
+        None
+    } else if new.state.is_lost() {
+        Some(Event {
+            obstacle: session.lost_proposal(new, true).obstacle(),
+            ..Event::of_proposal(session, new.id, EventKind::Lost, new.state.to_string())
+        })
+    } else if is_known {
+        None
+    } else {
+        let reason = session.objection(new.id);
+        Some(Event::of_proposal(
+            session,
+            new.id,
+            EventKind::Failing,
+            reason,
+        ))
+    }
+}

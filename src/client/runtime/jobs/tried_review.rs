@@ -1,0 +1,83 @@
+//! A review that runs a command first, and signs how it ended as evidence.
+
+use super::command::{RunOptions, shell_command};
+use super::trial::{Trial, try_proposal};
+use crate::client::answer::Answer;
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::review::{review, review_anyway};
+use crate::client::error::{Error, Result};
+use crate::client::{Code, Context, Note, WriteOptions, Writer};
+use crate::ledger::{Review, Verdict};
+
+/// A review, and the command that comes before it.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct TriedReview {
+    /// The review. The evidence is about its proposal, even if a renewal arrives meanwhile.
+    pub review: Review,
+    /// The command, as a line of the shell.
+    pub line: String,
+    /// How the command runs.
+    pub trial: Trial,
+    /// The digest of a proposed charter, as for [`review()`].
+    pub seen: Option<String>,
+    /// Whether to approve a proposal that its author has withdrawn.
+    pub anyway: bool,
+}
+
+impl TriedReview {
+    /// Creates a request that reuses the directory of earlier trials.
+    pub fn new(review: Review, line: &str, options: RunOptions) -> Self {
+        Self {
+            review,
+            line: line.to_owned(),
+            trial: Trial {
+                command: shell_command(line),
+                options,
+                clean: false,
+                incomplete: false,
+            },
+            seen: None,
+            anyway: false,
+        }
+    }
+}
+
+/// Runs a command on a proposal, and then signs the review. The key is free while the command runs.
+/// `output` receives what the command prints, and `notes` what the trial has to say.
+///
+/// # Errors
+/// [`Code::CommandFailed`] if the review approves and the command fails. Nothing is signed then.
+pub fn review_after_trial(
+    writer: Writer,
+    (context, options): (&Context, &WriteOptions),
+    mut request: TriedReview,
+    output: &mut dyn FnMut(&[u8]),
+    notes: &mut Vec<Note>,
+) -> Result<Answer<ProposalAnswer>> {
+    let session = writer.into_session();
+    let tried = try_proposal(&session, request.review.proposal, &request.trial, output)?;
+    notes.extend(tried.notes);
+    if request.review.verdict == Verdict::Approve && !tried.view.passed {
+        let mut error = Error::new(
+            Code::CommandFailed,
+            format!("{} Nothing was signed.", tried.view.text),
+        );
+        error.next = tried.next.map(Box::new);
+        return Err(error);
+    }
+    request
+        .review
+        .evidence
+        .extend(tried.view.evidence(&request.line));
+    let sign = if request.anyway {
+        review_anyway
+    } else {
+        review
+    };
+    sign(
+        &mut Writer::open(session, context, options)?,
+        request.review,
+        request.seen.as_deref(),
+    )
+}

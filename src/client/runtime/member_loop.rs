@@ -1,0 +1,306 @@
+//! The one loop of a member: ticks in a clone, and sleeps between them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::ControlFlow;
+use std::time::{Duration, Instant};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::events::Event;
+use super::jobs::Checker;
+use super::landing::Lander;
+use super::tick::{Node, Tick, Ticker};
+use crate::backoff::time_between;
+use crate::charter::MemberName;
+use crate::client::error::{Error, Result};
+use crate::client::session::participant::Participant;
+use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
+use crate::client::session::{Session, choose_remote};
+use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer, rfc3339};
+use crate::consensus::{Slot, Tally, Waiting};
+use crate::id::Oid;
+use crate::repo::Repo;
+use crate::store::{LedgerStamps, shown_refs};
+
+/// How often a sleeping loop looks at its jobs, and at the times of files on this machine.
+const GLANCE: Duration = Duration::from_millis(100);
+
+/// The shortest sleep between two ticks.
+const SHORTEST: Duration = Duration::from_millis(20);
+
+/// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
+const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
+
+/// Syncs that failed in a row.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Outage {
+    /// When the first one of this wait failed.
+    pub since: String,
+    /// Why the last one failed.
+    pub reason: String,
+}
+
+/// What a loop does beside syncs, votes and renewals.
+#[derive(Default)]
+pub(super) struct Plan {
+    /// The longest pause between two polls of the remote.
+    pub interval: Duration,
+    /// When the time is over. `None` means never.
+    pub timeout: Option<Duration>,
+    /// Lands decisions.
+    pub lander: Option<Lander>,
+    /// Runs the checks that are due.
+    pub checker: Option<Checker>,
+    /// The loop only reads while a `watch` of this member runs in the clone.
+    pub yields_to_watch_of: Option<MemberName>,
+}
+
+/// A member or an observer in a clone, as a [`Node`].
+pub(super) struct Member<'a> {
+    repo: Repo,
+    context: &'a Context,
+    options: &'a WriteOptions,
+    remote: Option<String>,
+    pub plan: Plan,
+    /// The ledger after the last tick.
+    pub session: Session,
+    /// Who signed in the last tick. `None` for an observer.
+    pub name: Option<MemberName>,
+    /// What the member's votes wait for.
+    pub waiting: Vec<Waiting>,
+    /// Open during a tick only, because it locks the key.
+    participant: Option<Participant>,
+    /// The refs of the remote after the last tick. `None` if that tick did not sync all of them.
+    shown: Option<BTreeMap<String, Oid>>,
+}
+
+/// What a command sees after each tick.
+pub(super) struct Step<'a> {
+    pub member: &'a Member<'a>,
+    pub tick: Tick,
+    pub outage: Option<Outage>,
+    /// Why the last landing failed.
+    pub not_landed: Option<String>,
+    /// Whether the time is over. Then the command must stop.
+    pub is_last: bool,
+}
+
+impl<'a> Member<'a> {
+    pub fn open(
+        repo: &Repo,
+        context: &'a Context,
+        options: &'a WriteOptions,
+        plan: Plan,
+    ) -> Result<Self> {
+        let session = Session::open(repo.clone(), context)?;
+        Ok(Self {
+            repo: repo.polling(),
+            context,
+            options,
+            remote: if options.local {
+                None
+            } else {
+                choose_remote(repo, options.remote.as_deref())?
+            },
+            plan,
+            session,
+            name: None,
+            waiting: Vec::new(),
+            participant: None,
+            shown: None,
+        })
+    }
+
+    /// Ticks until `after_tick` breaks.
+    pub fn run<T>(
+        mut self,
+        mut after_tick: impl FnMut(Step<'_>) -> Result<ControlFlow<T>>,
+    ) -> Result<T> {
+        let (clock, timeout) = (&self.context.clock, self.plan.timeout);
+        let started = clock.now();
+        let time_left =
+            || timeout.map(|all| all.saturating_sub(time_between(started, clock.now())));
+        let (mut ticker, polling) = (Ticker::new(self.plan.interval), self.repo.clone());
+        loop {
+            if let Some(end) =
+                time_left().and_then(|left| Instant::now().checked_add(left.max(SHORTEST_DEADLINE)))
+            {
+                self.repo = polling.with_deadline(end);
+            }
+            let stamps = self.stamps();
+            let tick = ticker.tick(&mut self, clock.now())?;
+            self.close(tick.failure.is_some());
+            tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
+            let pause = tick
+                .pause
+                .max(SHORTEST)
+                .min(time_left().unwrap_or(Duration::MAX));
+            let is_last = time_left().is_some_and(|left| left.is_zero());
+            if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
+                return Ok(result);
+            }
+            let is_woken = self.sleep(pause, &stamps, ticker.outage.is_none());
+            if is_woken {
+                ticker.wake();
+            } else if time_left().is_some_and(|left| left.is_zero())
+                && let ControlFlow::Break(result) =
+                    after_tick(self.step(&ticker, Tick::default(), true))?
+            {
+                return Ok(result);
+            }
+        }
+    }
+
+    fn step(&self, ticker: &Ticker, tick: Tick, is_last: bool) -> Step<'_> {
+        Step {
+            member: self,
+            tick,
+            outage: ticker.outage.as_ref().map(|outage| Outage {
+                since: rfc3339(u64::try_from(outage.since / 1000).unwrap_or(0)),
+                reason: outage.message.clone(),
+            }),
+            not_landed: ticker.landing.as_ref().map(|it| it.message.clone()),
+            is_last,
+        }
+    }
+
+    /// Releases the key, and keeps the ledger for readers.
+    fn close(&mut self, has_failed: bool) {
+        if let Some(participant) = self.participant.take() {
+            self.name = participant.member().cloned();
+            self.waiting = participant.waiting().to_vec();
+            self.shown = participant.remote_refs().cloned();
+            self.session = participant.into_session();
+        }
+        if has_failed || self.session.is_exchange_incomplete() {
+            self.shown = None;
+        }
+        // Votes that did not reach the remote are in memory only, and must not be shown. If the
+        // ledger cannot be read now, the next tick reports that.
+        if has_failed {
+            let _ = self.session.reload();
+        }
+    }
+
+    /// Sleeps. With `may_wake`, returns `true` as soon as a job ends or a lane on this machine moves.
+    fn sleep(&mut self, pause: Duration, before: &LedgerStamps, may_wake: bool) -> bool {
+        let mut left = pause;
+        while !left.is_zero() {
+            let nap = if may_wake { left.min(GLANCE) } else { left };
+            self.context.clock.sleep(nap);
+            left -= nap;
+            let has_result = self.plan.checker.as_mut().is_some_and(Checker::has_ended);
+            if may_wake && (has_result || before.have_changed()) {
+                return true;
+            }
+        }
+        false
+    }
+
+    fn stamps(&self) -> LedgerStamps {
+        let member = self.plan.yields_to_watch_of.as_ref();
+        let given_up = member.map(|member| given_up_path(&self.repo, member));
+        LedgerStamps::read(
+            &self.repo,
+            &self.session.loaded.refs,
+            self.remote.as_deref(),
+            given_up,
+        )
+    }
+
+    /// Returns whether neither the remote nor this clone has changed since the last tick.
+    fn is_unchanged(&self) -> Result<bool> {
+        let (Some(remote), Some(shown)) = (&self.remote, &self.shown) else {
+            return Ok(false);
+        };
+        Ok(!self.session.has_moved()?
+            && shown_refs(&self.repo, &self.session.loaded, remote)? == *shown)
+    }
+
+    fn checker_and_writer(&mut self) -> Option<(&mut Checker, &mut Writer)> {
+        Some((
+            self.plan.checker.as_mut()?,
+            self.participant.as_mut()?.writer()?,
+        ))
+    }
+}
+
+impl Node for Member<'_> {
+    type Workspace = MemberClone;
+    type Remote = GitRemote;
+
+    fn sync(&mut self, may_skip: bool) -> Result<bool> {
+        let member = self.plan.yields_to_watch_of.as_ref();
+        if member.is_some_and(|member| is_watching(&self.repo, member, Mark::Exchanges)) {
+            self.shown = None;
+            return Ok(self.session.reload_if_moved()? || !may_skip);
+        }
+        if may_skip && self.is_unchanged()? {
+            return Ok(false);
+        }
+        let session = Session::open(self.repo.clone(), self.context)?;
+        self.participant = Some(Participant::open(session, self.context, self.options)?);
+        Ok(true)
+    }
+
+    fn writer(&mut self) -> Option<&mut Writer> {
+        self.participant.as_mut()?.writer()
+    }
+
+    fn tally(&self) -> &Tally {
+        let session = self.participant.as_ref().map(Participant::session);
+        &session.unwrap_or(&self.session).loaded.tally
+    }
+
+    fn collect_jobs(&mut self) -> Result<Vec<Event>> {
+        let now = self.context.clock.now();
+        let Some((checker, writer)) = self.checker_and_writer() else {
+            return Ok(Vec::new());
+        };
+        let news = checker.collect(writer, now)?;
+        Ok(Vec::from_iter(
+            news.map(|it| Event::of_check(writer.session(), it)),
+        ))
+    }
+
+    fn start_jobs(&mut self, awaited: &BTreeSet<Slot>) -> Result<Vec<Event>> {
+        let now = self.context.clock.now();
+        let Some((checker, writer)) = self.checker_and_writer() else {
+            return Ok(Vec::new());
+        };
+        let news = checker.start(writer, awaited, now)?;
+        Ok(Vec::from_iter(
+            news.map(|it| Event::of_check(writer.session(), it)),
+        ))
+    }
+
+    fn has_jobs(&self) -> bool {
+        self.plan.checker.as_ref().is_some_and(Checker::has_work)
+    }
+
+    fn land(&mut self) -> Result<()> {
+        let Some(participant) = &mut self.participant else {
+            return Ok(());
+        };
+        participant.fetch_landings()?;
+        match &mut self.plan.lander {
+            Some(lander) => lander.land(participant),
+            None => Ok(()),
+        }
+    }
+
+    fn may_pass(&self, error: &Error) -> bool {
+        match error.code {
+            // A host in maintenance answers in these ways too. A wrong address has never answered.
+            Code::AccessDenied | Code::NoRemoteRepository => {
+                let kept = self.session.kept_remotes(&self.session.loaded.tips);
+                matches!((kept, &self.remote), (Ok(kept), Some(remote)) if kept.holds(remote))
+            }
+            _ => {
+                error.retry() != Retry::Never
+                    || (error.may_be_full_disk() && self.context.sign_state.is_ok())
+            }
+        }
+    }
+}

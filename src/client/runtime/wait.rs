@@ -1,0 +1,110 @@
+//! `wait`: ticks until a proposal is settled.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::member_loop::{Member, Outage, Plan};
+use super::sync::WaitingView;
+use crate::client::answer::Answer;
+use crate::client::changes::lost::LostProposal;
+use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::error::{Error, Result};
+use crate::client::{Code, Context, NextStep, WriteOptions};
+use crate::id::EntryId;
+use crate::repo::Repo;
+
+/// The longest pause between two polls of the remote.
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// What to wait for.
+#[derive(Debug, Clone)]
+pub struct Wait {
+    /// The proposal's id, or its first digits.
+    pub proposal: String,
+    /// How long to wait at most. `None` means without end.
+    pub timeout: Option<Duration>,
+}
+
+/// A proposal that was waited for.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct Waited {
+    /// The proposal.
+    pub id: EntryId,
+    /// The proposal as it is now.
+    pub proposal: ProposalView,
+    /// What the member's own votes wait for.
+    pub waiting: Vec<WaitingView>,
+    /// Who rejects the proposal or reports a failed check, and the start of the reason. Empty if
+    /// nobody does.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(default)]
+    pub objection: String,
+    /// Why the proposal cannot go on. Absent unless it is the member's own, and has lost.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lost: Option<LostProposal>,
+    /// Why syncs fail. Absent if the last one worked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outage: Option<Outage>,
+}
+
+/// Waits until a proposal is settled, and casts the votes that are due meanwhile. `progress` is
+/// called before each sleep. The wait outlasts an outage.
+///
+/// The answer is no when the proposal is settled but not decided, and when the time is over. It is yes
+/// when the ref has everything that the proposal would bring.
+pub fn wait(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+    request: &Wait,
+    mut progress: impl FnMut(&Waited),
+) -> Result<Answer<Waited>> {
+    let plan = Plan {
+        interval: INTERVAL,
+        timeout: request.timeout,
+        ..Plan::default()
+    };
+    Member::open(repo, context, options, plan)?.run(|step| {
+        let (session, member) = (&step.member.session, step.member.name.as_ref());
+        let id = match (session.current_proposal(&request.proposal), &step.outage) {
+            (Ok(id), _) => id,
+            // The proposal may be among what cannot be fetched.
+            (Err(error), Some(outage)) if error.code == Code::NotFound => {
+                if !step.is_last {
+                    return Ok(ControlFlow::Continue(()));
+                }
+                return Err(Error::new(Code::Unreachable, outage.reason.clone()));
+            }
+            (Err(error), _) => return Err(error),
+        };
+        let mut view = Waited {
+            id,
+            proposal: session.view(id)?,
+            waiting: step.member.waiting.iter().map(WaitingView::of).collect(),
+            objection: session.objection(id),
+            lost: None,
+            outage: step.outage,
+        };
+        let (proposal, state) = (&view.proposal, view.proposal.state);
+        if state.is_open() && !step.is_last {
+            progress(&view);
+            return Ok(ControlFlow::Continue(()));
+        }
+        let next = session.next_step(proposal, member);
+        let answer = if state.is_decided() || state == ProposalState::Contained {
+            Answer::yes(view).next(next)
+        } else if state.is_open() {
+            Answer::no(Code::Timeout, view).next(next)
+        } else {
+            let next = next.unwrap_or(NextStep::Show(proposal.change_id));
+            if member == Some(&proposal.proposer) && proposal.status.waits_for_author() {
+                view.lost = Some(session.lost_proposal(proposal, true));
+            }
+            Answer::no(Code::NotDecided, view).next(next)
+        };
+        Ok(ControlFlow::Break(answer.notes(session.notes.clone())))
+    })
+}
