@@ -106,9 +106,14 @@ impl Crew {
 
     /// Lets all members vote from now on.
     pub fn watch(&mut self, options: &[&str]) {
+        self.watch_with(&[&["--interval", "1"], options].concat());
+    }
+
+    /// The same with no other options than these.
+    pub fn watch_with(&mut self, options: &[&str]) {
         for member in &self.members {
             let mut watch = self.command(&program(), &self.path(member), member);
-            watch.args(["watch", "--interval", "1"]).args(options);
+            watch.arg("watch").args(options);
             let child = watch.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
             self.watching.push(child.unwrap());
         }

@@ -12,6 +12,7 @@
 mod carry;
 mod crew;
 mod idle;
+mod latency;
 mod month;
 mod one_file;
 mod reading;
@@ -31,7 +32,7 @@ const MEMBERS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 const REVIEWERS: usize = 3;
 
 type Part = (&'static str, fn(Form));
-const PARTS: [Part; 8] = [
+const PARTS: [Part; 9] = [
     ("team", compare_charters),
     ("queue", count_decisions),
     ("trial", trial::measure),
@@ -39,6 +40,7 @@ const PARTS: [Part; 8] = [
     ("reading", reading::measure),
     ("carry", carry::measure),
     ("idle", idle::measure),
+    ("latency", latency::measure),
     ("month", month::measure),
 ];
 
