@@ -11,6 +11,7 @@
 
 #[cfg(unix)]
 mod processes;
+mod usage;
 
 #[cfg(unix)]
 pub(crate) use processes::{end_tree, tree_usage};
@@ -19,13 +20,7 @@ pub(crate) use unix::PromptDetector;
 #[cfg(unix)]
 pub use unix::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
 
-/// The work that some processes have done.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Usage {
-    /// The bytes that they have read and written. `None` if the system does not count them.
-    pub bytes: Option<u64>,
-    pub processor_time: std::time::Duration,
-}
+pub(crate) use usage::Usage;
 
 #[cfg(unix)]
 mod unix {

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::Usage;
+use super::usage::Usage;
 
 /// How long processes may take to remove their lock files before they are killed.
 const GRACE: Duration = Duration::from_millis(500);

@@ -246,7 +246,7 @@ fn seeds() -> std::ops::Range<u64> {
 #[test]
 fn no_change_starves_while_new_ones_keep_coming() {
     for seed in seeds() {
-        for (members, flaky) in [(4, 0), (4, 10), (7, 0)] {
+        for (members, flaky) in [(4, 0), (4, 20), (7, 0)] {
             let load = Load {
                 members,
                 changes: 40,

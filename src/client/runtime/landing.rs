@@ -25,7 +25,8 @@ impl Lander {
         let mut is_behind = false;
         for name in tally.proposed_refs() {
             let progress = tally.ref_progress(name, participant.current(name.as_str())?);
-            is_behind |= progress.is_some_and(|progress| !progress.ahead.is_empty());
+            // A decision that only deletes a ref waits for `land`.
+            is_behind |= progress.is_some_and(|it| it.moves.iter().any(|next| next.to.is_some()));
         }
         if !is_behind {
             self.delete_landed_proposals(participant);

@@ -58,7 +58,8 @@ pub(crate) fn vote_and_renew<W: Merges, R: Remote<W>>(
     let slots: Vec<_> = writer.workspace().tally().next_ref_slots().collect();
     for slot in slots {
         // One at a time: two changes with all approvals in one slot would split the votes.
-        loop {
+        let waiting = writer.workspace().tally().waiting_for(&slot).len();
+        for _ in 0..waiting {
             match fill(writer, &slot)? {
                 Move::Made(id) => renewals.made.push(id),
                 Move::Wait(left) => {

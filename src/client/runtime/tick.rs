@@ -212,9 +212,13 @@ fn record_failure(
     let is_rate_limit = error.code == Code::RateLimited;
     let since = trouble.as_ref().map_or(now, |earlier| earlier.since);
     // One outage shows in many ways. A refusal or a rate limit is news beside it.
-    let earlier = trouble.take().filter(|earlier| {
-        earlier.code == error.code || !(is_rate_limit || error.code == Code::Refused)
-    });
+    let is_refusal = matches!(
+        error.code,
+        Code::Refused | Code::CannotLand | Code::AgreementBroken
+    );
+    let earlier = trouble
+        .take()
+        .filter(|earlier| earlier.code == error.code || !(is_rate_limit || is_refusal));
     if earlier.is_none() {
         tick.events
             .push(Event::of_remote(EventKind::Failed, error.to_string()));
