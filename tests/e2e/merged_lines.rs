@@ -187,8 +187,10 @@ fn a_part_that_fails_does_not_block_the_others() {
     let [alice, bob, _] = day.seats();
     day.fail(&day.batch());
     // Alice has had her batch in this slot, so bob makes that of the older half.
-    bob.git(&["config", "quorum.patience", "0"]);
-    let half = carry_one(&bob);
+    bob.git(&["config", "quorum.patience", "200ms"]);
+    let mut syncs = (0..1000).map(|_| bob.sync());
+    let synced = syncs.find(|synced| synced["renewed"] != json!([])).unwrap();
+    let half = id(&synced["renewed"][0]);
     let parts = bob.ok(&["status", &half])["proposal"]["parts"].clone();
     assert_eq!(parts.as_array().unwrap().len(), 2);
     bob.git(&["config", "--unset", "quorum.patience"]);
