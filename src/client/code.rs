@@ -137,7 +137,7 @@ codes! {
     CannotWrite "CANNOT_WRITE" Failed Never "The disk is full, or the permissions do not allow the write.";
     CheckedOut "CHECKED_OUT" No Never "The ref is the branch that this clone has checked out.";
     CheckFailed "CHECK_FAILED" No Never "The command of the check failed. The failure was reported in the ledger.";
-    CommandFailed "COMMAND_FAILED" No Never "The command failed on the proposed files. Nothing was signed.";
+    CommandFailed "COMMAND_FAILED" No Never "The command failed on the proposed files. No verdict was signed.";
     DemoFailed "DEMO_FAILED" Failed Never "A step of the demonstration gave an unexpected result.";
     ExchangeIncomplete "EXCHANGE_INCOMPLETE" Failed Later "Some entries or refs could not be exchanged with the remote. Everything else was done.";
     FalseProposal "FALSE_PROPOSAL" Unverified Never "The proposal does not match its commits.";

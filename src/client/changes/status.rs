@@ -1,6 +1,6 @@
 //! The status of a change: its state, what blocks it, and whose turn it is.
 //!
-//! [`Session::status`] is the only place that works this out. Every list, task, hint and event is a
+//! `Session::status` is the only place that works this out. Every list, task, hint and event is a
 //! projection of its result.
 
 use std::collections::BTreeSet;

@@ -33,9 +33,9 @@ impl Tally {
     pub fn changes_up_to(&self, decided: EntryId) -> usize {
         // The root of a chain of refs is a charter, and brings no change.
         match self.proposal(decided) {
-            Some(last) if last.slot.subject.ref_name().is_some() => {
-                last.changes_before + self.parts(decided).len().max(1)
-            }
+            Some(last) if last.slot.subject.ref_name().is_some() => last
+                .changes_before
+                .saturating_add(self.parts(decided).len().max(1)),
             _ => 0,
         }
     }

@@ -136,7 +136,8 @@ impl Tally {
         let runs = self.versions(first).chain(self.batches_with(first));
         let heights = runs.filter_map(|id| Some(self.proposal(id)?.height));
         let last_run = heights.max().unwrap_or_default();
-        !self.keeps_failing(first) && self.height(slot) <= last_run + AWAITED_DECISIONS
+        !self.keeps_failing(first)
+            && self.height(slot) <= last_run.saturating_add(AWAITED_DECISIONS)
     }
 
     /// Returns whether some version of a proposal lacks a check that a holder reports as failed.
