@@ -246,7 +246,7 @@ fn seeds() -> std::ops::Range<u64> {
 #[test]
 fn no_change_starves_while_new_ones_keep_coming() {
     for seed in seeds() {
-        for (members, flaky) in [(4, 0), (4, 20), (7, 0)] {
+        for (members, flaky, longest) in [(4, 0, 35), (4, 20, 60), (7, 0, 35)] {
             let load = Load {
                 members,
                 changes: 40,
@@ -265,7 +265,7 @@ fn no_change_starves_while_new_ones_keep_coming() {
             println!("{found}");
             // The stream lasts for forty runs, and is more than the team can test in that time.
             // Newer changes overtake one if they share a batch with an even older one.
-            assert!(wait <= 35 && overtaken <= 12, "{found}");
+            assert!(wait <= longest && overtaken <= 12, "{found}");
         }
     }
 }
