@@ -247,7 +247,12 @@ impl Session {
                 }
             }
         }
-        lost.sort_by_cached_key(|id| tally.age(*id));
+        // Times have whole seconds, so the order of a lane breaks ties.
+        lost.sort_by_cached_key(|id| {
+            let first = tally.proposal(tally.first_version(*id));
+            let entry = first.map(|first| tally.dag().entry(first.place.entry));
+            entry.map(|entry| (entry.time, entry.seq, entry.id))
+        });
         self.views(lost, &standing, limit)
     }
 }
