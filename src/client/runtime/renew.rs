@@ -96,10 +96,8 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
             turns += makers;
         }
         // Without a batch, each change needs its author.
-        for id in &group.changes {
-            if is_own(writer, *id)
-                && let Some((renewal, _)) = writer.workspace().renewal(*id, slot)?
-            {
+        for id in own_in_order(writer, group.changes) {
+            if let Some((renewal, _)) = writer.workspace().renewal(id, slot)? {
                 return Ok(Move::Made(append_proposal(writer, renewal, None)?));
             }
         }
@@ -141,22 +139,31 @@ fn time_until<W: Merges, R: Remote<W>>(
     Ok(Some(left).filter(|left| !left.is_zero()))
 }
 
-fn is_own<W: Merges, R: Remote<W>>(writer: &Writer<W, R>, id: EntryId) -> bool {
-    let proposal = writer.workspace().tally().proposal(id);
-    proposal.is_some_and(|proposal| proposal.proposer == *writer.member())
+/// Returns the member's own among these first versions, in the order in which it made them.
+fn own_in_order<W: Merges, R: Remote<W>>(
+    writer: &Writer<W, R>,
+    ids: impl IntoIterator<Item = EntryId>,
+) -> Vec<EntryId> {
+    let tally = writer.workspace().tally();
+    let mut own: Vec<_> = ids
+        .into_iter()
+        .filter_map(|id| tally.proposal(id))
+        .filter(|it| it.proposer == *writer.member())
+        .collect();
+    own.sort_by_key(|first| first.place);
+    own.into_iter().map(|first| first.id).collect()
 }
 
 /// Renews the member's changes that lack approvals, so that reviews and checks can go on.
 fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Result<Vec<EntryId>> {
     let tally = writer.workspace().tally();
-    let mut own: Vec<_> = tally
-        .unsettled()
-        .filter(|it| it.proposer == *writer.member() && tally.first_version(it.id) == it.id)
-        .map(|first| (first.place, first.id))
-        .collect();
-    own.sort();
+    let unsettled = tally.unsettled().map(|proposal| proposal.id);
+    let own = own_in_order(
+        writer,
+        unsettled.filter(|id| tally.first_version(*id) == *id),
+    );
     let (mut made, mut unpushed_cost) = (Vec::new(), 0);
-    for (_, id) in own {
+    for id in own {
         let workspace = writer.workspace();
         if let Some(slot) = workspace.tally().slot_for_renewal(id)
             && !workspace.tally().is_reviewed(id)
