@@ -26,7 +26,12 @@ ENVIRONMENT = {
 
 def git(directory, *arguments, check=True):
     done = subprocess.run(
-        ["git", *arguments], cwd=directory, env=ENVIRONMENT, capture_output=True, text=True
+        ["git", *arguments],
+        cwd=directory,
+        env=ENVIRONMENT,
+        capture_output=True,
+        text=True,
+        check=False,
     )
     if check and done.returncode != 0:
         sys.exit(f"git {arguments} in {directory}: {done.stdout}{done.stderr}")
