@@ -194,6 +194,8 @@ fn environment(dir: &Path) -> Vec<(std::ffi::OsString, std::ffi::OsString)> {
         ("GIT_CONFIG_GLOBAL", dir.join("gitconfig").into()),
         ("GIT_CONFIG_NOSYSTEM", "1".into()),
         ("GIT_QUORUM_STATE", dir.join("state").into()),
+        // `status` prints when it first saw a change wait, and tests compare two runs.
+        ("GIT_QUORUM_TIME", "1800000000".into()),
     ];
     own.into_iter()
         .map(|(name, value)| (name.into(), value))
