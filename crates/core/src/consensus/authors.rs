@@ -4,7 +4,7 @@
 use super::renewal::is_plain_move;
 use super::tally::{Proposal, Tally};
 use crate::charter::MemberName;
-use crate::id::Digest;
+use crate::id::{Digest, EntryId};
 use crate::ledger::Place;
 
 impl Tally {
@@ -12,6 +12,22 @@ impl Tally {
     pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&MemberName> {
         let charter = &self.dag.charter(proposal.charter)?.charter;
         Some(&charter.member(&proposal.proposer)?.domain)
+    }
+
+    /// Returns whether a fault domain wrote a change: it proposed the change, now or earlier. The
+    /// authors of a batch are those of its parts.
+    pub fn is_written_by(&self, id: EntryId, domain: &MemberName) -> bool {
+        let changes = match self.parts(id) {
+            [] => std::slice::from_ref(&id),
+            parts => parts,
+        };
+        changes
+            .iter()
+            .filter_map(|id| self.proposal(*id))
+            .any(|change| {
+                self.author_domain(change) == Some(domain)
+                    || self.is_earlier_author(domain, change, None)
+            })
     }
 
     /// Notes that the proposer's fault domain has proposed this change.

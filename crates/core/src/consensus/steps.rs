@@ -173,8 +173,12 @@ impl Tally {
     ) -> Vec<MemberName> {
         let base = self.proposal(id).map(|proposal| proposal.slot.base);
         let earlier = base.map_or(Vec::new(), |base| self.check_results(base));
+        let mut checks = charter.rules().checks.iter();
+        let avoids_authors =
+            !self.parts(id).is_empty() && checks.any(|it| it.name == *check && it.not_author);
         holders.sort_by_cached_key(|holder| {
             (
+                avoids_authors && !self.is_preferred_for_batch(charter, id, check, holder),
                 !earlier.iter().any(|result| result.member == *holder),
                 Digest::of(format!("{id} {check} {holder}").as_bytes()),
             )
@@ -185,6 +189,38 @@ impl Tally {
             .into_iter()
             .partition(|holder| seen.insert(charter.member(holder).map(|it| &it.domain)));
         [first, spare].concat()
+    }
+
+    /// Returns whether a holder wrote no part of a batch, and did not miss its turn on the base.
+    ///
+    /// Why the second condition: a member that is away writes nothing, and would delay every batch.
+    fn is_preferred_for_batch(
+        &self,
+        charter: &Charter,
+        batch: EntryId,
+        check: &MemberName,
+        holder: &MemberName,
+    ) -> bool {
+        let wrote = |id, name: &MemberName| {
+            let member = charter.member(name);
+            member.is_some_and(|member| self.is_written_by(id, &member.domain))
+        };
+        if wrote(batch, holder) {
+            return false;
+        }
+        let Some(base) = self
+            .proposal(batch)
+            .and_then(|it| self.proposal(it.slot.base))
+        else {
+            return true;
+        };
+        let mut reports = self.check_results(base.id);
+        reports.retain(|report| report.check == *check);
+        let has_missed_turn = base.proposer != *holder
+            && !wrote(base.id, holder)
+            && reports.iter().all(|report| report.member != *holder)
+            && reports.iter().any(|report| wrote(base.id, &report.member));
+        !has_missed_turn
     }
 
     /// Returns the version of a change on which a check cannot pass. `None` if there is none.
