@@ -45,8 +45,10 @@ pub use process::cause::{
 pub use process::environment::{Environment, is_executable};
 pub use process::git;
 pub use process::git::GitError;
-pub use process::isolated::{Ending, IsolatedCommand, Prepared, Ran};
+pub use process::isolated::Prepared;
+pub use process::launch::{Ending, IsolatedCommand, Ran};
 pub use process::reused::ReusedFolder;
+pub(crate) use process::runner::{RUNNER, runner_prefix};
 pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
 pub use process::time_limit::Timeout;

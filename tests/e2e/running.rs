@@ -160,7 +160,12 @@ fn a_command_ends_when_the_tool_is_killed() {
         .arg(&pipe)
         .status()
         .unwrap();
-    let script = "echo; exec 3>\"$0\"; sleep 30; echo survived >&3";
+    let linger = if cfg!(target_os = "linux") {
+        "setsid sh -c 'sleep 30; echo survived >&3' &"
+    } else {
+        ""
+    };
+    let script = &format!("echo; exec 3>\"$0\"; {linger} sleep 30; echo survived >&3");
     let mut tool = team
         .world
         .command(env!("CARGO_BIN_EXE_git-quorum"), &alice.dir)
@@ -210,4 +215,128 @@ fn a_trial_ends_while_a_process_outside_its_group_prints() {
         "setsid timeout 60 yes $(seq 500) &",
     ]);
     assert!(start.elapsed().as_secs() < 60);
+}
+
+#[test]
+fn a_file_of_an_earlier_proposal_is_no_cache() {
+    let team = Team::with_seats(&FOUR[..2], 1);
+    let alice = &team.seats[0];
+    std::fs::create_dir_all(alice.dir.join("out/deep")).unwrap();
+    alice.commit("out/deep/planted", "x");
+    alice.commit("settings", "x");
+    let earlier = id(&alice.ok(&["propose", "-m", "earlier"]));
+    alice.git(&["checkout", "-q", "--detach", "origin/main"]);
+    alice.commit(".gitignore", "settings\nout/\n");
+    let later = id(&alice.ok(&["propose", "-m", "later"]));
+    let ignored = team.world.path("ignored");
+    std::fs::write(&ignored, "personal\n").unwrap();
+    alice.git(&[
+        "config",
+        "--global",
+        "core.excludesFile",
+        ignored.to_str().unwrap(),
+    ]);
+    alice.ok(&["try", &earlier, "--", "touch", "out/built", "personal"]);
+    let script = "test ! -e settings; test ! -e out/deep; test ! -e personal; test -e out/built";
+    alice.ok(&["try", &later, "--", "sh", "-exc", script]);
+}
+
+#[test]
+fn a_command_sees_the_line_ends_and_directories_of_a_checkout() {
+    let team = team(1, "true");
+    let alice = &team.seats[0];
+    alice.commit("a.bat", "one\n");
+    alice.commit("plain", "one\n");
+    alice.commit(".gitattributes", "*.bat eol=crlf filter=mine\n");
+    let empty = team.world.git_with(&alice.dir, &["mktree"], b"");
+    let entries = format!(
+        "{}\n040000 tree {empty}\tempty\n",
+        alice.git(&["ls-tree", "HEAD"])
+    );
+    let tree = team
+        .world
+        .git_with(&alice.dir, &["mktree"], entries.as_bytes());
+    let commit = alice.git(&["commit-tree", "-p", "HEAD", "-m", "empty", &tree]);
+    alice.git(&["reset", "-q", "--soft", &commit]);
+    let proposal = id(&alice.ok(&["propose", "-m", "ends"]));
+    alice.git(&["config", "--global", "core.autocrlf", "true"]);
+    alice.git(&["config", "--global", "filter.mine.smudge", "echo filtered"]);
+    let script = "test $(wc -c <a.bat) = 5; test $(wc -c <plain) = 4; test ! -e empty";
+    alice.ok(&["try", &proposal, "--", "sh", "-exc", script]);
+    alice.ok(&["check", &proposal, "tests", "--", "sh", "-exc", script]);
+}
+
+#[test]
+fn directories_without_permissions_stop_nothing() {
+    let team = team(1, "true");
+    let (world, alice) = (&team.world, &team.seats[0]);
+    let proposal = alice.propose("a");
+    let temporary = world.path("temporary");
+    std::fs::create_dir(&temporary).unwrap();
+    // Root ignores permissions, unless it gives that right up.
+    let is_root = world
+        .command("id", &alice.dir)
+        .arg("-u")
+        .output()
+        .unwrap()
+        .stdout
+        == b"0\n";
+    let run = |args: &[&str], script: &str| {
+        let mut command = world.command(if is_root { "setpriv" } else { "env" }, &alice.dir);
+        if is_root {
+            command.arg("--bounding-set=-dac_override,-dac_read_search");
+        }
+        command.arg(env!("CARGO_BIN_EXE_git-quorum")).args(args);
+        command.args(["--", "sh", "-ec", script]);
+        command
+            .env("GIT_QUORUM_STATE", &alice.state)
+            .env("TMPDIR", &temporary);
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{args:?}: {output:?}");
+    };
+    let locks = "mkdir -p mod/x; touch mod/x/f; chmod -R a-w .; chmod 0 mod/x a; test ! -w mod";
+    run(&["try", &proposal], locks);
+    run(
+        &["try", &proposal],
+        &format!("cat a; test ! -e mod; {locks}"),
+    );
+    run(&["try", &proposal, "--clean"], "cat a");
+    run(
+        &["check", &proposal, "tests"],
+        &format!("{locks}; cd; touch a; {locks}"),
+    );
+    assert_eq!(std::fs::read_dir(&temporary).unwrap().count(), 0);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn processes_outside_the_group_end_with_the_command() {
+    let team = Team::with_seats(&FOUR[..2], 1);
+    let alice = &team.seats[0];
+    let proposal = alice.propose("a");
+    // The second process has no variables, like a server that overwrites them. It is started when
+    // the tool has set its limit.
+    let script = r#"
+        daemon='echo $$ >$0.new; mv $0.new $0; trap "" TERM; exec sleep 60'
+        setsid sh -c "$daemon" "$0/first" >/dev/null 2>&1 &
+        while grep -q 'file locks *unlimited' /proc/$$/limits; do sleep 0.1; done
+        env -i PATH="$PATH" setsid sh -c "$daemon" "$0/second" >/dev/null 2>&1 &
+        until test -e "$0/first" -a -e "$0/second"; do sleep 0.1; done"#;
+    let top = team.world.path("");
+    alice.ok(&[
+        "try",
+        &proposal,
+        "--timeout",
+        "60",
+        "--",
+        "sh",
+        "-c",
+        script,
+        top.to_str().unwrap(),
+    ]);
+    for name in ["first", "second"] {
+        let process = std::fs::read_to_string(top.join(name)).unwrap();
+        let stat = std::fs::read_to_string(format!("/proc/{}/stat", process.trim()));
+        assert!(!stat.unwrap_or_default().contains("(sleep) S"), "{name}");
+    }
 }

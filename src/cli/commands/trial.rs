@@ -50,7 +50,8 @@ pub const EXAMPLES: Examples = &[
         "Test the files that the branch would have.",
     ),
     (
-        r#"git config quorum.runner 'docker run --rm --init -u $(id -u) -v "$PWD:/w" -w /w rust'"#,
+        r#"git config quorum.runner 'docker run --rm --init -u $(id -u) -v "$PWD:/w" -w /w \
+  -v "$QUORUM_CACHE:/cache" -e XDG_CACHE_HOME=/cache -e HOME=/tmp $QUORUM_ENV rust'"#,
         "Run proposed code in a container from now on.",
     ),
 ];

@@ -208,7 +208,11 @@ pub(crate) fn outcome_of(
 ) -> Result<CheckOutcome> {
     let ran = result.map_err(|error| {
         let message = format!("{error}. Nothing was checked, and nothing was signed.");
-        let next = "correct the command after --; it runs in the top folder of the proposed files";
+        let next = if error.is_of_runner() {
+            "start what the runner needs, or correct it: git config quorum.runner"
+        } else {
+            "correct the command after --; it runs in the top folder of the proposed files"
+        };
         Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
     })?;
     let text = match ran.ending {

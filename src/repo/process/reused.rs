@@ -1,4 +1,5 @@
-//! The folder in which a member tries commits. Ignored files stay there as caches.
+//! The folder in which a member tries commits. Ignored files that commands wrote stay there as
+//! caches.
 //!
 //! Commands write to the folder, so nothing in it is trusted. No link in it is followed, and its
 //! `.git` is made anew before git reads it.
@@ -12,9 +13,17 @@ use std::sync::atomic::AtomicBool;
 use sha2::{Digest as _, Sha256};
 
 use super::git::{self, GitCommand};
-use super::isolated::{IsolatedCommand, Ran, run_to_end};
+use super::launch::{IsolatedCommand, Launch, Ran, Site};
+use super::removal::{remove, unlock};
+use super::runner;
 use crate::id::{Digest, Oid};
 use crate::repo::{Lacking, Repo, RepoError, StartError};
+
+/// The file that names the objects which the folder's repository borrows.
+const ALTERNATES: &str = ".git/objects/info/alternates";
+
+/// The user's variables that a runner should pass on to its container. Others may be secrets.
+const PASSED_ON: [&str; 4] = ["LANG", "LC_ALL", "TERM", "TZ"];
 
 /// The folder, locked for this process.
 #[derive(Debug)]
@@ -22,6 +31,8 @@ pub struct ReusedFolder {
     repo: Repo,
     parent: PathBuf,
     files: PathBuf,
+    /// The directory that a runner may offer as a cache.
+    cache: PathBuf,
     _lock: File,
 }
 
@@ -78,6 +89,7 @@ impl ReusedFolder {
             Ok(()) => Ok(Some(Self {
                 repo: repo.clone(),
                 files: parent.join("try"),
+                cache: parent.join("try.cache"),
                 parent,
                 _lock: lock,
             })),
@@ -93,6 +105,7 @@ impl ReusedFolder {
 
     /// Removes all files, also the ignored ones.
     pub fn clear(&self) -> Result<(), RepoError> {
+        remove(&self.cache).map_err(RepoError::io(&self.cache))?;
         remove(&self.files).map_err(RepoError::io(&self.files))
     }
 
@@ -105,6 +118,8 @@ impl ReusedFolder {
         remove(&fresh).map_err(failed)?;
         fs::create_dir(&fresh).map_err(failed)?;
         let lacking = self.repo.objects()?.export_whole(commit, &fresh)?;
+        self.remove_earlier_files(&fresh)?;
+        fs::create_dir_all(&self.cache).map_err(RepoError::io(&self.cache))?;
         let mut strays = Vec::new();
         move_changed(&fresh, &self.files, &mut strays).map_err(failed)?;
         remove(&fresh).map_err(failed)?;
@@ -131,11 +146,55 @@ impl ReusedFolder {
         request: &IsolatedCommand,
         output: &mut dyn FnMut(&[u8]),
     ) -> Result<Ran, StartError> {
-        let mut command = request.in_folder(&self.files);
-        command.env("PWD", &self.files);
-        let program = command.get_program().to_owned();
-        run_to_end(command, request.time_limit, &AtomicBool::new(false), output)
-            .map_err(|source| StartError::new(&program, &self.files, source))
+        let site = Site {
+            files: &self.files,
+            variables: &[],
+            for_runner: &runner::user_variables(&self.repo.env),
+            cache: &self.cache,
+            is_passed_on: |name| PASSED_ON.iter().any(|it| name == *it),
+        };
+        let stop = &AtomicBool::new(false);
+        Launch {
+            request,
+            site,
+            stop,
+        }
+        .run(output)
+    }
+
+    /// Gives the folder's repository its own copy of the history, so that git works in a container.
+    ///
+    /// Why no mount of the clone's objects: they include commits that the member never published.
+    pub(crate) fn copy_history(&self) -> Result<(), RepoError> {
+        let repack = self.git("repack").config("pack.writeBitmaps", "false");
+        // A partial clone lacks objects. Its repository goes on borrowing.
+        if !repack.args(["-a", "-q", "-n"]).output()?.status.success() {
+            return Ok(());
+        }
+        let alternates = self.files.join(ALTERNATES);
+        remove(&alternates).map_err(RepoError::io(&alternates))
+    }
+
+    /// Removes the paths of the earlier commit that `fresh` lacks. They are no cache, even if the
+    /// new commit ignores them. Then lists the paths of `fresh` for the next time.
+    fn remove_earlier_files(&self, fresh: &Path) -> Result<(), RepoError> {
+        let list = self.parent.join("try.paths");
+        let mut paths = Vec::new();
+        list_paths(fresh, Path::new(""), &mut paths).map_err(RepoError::io(fresh))?;
+        let wanted: BTreeSet<_> = paths.iter().map(|path| bytes_of(path)).collect();
+        match fs::read(&list) {
+            Ok(text) if self.files.symlink_metadata().is_ok_and(|it| it.is_dir()) => {
+                let earlier = text.split(|byte| *byte == 0).collect();
+                remove_listed(&self.files, Path::new(""), &earlier, &wanted)
+                    .map_err(RepoError::io(&self.files))?;
+            }
+            _ => self.clear()?,
+        }
+        // The list is complete before a file of this commit arrives, however this process ends.
+        let draft = self.parent.join("try.paths.new");
+        fs::write(&draft, Vec::from_iter(wanted).join(&0))
+            .and_then(|()| fs::rename(&draft, &list))
+            .map_err(RepoError::io(&list))
     }
 
     fn git(&self, name: &'static str) -> GitCommand {
@@ -150,9 +209,13 @@ impl ReusedFolder {
         self.git("init")
             .args(["--quiet", "--template=", &format])
             .run()?;
-        let alternates = self.files.join(".git/objects/info/alternates");
+        let alternates = self.files.join(ALTERNATES);
         fs::write(&alternates, bytes_of(&self.repo.git_dir().join("objects")))
             .map_err(RepoError::io(&alternates))?;
+        if self.repo.is_shallow() {
+            let shallow = self.repo.git_dir().join("shallow");
+            fs::copy(&shallow, self.files.join(".git/shallow")).map_err(RepoError::io(&shallow))?;
+        }
         let mut updates = format!("update HEAD {commit}\n");
         for (name, value) in self.repo.list(&["refs/tags/"])? {
             updates.push_str(&format!("update {name} {value}\n"));
@@ -174,6 +237,7 @@ impl ReusedFolder {
         }
         let output = self
             .git("check-ignore")
+            .config("core.excludesFile", "/dev/null")
             .args(["--no-index", "-z", "--stdin"])
             .input(input)
             .output()?;
@@ -195,6 +259,44 @@ fn bytes_of(path: &Path) -> &[u8] {
     path.as_os_str().as_encoded_bytes()
 }
 
+/// Adds the paths below the directory `below` of `top` to a list, relative to `top`.
+fn list_paths(top: &Path, below: &Path, paths: &mut Vec<PathBuf>) -> io::Result<()> {
+    for entry in entries(&top.join(below))? {
+        let path = below.join(entry.file_name());
+        if entry.file_type()?.is_dir() {
+            list_paths(top, &path, paths)?;
+        }
+        paths.push(path);
+    }
+    Ok(())
+}
+
+/// Removes the `earlier` paths that are not `wanted`. A directory stays if a command wrote to it.
+fn remove_listed(
+    top: &Path,
+    below: &Path,
+    earlier: &BTreeSet<&[u8]>,
+    wanted: &BTreeSet<&[u8]>,
+) -> io::Result<()> {
+    let directory = top.join(below);
+    unlock(&directory)?;
+    for entry in entries(&directory)? {
+        let path = below.join(entry.file_name());
+        if !earlier.contains(bytes_of(&path)) {
+            continue;
+        }
+        let mut has_contents = false;
+        if entry.file_type()?.is_dir() {
+            remove_listed(top, &path, earlier, wanted)?;
+            has_contents = fs::read_dir(entry.path())?.next().is_some();
+        }
+        if !has_contents && !wanted.contains(bytes_of(&path)) {
+            remove(&entry.path())?;
+        }
+    }
+    Ok(())
+}
+
 /// Moves what differs from `fresh` to `old`. Adds the paths that only `old` has to `strays`.
 fn move_changed(fresh: &Path, old: &Path, strays: &mut Vec<PathBuf>) -> io::Result<()> {
     let wanted = fresh.symlink_metadata()?;
@@ -202,6 +304,9 @@ fn move_changed(fresh: &Path, old: &Path, strays: &mut Vec<PathBuf>) -> io::Resu
         return fs::rename(fresh, old);
     };
     if wanted.is_dir() && found.is_dir() {
+        if wanted.permissions() != found.permissions() {
+            fs::set_permissions(old, wanted.permissions())?;
+        }
         for entry in entries(old)? {
             if fresh.join(entry.file_name()).symlink_metadata().is_err() {
                 strays.push(entry.path());
@@ -232,14 +337,4 @@ fn digest_of(path: &Path) -> io::Result<Digest> {
     let mut hash = Sha256::new();
     io::copy(&mut File::open(path)?, &mut hash)?;
     Ok(Digest::new(hash.finalize().into()))
-}
-
-/// Removes a file, link or folder, if it exists.
-fn remove(path: &Path) -> io::Result<()> {
-    match path.symlink_metadata() {
-        Ok(found) if found.is_dir() => fs::remove_dir_all(path),
-        Ok(_) => fs::remove_file(path),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error),
-    }
 }

@@ -20,19 +20,38 @@ pub struct StartError {
     /// The program as the caller named it, without unprintable characters.
     program: String,
     why: String,
-    source: io::Error,
+    /// `None` if the runner failed.
+    source: Option<io::Error>,
 }
 
 impl StartError {
     /// Finds out why the system did not start a program in this working directory.
     pub(super) fn new(program: &OsStr, folder: &Path, source: io::Error) -> Self {
-        let text = clean_text(&program.to_string_lossy());
         Self {
-            program: text.chars().take(MAX_NAME_CHARS).collect(),
+            program: shown(program),
             why: why(program, folder, &source),
-            source,
+            source: Some(source),
         }
     }
+
+    /// Creates the error for a program that the user's runner did not start.
+    pub(super) fn of_runner(program: &OsStr, why: String) -> Self {
+        Self {
+            program: shown(program),
+            why,
+            source: None,
+        }
+    }
+
+    /// Whether the user's runner failed, and not the system.
+    pub(crate) fn is_of_runner(&self) -> bool {
+        self.source.is_none()
+    }
+}
+
+fn shown(program: &OsStr) -> String {
+    let text = clean_text(&program.to_string_lossy());
+    text.chars().take(MAX_NAME_CHARS).collect()
 }
 
 fn why(program: &OsStr, folder: &Path, source: &io::Error) -> String {

@@ -1,40 +1,88 @@
-//! Ends a group of processes when this process ends, even by SIGKILL.
+//! Ends the processes of a command when this process ends, even by SIGKILL.
 //!
 //! A shell waits for the end of a pipe that only this process holds. The system closes the pipe
 //! however this process ends.
+//!
+//! The shell ends the command's process group. On Linux it also finds processes that left the group,
+//! by a random number that they inherit twice: as a variable, and as a limit that has no effect.
+//! Servers overwrite their variables, and the limit is set only just after the start.
 
+use std::hash::{BuildHasher as _, RandomState};
 use std::io;
 use std::process::{Child, Command, Stdio};
 
-/// SIGTERM comes first, because a runner must pass it on to its container.
-const SCRIPT: &str = r#"read _; kill -s TERM -- "-$0" && { sleep 1; kill -s KILL -- "-$0"; }"#;
+/// The variable that has the number.
+const MARK: &str = "QUORUM_JOB";
 
-/// Ends a group of processes when it is dropped.
+/// The smallest number. No other variable or limit has 19 random digits by chance.
+const MIN_MARK: u64 = 1_000_000_000_000_000_000;
+
+/// SIGTERM comes first, because a runner must pass it on to its container. SIGKILL is repeated,
+/// because a process can start another one meanwhile.
+const SCRIPT: &str = r#"
+group=$0 mark=$1 PATH=$PATH:$2
+trap '' TERM
+marked() {
+    grep -lsF "$mark" /proc/[0-9]*/environ /proc/[0-9]*/limits | cut -d/ -f3 | sort -u
+}
+send() {
+    signal=$1 found=
+    kill -s "$signal" -- "-$group" && found=yes
+    for id in $(marked); do
+        stat=$(cat "/proc/$id/stat") || continue
+        set -- ${stat##*) }
+        [ "$1" != Z ] && [ "$3" != "$group" ] && kill -s "$signal" "$id" && found=yes
+    done
+    [ "$found" ]
+}
+read _
+send TERM && { sleep 1; send KILL && send KILL && send KILL; }
+"#;
+
+/// Ends the processes of a command when it is dropped.
 pub(super) struct Tether(Child);
 
 impl Tether {
-    /// Ties the group that `leader` leads to this process.
-    pub fn to(leader: &Child) -> io::Result<Self> {
+    /// Starts a command, and ties it and all that it starts to this process.
+    pub fn spawn(command: &mut Command) -> io::Result<(Child, Self)> {
+        let mark = MIN_MARK + RandomState::new().hash_one(()) % MIN_MARK;
+        let mut leader = spawn_in_own_group(command.env(MARK, mark.to_string()))?;
+        #[cfg(target_os = "linux")]
+        set_unused_limit(&leader, mark);
         let mut shell = Command::new("/bin/sh");
         shell
-            .args(["-c", SCRIPT, &leader.id().to_string()])
+            .args(["-c", SCRIPT, &leader.id().to_string(), &mark.to_string()])
+            .arg(std::env::var_os("PATH").unwrap_or_else(|| "/bin".into()))
             .env_clear()
             .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
         // Ctrl-C goes to the group of this process, and the shell must outlive it.
-        spawn_in_own_group(&mut shell).map(Self)
+        let shell = spawn_in_own_group(&mut shell).inspect_err(|_| drop(leader.kill()))?;
+        Ok((leader, Self(shell)))
     }
 
-    /// Ends the group, and waits for that.
+    /// Ends the processes, and waits for that.
     pub fn cut(&mut self) -> io::Result<()> {
         drop(self.0.stdin.take());
         self.0.wait().map(drop)
     }
 }
 
+/// Sets the limit on file locks, which Linux has ignored since version 2.4.25.
+#[cfg(target_os = "linux")]
+fn set_unused_limit(process: &Child, value: u64) {
+    use rustix::process::{Pid, Resource, Rlimit, prlimit};
+    let limit = Rlimit {
+        current: Some(value),
+        maximum: None,
+    };
+    // The variable is left if the system refuses.
+    let _ = prlimit(Some(Pid::from_child(process)), Resource::Locks, limit);
+}
+
 /// Starts a command as the leader of a new group of processes.
-pub(super) fn spawn_in_own_group(command: &mut Command) -> io::Result<Child> {
+fn spawn_in_own_group(command: &mut Command) -> io::Result<Child> {
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(command, 0);
     command.spawn()

@@ -11,7 +11,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::{EntryId, Oid};
-use crate::repo::{IsolatedCommand, Repo};
+use crate::repo::{IsolatedCommand, RUNNER, Repo, runner_prefix};
 
 /// How commands run.
 #[derive(Debug, Clone)]
@@ -29,9 +29,7 @@ impl RunOptions {
     pub fn request(&self, repo: &Repo, words: &[OsString]) -> Result<IsolatedCommand> {
         let mut command = Vec::new();
         if let Some(runner) = runner(repo)? {
-            // Git starts an editor in the same way. The second word is the name in the shell's errors.
-            command = shell_command(&format!("{runner} \"$@\""));
-            command.push(RUNNER.into());
+            command = runner_prefix(&runner);
         }
         command.extend_from_slice(words);
         Ok(IsolatedCommand {
@@ -42,8 +40,6 @@ impl RunOptions {
         })
     }
 }
-
-const RUNNER: &str = "quorum.runner";
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
 pub(super) fn runner(repo: &Repo) -> Result<Option<String>> {

@@ -137,6 +137,10 @@ pub fn try_proposal(
     if !trial.incomplete {
         refuse_lacking(session, id, &lacking)?;
     }
+    let has_runner = runner(&session.repo)?.is_some();
+    if has_runner {
+        folder.copy_history()?;
+    }
     let request = trial.options.request(&session.repo, &trial.command)?;
     let outcome = outcome_of(&request, folder.run(&request, output))?;
     let change_id = session.change_id(id);
@@ -160,7 +164,7 @@ pub fn try_proposal(
         );
         Answer::no(Code::CommandFailed, view).next(NextStep::Do(next))
     };
-    if !reused && runner(&session.repo)?.is_none() {
+    if !reused && !has_runner {
         answer.notes.push(Note::NoRunner);
     }
     Ok(answer)

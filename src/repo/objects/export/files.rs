@@ -26,6 +26,8 @@ pub(super) struct Special {
     pub submodules: Vec<(PathBuf, Oid)>,
     /// Files that look like pointers of Git LFS.
     pub pointers: Vec<Pointer>,
+    /// Whether a `.gitattributes` file was written, whose conversions are still to be applied.
+    pub has_attributes: bool,
     /// The limits of the whole export.
     pub budget: Budget,
 }
@@ -36,6 +38,7 @@ impl Special {
         Self {
             submodules: Vec::new(),
             pointers: Vec::new(),
+            has_attributes: false,
             budget,
         }
     }
@@ -89,6 +92,8 @@ impl Objects {
             }
             if entry.is_tree() {
                 self.export_tree(entry.oid, &path, depth + 1, special)?;
+                // A checkout has no directory without files, and no patch shows one.
+                let _ = fs::remove_dir(&path);
             } else if entry.mode == GITLINK {
                 special.budget.take_submodule()?;
                 special.submodules.push((path, entry.oid));
@@ -96,6 +101,7 @@ impl Objects {
                 let header = self.read_header(entry.oid)?;
                 let (_, size) = header.ok_or(RepoError::Missing(entry.oid))?;
                 special.budget.take_bytes(size)?;
+                special.has_attributes |= entry.name == b".gitattributes";
                 if let Some(pointer) = self.export_file(&entry, &path)? {
                     special.pointers.push(pointer);
                 }

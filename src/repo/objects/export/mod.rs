@@ -1,6 +1,7 @@
 //! Writes the files of a commit into a folder, with those of submodules and of Git LFS.
 
 mod budget;
+mod conversions;
 mod files;
 mod lfs;
 mod submodules;

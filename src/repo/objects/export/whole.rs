@@ -1,5 +1,5 @@
 //! Writes the files of a commit as a working tree would have them: with the files of submodules and
-//! of Git LFS, as far as this clone has them.
+//! of Git LFS, as far as this clone has them, and with the line ends that the commit asks for.
 //!
 //! Uses no network. What is not here is reported, because a test that finds no input passes.
 
@@ -82,6 +82,7 @@ impl Objects {
         let mut lacking = Lacking::default();
         let mut special = Special::new(budget);
         self.export_with(commit, folder, &mut special)?;
+        self.convert(commit, folder, &mut special)?;
         lacking.large_files = self.fill_pointers(folder, folder, &mut special)?;
         while let Some((path, commit)) = special.submodules.pop() {
             // This repository's own objects are no source. Its clone can hold commits that the
@@ -94,6 +95,7 @@ impl Objects {
             };
             match holder.export_with(commit, &path, &mut special) {
                 Ok(()) => {
+                    holder.convert(commit, &path, &mut special)?;
                     let pointers = holder.fill_pointers(folder, &path, &mut special)?;
                     lacking.large_files.extend(pointers);
                 }

@@ -1,0 +1,326 @@
+//! Starts commands on proposed files, and follows them to their end. Checks and trials both start
+//! in [`Launch::start`], and differ only in their [`Site`].
+
+use std::ffi::{OsStr, OsString};
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
+use std::time::{Duration, Instant};
+
+use sha2::{Digest as _, Sha256};
+
+use super::runner;
+use super::start_error::StartError;
+use super::tether::Tether;
+use crate::id::Digest;
+use crate::{interrupt, quote};
+
+/// How often a silent command is looked at.
+const LOOK: Duration = Duration::from_millis(100);
+/// How long processes that the command left behind may go on printing.
+const GRACE: Duration = Duration::from_secs(2);
+/// How many pieces of output wait to be taken.
+const QUEUED: usize = 16;
+/// How long a runner may take to show that it works.
+const PROBE_TIME: Duration = Duration::from_secs(60);
+/// How much of the output of a broken runner an error quotes, in bytes.
+const PROBE_BYTES: usize = 400;
+
+/// A command to run on the files of a commit.
+#[derive(Debug, Clone)]
+pub struct IsolatedCommand {
+    /// The program and its arguments.
+    pub command: Vec<OsString>,
+    /// All environment variables that the command gets, except `HOME`, `TMPDIR` and those that keep
+    /// Git away from repositories around the folder. `SSH_AUTH_SOCK` and `GIT_QUORUM_*` are
+    /// never passed on.
+    pub environment: Vec<(OsString, OsString)>,
+    /// How long the command may run.
+    pub time_limit: Duration,
+    /// The folder in which a temporary folder for the files is made.
+    pub scratch: PathBuf,
+}
+
+/// How a command ended.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Ending {
+    /// It ended with this status.
+    Status(i32),
+    /// A signal killed it.
+    Killed,
+    /// Its time ran out, so it was killed.
+    TooLate,
+}
+
+/// How a command ended, and the digest of its output.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Ran {
+    /// How the command ended.
+    pub ending: Ending,
+    /// The SHA-256 of everything that the command printed.
+    pub output: Digest,
+}
+
+/// Where a command runs.
+pub(super) struct Site<'a> {
+    /// The working directory.
+    pub files: &'a Path,
+    /// Variables that replace those of the request.
+    pub variables: &'a [(&'a str, &'a OsStr)],
+    /// Variables that only a runner gets. Those of the request replace them.
+    pub for_runner: &'a [(OsString, OsString)],
+    /// The directory that a runner may offer as a cache.
+    pub cache: &'a Path,
+    /// Whether a runner should pass a variable of the request on to its container.
+    pub is_passed_on: fn(&OsStr) -> bool,
+}
+
+/// One run of a request.
+pub(super) struct Launch<'a> {
+    pub request: &'a IsolatedCommand,
+    pub site: Site<'a>,
+    /// The time of the command runs out when this is set.
+    pub stop: &'a AtomicBool,
+}
+
+impl Launch<'_> {
+    /// Runs the command. `output` receives what it prints.
+    ///
+    /// # Errors
+    /// If the command cannot be started, by this process or by its runner.
+    pub fn run(&self, output: &mut dyn FnMut(&[u8])) -> Result<Ran, StartError> {
+        let ran = self.start(&self.request.command, self.request.time_limit, output)?;
+        if let Some((prefix, words)) = runner::split(&self.request.command)
+            && ran.ending != Ending::Status(0)
+            && !self.stop.load(Ordering::Relaxed)
+        {
+            self.check_runner(prefix, words, ran.ending)?;
+        }
+        Ok(ran)
+    }
+
+    /// Starts a program with its arguments, and waits for its end.
+    fn start(
+        &self,
+        words: &[OsString],
+        limit: Duration,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<Ran, StartError> {
+        let site = &self.site;
+        let program = words.first().cloned().unwrap_or_default();
+        let mut variables = self.request.environment.clone();
+        variables.retain(|(name, _)| !leads_to_key(name));
+        let mut command = Command::new(&program);
+        command
+            .args(words.iter().skip(1))
+            .current_dir(site.files)
+            .env_clear();
+        let has_runner = runner::split(words).is_some();
+        if has_runner {
+            command.envs(site.for_runner.iter().cloned());
+        }
+        command
+            .envs(variables.iter().cloned())
+            .envs(site.variables.iter().copied())
+            .env("PWD", site.files);
+        if has_runner {
+            let names = variables.iter().map(|(name, _)| name);
+            let options = runner::env_options(names.filter(|name| (site.is_passed_on)(name)));
+            command
+                .env("QUORUM_ENV", options)
+                .env("QUORUM_CACHE", site.cache);
+        }
+        run_to_end(command, limit, self.stop, output)
+            .map_err(|source| StartError::new(&program, site.files, source))
+    }
+
+    /// Fails if the runner is the cause of a bad ending. The status alone does not show that, so the
+    /// runner gets a command that must pass.
+    fn check_runner(
+        &self,
+        prefix: &[OsString],
+        words: &[OsString],
+        ending: Ending,
+    ) -> Result<(), StartError> {
+        let program = words.first().cloned().unwrap_or_default();
+        // Shells and container engines end so if they cannot execute or find the program.
+        let (script, claim) = match ending {
+            Ending::Status(126 | 127) => (
+                r#"test -x "$(command -v "$0")""#,
+                "finds no such program, or ",
+            ),
+            _ => (":", ""),
+        };
+        let probe = [
+            "/bin/sh".into(),
+            "-c".into(),
+            script.into(),
+            program.clone(),
+        ];
+        let mut printed = Vec::new();
+        let limit = PROBE_TIME.min(self.request.time_limit);
+        let probed = self.start(&[prefix, &probe].concat(), limit, &mut |piece| {
+            printed.extend(piece.iter().take(PROBE_BYTES - printed.len()));
+        })?;
+        let mut why = if probed.ending != Ending::Status(0) {
+            format!("{} {claim}does not work", runner::RUNNER)
+        } else if ending == Ending::Status(runner::OWN_ERROR) {
+            format!(
+                "{} ended with status 125, which means an error of the runner",
+                runner::RUNNER
+            )
+        } else {
+            return Ok(());
+        };
+        let printed = String::from_utf8_lossy(&printed);
+        if !printed.trim().is_empty() {
+            why.push_str(&format!(" ({})", quote::line(printed.trim())));
+        }
+        Err(StartError::of_runner(&program, why))
+    }
+}
+
+fn leads_to_key(name: &OsStr) -> bool {
+    name == "SSH_AUTH_SOCK" || name.as_encoded_bytes().starts_with(b"GIT_QUORUM_")
+}
+
+/// Runs a command without input. `output` receives what the command prints, standard output and
+/// errors together. When the command ends or its time runs out, the processes that it started are
+/// killed.
+fn run_to_end(
+    mut command: Command,
+    limit: Duration,
+    stop: &AtomicBool,
+    output: &mut dyn FnMut(&[u8]),
+) -> io::Result<Ran> {
+    let (mut reader, writer) = io::pipe()?;
+    command
+        .stdin(Stdio::null())
+        .stdout(writer.try_clone()?)
+        .stderr(writer);
+    let start = Instant::now();
+    let (mut child, mut tether) = Tether::spawn(&mut command)?;
+    // The command holds the other end of the pipe. It must be the only one to do so.
+    drop(command);
+    let (sender, pieces) = sync_channel(QUEUED);
+    std::thread::spawn(move || {
+        let mut piece = vec![0; 1 << 16];
+        while let Ok(count @ 1..) = reader.read(&mut piece) {
+            let read = piece.get(..count).unwrap_or_default().to_vec();
+            if sender.send(read).is_err() {
+                break;
+            }
+        }
+    });
+    let mut hash = Sha256::new();
+    let mut take = |piece: &[u8]| {
+        hash.update(piece);
+        output(piece);
+    };
+    let status = follow(
+        &mut child,
+        &pieces,
+        || start.elapsed() >= limit || stop.load(Ordering::Relaxed),
+        &mut take,
+    )?;
+    if status.is_none() {
+        // Elsewhere the tether finds no process that has left the group.
+        if !cfg!(target_os = "linux") {
+            interrupt::end_tree(child.id());
+        }
+        tether.cut()?;
+        child.wait()?;
+    }
+    // What is still in the pipe belongs to the output.
+    let last = Instant::now() + GRACE;
+    while let Ok(piece) = pieces.recv_timeout(last.saturating_duration_since(Instant::now())) {
+        take(&piece);
+        if Instant::now() >= last {
+            break;
+        }
+    }
+    tether.cut()?;
+    // Enough for the queue and the pipe. A process that has escaped can print for ever.
+    for piece in pieces.try_iter().take(2 * QUEUED) {
+        take(&piece);
+    }
+    Ok(Ran {
+        ending: match status {
+            Some(status) => status.code().map_or(Ending::Killed, Ending::Status),
+            None => Ending::TooLate,
+        },
+        output: Digest::new(hash.finalize().into()),
+    })
+}
+
+/// Takes output until the command ends. Returns `None` if its time ran out.
+fn follow(
+    child: &mut Child,
+    pieces: &Receiver<Vec<u8>>,
+    is_over: impl Fn() -> bool,
+    take: &mut dyn FnMut(&[u8]),
+) -> io::Result<Option<ExitStatus>> {
+    loop {
+        match pieces.recv_timeout(LOOK) {
+            Ok(piece) => take(&piece),
+            Err(RecvTimeoutError::Timeout) => {}
+            // It closed its output, but may still run.
+            Err(RecvTimeoutError::Disconnected) => std::thread::sleep(LOOK / 10),
+        }
+        interrupt::check()?;
+        if let Some(status) = child.try_wait()? {
+            return Ok(Some(status));
+        }
+        if is_over() {
+            return Ok(None);
+        }
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+
+    fn shell(script: &str, limit: Duration) -> (Ending, Vec<u8>, Digest) {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", script]);
+        let mut printed = Vec::new();
+        let ran = run_to_end(command, limit, &AtomicBool::new(false), &mut |piece| {
+            printed.extend_from_slice(piece)
+        });
+        let Ran { ending, output } = ran.unwrap();
+        (ending, printed, output)
+    }
+
+    #[test]
+    fn the_output_is_hashed_as_it_was_printed() {
+        let (ending, printed, digest) = shell("echo out; echo err >&2; exit 3", GRACE);
+        assert_eq!(
+            (ending, printed.as_slice()),
+            (Ending::Status(3), &b"out\nerr\n"[..])
+        );
+        assert_eq!(digest, Digest::of(&printed));
+    }
+
+    #[test]
+    fn a_command_that_takes_too_long_ends_with_all_that_it_started() {
+        let start = Instant::now();
+        let (ending, printed, _) =
+            shell("sleep 60 & echo $!; sleep 60", Duration::from_millis(300));
+        assert_eq!(ending, Ending::TooLate);
+        assert!(start.elapsed() < Duration::from_secs(10));
+        let left: i32 = String::from_utf8(printed).unwrap().trim().parse().unwrap();
+        let is_alive = || {
+            let stat = std::fs::read_to_string(format!("/proc/{left}/stat")).unwrap_or_default();
+            stat.contains("(sleep) S")
+        };
+        let end = Instant::now() + GRACE;
+        while is_alive() && Instant::now() < end {
+            std::thread::sleep(LOOK);
+        }
+        assert!(!is_alive(), "the background process was killed too");
+    }
+}
