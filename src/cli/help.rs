@@ -102,6 +102,10 @@ pub const SETTINGS: &[Row] = &[
         "A command that runs proposed code apart from your keys.",
     ),
     (
+        "quorum.logLines",
+        "How many of the last lines of its output a failed command puts into the ledger. By default 20.",
+    ),
+    (
         "quorum.patience",
         "How long a member waits for others before it goes on to another round, in seconds, or as 500ms. By default as long as the charter says (patience_seconds, 10 if not set). Best the same for all members.",
     ),

@@ -17,6 +17,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, texts};
+use crate::client::changes::by_hand::mark_if_by_hand;
 use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
@@ -25,11 +26,12 @@ use crate::client::changes::no_result::announce_no_result;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
-use crate::client::runtime::jobs::{SecondOpinion, charter_command};
+use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{CheckReport, limits};
+use crate::quote;
 
 /// Report whether a proposal passed a check, and push.
 ///
@@ -42,13 +44,15 @@ use crate::ledger::{CheckReport, limits};
 /// Without a command, --pass or --fail, this runs the command that the charter names. Then
 /// XDG_CACHE_HOME is a folder that stays, and a failure is reported only if the command passes
 /// without the change. Otherwise a comment tells the author. If no other member could outweigh a
-/// failure, the command runs once more first.
+/// failure, the command runs once more first. If the charter names a command, `why` and `audit` mark
+/// a pass that comes from --pass or from another command.
 ///
 /// The folder has the files of submodules and of Git LFS too, if this clone has them. Nothing is
 /// downloaded. If some are missing, the command does not run, and nothing is reported.
 ///
-/// If the command is interrupted or cannot be started, nothing is reported. If the check fails,
-/// that is reported, and the exit status is 6. If the author has withdrawn or replaced the
+/// If the command is interrupted, or it or its runner cannot be started, nothing is reported. If the
+/// check fails, that is reported with the last lines of the output (quorum.logLines), and the exit
+/// status is 6. If the author has withdrawn or replaced the
 /// proposal, nothing is reported, and the exit status is 6 too.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("result").args(["pass", "fail", "command"]))]
@@ -153,6 +157,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
             &report,
         )?;
         report.log = args.log.as_deref().map(digest_of).transpose()?;
+        mark_if_by_hand(writer.session().charter()?.1, &mut report, &[]);
         let answer = add_report(&mut writer, report, args.anyway)?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);
     }
@@ -165,7 +170,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
     drop(writer);
     let session = shell::open_session(&context)?;
     if let Err(error) = run_command(&args, &session, &mut report) {
-        if args.command.is_empty() && error.code == Code::CommandFailed {
+        if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
             let mut writer = Writer::open(session, &context, &options)?;
             announce_no_result(&mut writer, report.proposal, &name, &error)?;
         }
@@ -241,9 +246,12 @@ fn run_command(args: &CheckArgs, session: &Session, report: &mut CheckReport) ->
         }
     }
     let mut log = args.log.as_deref().map(create).transpose()?;
+    let log_name = format!("{}.{}", report.proposal.short(), report.name);
+    let mut run_log = RunLog::create(&session.repo, &log_name, &request.environment)?;
     let mut failed = None;
     let mut quoted = QuotedOutput::default();
     let mut outcome = run_prepared(&prepared, &request, &mut |piece: &[u8]| {
+        run_log.write(piece);
         if is_of_charter {
             quoted.print(piece);
         } else {
@@ -259,6 +267,8 @@ fn run_command(args: &CheckArgs, session: &Session, report: &mut CheckReport) ->
     if let (Some(error), Some(path)) = (failed, &args.log) {
         return Err(Error::file(path, error));
     }
+    drop(quoted);
+    let has_failed_once = !outcome.passed;
     if is_of_charter {
         let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
         outcome = second_opinion.settle(outcome, &request, &AtomicBool::new(false))?;
@@ -270,6 +280,15 @@ fn run_command(args: &CheckArgs, session: &Session, report: &mut CheckReport) ->
     }
     if !lacking.is_empty() {
         report.text = format!("{lacking}\n{}", report.text);
+    }
+    if !is_of_charter {
+        mark_if_by_hand(session.charter()?.1, report, &args.command);
+    }
+    if !report.passed {
+        run_log.append_end(&mut report.text);
+    }
+    if has_failed_once && let Some(path) = run_log.keep(outcome.log) {
+        let _ = note(format!("The log of the failure is {}", quote::path(path)));
     }
     Ok(())
 }

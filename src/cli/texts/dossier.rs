@@ -7,7 +7,7 @@ use crate::client::changes::merged::MergeFact;
 use crate::client::evidence::decision_record::{
     CheckFact, DecisionFact, Dossier, ReviewFact, Signer,
 };
-use crate::consensus::ConditionKind;
+use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 use crate::quote;
 use crate::wording::kind_name;
@@ -36,13 +36,11 @@ pub fn lines(dossier: &Dossier) -> Text {
     for fact in &dossier.checks {
         text.push_str(&check_line(fact));
     }
-    let named: Vec<_> = dossier
-        .conditions
-        .iter()
-        .filter(|condition| condition.kind != ConditionKind::Quorum)
-        .cloned()
-        .collect();
-    text.push_str(&texts::proposal::conditions(&named));
+    for condition in &dossier.conditions {
+        if condition.kind != ConditionKind::Quorum {
+            text.push_str(&condition_line(dossier, condition));
+        }
+    }
     if let Some(decision) = &dossier.decision {
         text.push_str(&agreement(decision));
     }
@@ -121,12 +119,38 @@ fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
     )
 }
 
+/// A requirement or check. Says so if the pass of an author counted.
+fn condition_line(dossier: &Dossier, condition: &ConditionReport) -> String {
+    let mut own = dossier.counted_passes();
+    own.retain(|pass| pass.by_author && condition.name.as_ref() == Some(&pass.name));
+    match own.first() {
+        Some(pass) if condition.satisfied && condition.kind == ConditionKind::Check => format!(
+            "\n    check {}: satisfied on the batch by {}; AN AUTHOR COUNTED: {}",
+            pass.name,
+            texts::proposal::names(&condition.by),
+            signers(own.iter().map(|pass| &pass.member))
+        ),
+        _ => texts::proposal::conditions(std::slice::from_ref(condition)),
+    }
+}
+
+/// What weakens a pass, as words that follow "passed". Empty if nothing does.
+pub fn check_marks(fact: &CheckFact) -> &'static str {
+    match (fact.by_hand, fact.by_author) {
+        (true, true) => " (BY HAND, from an author)",
+        (true, false) => " (BY HAND)",
+        (false, true) => " (from an author)",
+        (false, false) => "",
+    }
+}
+
 fn check_line(fact: &CheckFact) -> String {
     let result = if fact.passed { "passed" } else { "FAILED" };
     let by = signer(&fact.member);
     format!(
-        "\n    check {} {result}, says {by}{}{}",
+        "\n    check {} {result}{}, says {by}{}{}",
         fact.name,
+        check_marks(fact),
         indented(&fact.text),
         evidence(&fact.evidence)
     )

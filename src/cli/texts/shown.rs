@@ -96,6 +96,29 @@ impl Page {
         }
     }
 
+    /// Quotes the text of a failure. The short form has its first line and its last ones, because
+    /// the text ends with the end of a log.
+    fn start_and_end(&mut self, text: &str) -> String {
+        let whole = quote::indented(text);
+        let Some((first, rest)) = text.split_once('\n') else {
+            return whole;
+        };
+        if self.is_full || whole.chars().count() <= TEXT_CHARS {
+            return whole;
+        }
+        self.is_cut = true;
+        let start = quote::indented(first) + "\n    | …";
+        let mut end = String::new();
+        for line in rest.lines().rev() {
+            let longer = quote::indented(line) + &end;
+            if !end.is_empty() && start.chars().count() + longer.chars().count() > TEXT_CHARS {
+                break;
+            }
+            end = longer;
+        }
+        start + &end
+    }
+
     fn add_judgement(&mut self, judgement: &JudgementView, version: EntryId) {
         let (what, words, limit) = match &judgement.statement {
             Statement::Review(review) => {
@@ -114,7 +137,12 @@ impl Page {
                 if is_old && check.passed && !self.is_full {
                     return;
                 }
-                let mut words = quote::indented(&check.text) + &entry::evidence(&check.evidence);
+                let text = if check.passed {
+                    quote::indented(&check.text)
+                } else {
+                    self.start_and_end(&check.text)
+                };
+                let mut words = text + &entry::evidence(&check.evidence);
                 if self.is_full
                     && let Some(log) = check.log
                 {

@@ -1,6 +1,7 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
 pub mod background;
+pub(crate) mod by_hand;
 pub mod check;
 pub mod comment;
 pub(crate) mod comments;

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
+use crate::client::changes::by_hand::is_by_hand;
 use crate::client::changes::merged::{MergeFact, merges};
 use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
@@ -71,6 +72,22 @@ impl Dossier {
             && last.is_some_and(|last| last.verdict != Verdict::Approve)
     }
 
+    /// Returns the passes that count for a check: the last report of each member that satisfies it.
+    pub(crate) fn counted_passes(&self) -> Vec<&CheckFact> {
+        let mut last = BTreeMap::new();
+        for fact in &self.checks {
+            last.insert((&fact.name, &fact.member.name), fact);
+        }
+        last.retain(|(check, member), _| {
+            self.conditions.iter().any(|condition| {
+                condition.kind == ConditionKind::Check
+                    && condition.name.as_ref() == Some(*check)
+                    && condition.by.contains(*member)
+            })
+        });
+        last.into_values().collect()
+    }
+
     /// Returns the members that took back their approval, each once.
     pub fn taken_back_by(&self) -> Vec<&Signer> {
         let mut members = BTreeMap::new();
@@ -122,6 +139,15 @@ pub struct CheckFact {
     pub evidence: Vec<String>,
     /// The SHA-256 of the log. `None` if there is none.
     pub log: Option<Digest>,
+    /// Whether it is a pass for which the command that the charter names did not run. Absent if not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(default)]
+    pub by_hand: bool,
+    /// Whether it is a pass on a batch, for a check with `not_author`, from the fault domain of the
+    /// change's author. Only the maker of a batch is left out there. Absent if not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(default)]
+    pub by_author: bool,
     /// When it was made.
     pub time: String,
     /// The entry that contains it.
@@ -224,6 +250,16 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                 });
             }
             Statement::Check(check) if check.proposal == checked => {
+                let charter = tally.dag().charter(entry.charter).map(|node| &node.charter);
+                let excludes_authors = charter.is_some_and(|charter| {
+                    let mut checks = charter.rules().checks.iter();
+                    checks.any(|it| it.name == check.name && it.not_author)
+                });
+                let is_author = |domain| tally.is_written_by(dossier.proposal, domain);
+                let by_author = check.passed
+                    && excludes_authors
+                    && !tally.parts(checked).is_empty()
+                    && member.domain.as_ref().is_some_and(is_author);
                 dossier.checks.push(CheckFact {
                     member: member.clone(),
                     name: check.name.clone(),
@@ -231,6 +267,8 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                     text: check.text.clone(),
                     evidence: check.evidence.clone(),
                     log: check.log,
+                    by_hand: charter.is_some_and(|charter| is_by_hand(charter, check)),
+                    by_author,
                     time: rfc3339(entry.time),
                     entry: entry.id,
                 });

@@ -1,7 +1,7 @@
 //! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
 
 use crate::analysis::reviewers::Reviewer;
-use crate::cli::texts::dossier::signers;
+use crate::cli::texts::dossier::{check_marks, signers};
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::decision_record::Signer;
 use crate::ledger::Verdict;
@@ -117,7 +117,14 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         .checks
         .iter()
         .filter(|check| check.passed)
-        .map(|check| format!("{} by {}", check.name, check.member.name))
+        .map(|check| {
+            format!(
+                "{} by {}{}",
+                check.name,
+                check.member.name,
+                check_marks(check)
+            )
+        })
         .collect();
     let exceptions: Vec<_> = row.exceptions.iter().map(|q| Question::code(*q)).collect();
     [

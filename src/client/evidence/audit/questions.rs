@@ -39,6 +39,8 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
         Question::NoReviewText => has_no_text,
         Question::Objection => last_reviews(dossier).any(|r| r.verdict == Verdict::Reject),
         Question::TakenBack => !dossier.taken_back_by().is_empty(),
+        Question::PassedByHand => dossier.counted_passes().iter().any(|pass| pass.by_hand),
+        Question::CheckedByAuthor => dossier.counted_passes().iter().any(|pass| pass.by_author),
         Question::RemovedLater => names.iter().any(|name| suspects.removed.contains(*name)),
         Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
         Question::Rewrite => dossier.rewrite,

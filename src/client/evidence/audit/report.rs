@@ -150,11 +150,15 @@ pub enum Question {
     NotCompared,
     /// It starts at a value that nothing decided.
     UnexplainedStart,
+    /// A pass counted for which the command of the charter did not run.
+    PassedByHand,
+    /// Its author's pass on the batch counted for a check with `not_author`.
+    CheckedByAuthor,
 }
 
 impl Question {
     /// Every question, in the order of the report.
-    pub const ALL: [Question; 11] = [
+    pub const ALL: [Question; 13] = [
         Self::OwnDomainOnly,
         Self::AgentsOnly,
         Self::OneDomainOnly,
@@ -166,6 +170,8 @@ impl Question {
         Self::Rewrite,
         Self::NotCompared,
         Self::UnexplainedStart,
+        Self::PassedByHand,
+        Self::CheckedByAuthor,
     ];
 
     /// The name, as it is in JSON.
@@ -177,6 +183,8 @@ impl Question {
             Self::NoReviewText => "no-review-text",
             Self::Objection => "objection",
             Self::TakenBack => "taken-back",
+            Self::PassedByHand => "passed-by-hand",
+            Self::CheckedByAuthor => "checked-by-author",
             Self::RemovedLater => "removed-later",
             Self::Convicted => "convicted",
             Self::Rewrite => "rewrite",
@@ -194,6 +202,8 @@ impl Question {
             Self::NoReviewText => "approved without any text or evidence",
             Self::Objection => "decided although a member rejected it",
             Self::TakenBack => "decided although a member took its approval back",
+            Self::PassedByHand => "a check passed by hand, without the command of the charter",
+            Self::CheckedByAuthor => "its author counted as a tester, in a batch",
             Self::RemovedLater => "approved or voted for by a member that was removed later",
             Self::Convicted => "approved or voted for by a member that broke the rules",
             Self::Rewrite => "replaces history",

@@ -1,13 +1,13 @@
 //! Runs the checks that are due from a member, one at a time, and reports them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::command::{RunOptions, SecondOpinion, charter_command, runner};
 use super::job::Job;
+use super::log::{RunLog, failure_path};
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::Retry;
@@ -29,9 +29,6 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_s
 
 /// The file with the timers of turns.
 const TURNS: &str = "turns.json";
-
-/// How much output a log keeps, in bytes.
-const LOG_BYTES: usize = 1 << 24;
 
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -76,6 +73,8 @@ struct Run {
     /// Another charter may name another command.
     charter: EntryId,
     job: Job<CheckOutcome>,
+    /// The file with its output. `None` if the cache cannot be written.
+    log: Option<PathBuf>,
 }
 
 impl Checker {
@@ -175,20 +174,10 @@ impl Checker {
         {
             // Any member can propose a command that never ends. It gives way, and runs again later.
             self.run = None;
-            let log = cache_file(writer, &format!("{}.log", check.1))?;
-            news = Some(
-                match Run::start(writer.session(), &check, &self.options, &log) {
-                    Ok(run) => {
-                        self.run = Some(run);
-                        CheckNews {
-                            proposal: check.0,
-                            stage: CheckStage::Started,
-                            text: format!("{}, with its output in {}", check.1, quote::path(&log)),
-                        }
-                    }
-                    Err(error) => self.give_up(writer, &check, &error, now)?,
-                },
-            );
+            news = Some(match Run::start(writer.session(), &check, &self.options) {
+                Ok(run) => self.run.insert(run).news_of_start(),
+                Err(error) => self.give_up(writer, &check, &error, now)?,
+            });
         }
         mark_given_up(
             &writer.session().repo,
@@ -316,29 +305,47 @@ fn is_approved(session: &Session, id: EntryId) -> bool {
 }
 
 impl Run {
-    /// Starts the command of the charter. Its output goes to the file `log`.
-    fn start(session: &Session, check: &CheckOf, options: &RunOptions, log: &Path) -> Result<Self> {
+    /// Starts the command of the charter.
+    fn start(session: &Session, check: &CheckOf, options: &RunOptions) -> Result<Self> {
         let (proposal, name) = (check.0, &check.1);
         let request = charter_command(session, proposal, name, options)?;
         let prepared = prepare_check(session, proposal, &request.scratch)?;
         check_whole(session, proposal, &prepared)?;
         let second_opinion = SecondOpinion::on(session, proposal, name)?;
-        let mut log = File::create(log).map_err(|error| Error::file(log, error))?;
+        let log_name = format!("{}.{name}", proposal.short());
+        let mut log = RunLog::create(&session.repo, &log_name, &request.environment)?;
+        let path = log.path().map(PathBuf::from);
         let job = Job::start(move |stop| {
-            let mut room = LOG_BYTES;
-            let ran = prepared.run_until(&request, stop, &mut |piece| {
-                // The report does not depend on the log.
-                let _ = log.write_all(piece.get(..room).unwrap_or(piece));
-                room = room.saturating_sub(piece.len());
-            });
+            let ran = prepared.run_until(&request, stop, &mut |piece| log.write(piece));
             drop(prepared);
-            second_opinion.settle(outcome_of(&request, ran)?, &request, stop)
+            let first = outcome_of(&request, ran)?;
+            let mut outcome = second_opinion.settle(first.clone(), &request, stop)?;
+            if !first.passed && !stop.load(Ordering::Relaxed) {
+                log.keep(first.log);
+            }
+            if !outcome.passed {
+                log.append_end(&mut outcome.text);
+            }
+            Ok(outcome)
         });
         Ok(Self {
             check: check.clone(),
             charter: session.loaded.tally.charter_in_force(),
             job,
+            log: path,
         })
+    }
+
+    fn news_of_start(&self) -> CheckNews {
+        let (proposal, name) = &self.check;
+        CheckNews {
+            proposal: *proposal,
+            stage: CheckStage::Started,
+            text: match &self.log {
+                Some(log) => format!("{name}, with its output in {}", quote::path(log)),
+                None => name.to_string(),
+            },
+        }
     }
 
     /// Whether the member's report can still matter.
@@ -376,7 +383,13 @@ fn sign(
         turns.save(&file)?;
         format!("{name} passed")
     } else {
-        format!("{name} FAILED. {}", outcome.text)
+        let ending = outcome.text.lines().next().unwrap_or_default();
+        match failure_path(&writer.session().repo, outcome.log) {
+            Some(log) if log.exists() => {
+                format!("{name} FAILED. {ending} Its log is {}", quote::path(log))
+            }
+            _ => format!("{name} FAILED. {ending}"),
+        }
     };
     Ok(CheckNews {
         proposal: *proposal,

@@ -3,6 +3,7 @@
 mod checker;
 mod command;
 mod job;
+mod log;
 mod trial;
 mod tried_review;
 mod turns;
@@ -10,5 +11,6 @@ mod turns;
 pub use checker::{CheckNews, CheckStage, Checker};
 pub(crate) use command::SecondOpinion;
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
+pub(crate) use log::RunLog;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

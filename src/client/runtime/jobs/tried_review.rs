@@ -1,6 +1,7 @@
 //! A review that runs a command first, and signs how it ended as evidence.
 
 use super::command::{RunOptions, shell_command};
+use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
 use crate::client::answer::Answer;
 use crate::client::changes::response::ProposalAnswer;
@@ -56,7 +57,12 @@ pub fn review_after_trial(
     notes: &mut Vec<Note>,
 ) -> Result<Answer<ProposalAnswer>> {
     let session = writer.into_session();
-    let tried = try_proposal(&session, request.review.proposal, &request.trial, output)?;
+    let (id, trial) = (request.review.proposal, &request.trial);
+    let mut log = RunLog::create(&session.repo, &id.short(), &trial.options.environment)?;
+    let tried = try_proposal(&session, id, trial, &mut |piece| {
+        log.write(piece);
+        output(piece);
+    })?;
     notes.extend(tried.notes);
     if request.review.verdict == Verdict::Approve && !tried.view.passed {
         let mut error = Error::new(
@@ -65,6 +71,10 @@ pub fn review_after_trial(
         );
         error.next = tried.next.map(Box::new);
         return Err(error);
+    }
+    if !tried.view.passed {
+        log.keep(tried.view.log);
+        log.append_end(&mut request.review.text);
     }
     request
         .review

@@ -26,6 +26,7 @@ use crate::store::find_ledgers;
 /// The settings that a member's clone takes over. A worktree shares all settings.
 const COPIED: &[&str] = &[
     "core.sshCommand",
+    "quorum.logLines",
     "quorum.patience",
     "quorum.runner",
     "user.email",

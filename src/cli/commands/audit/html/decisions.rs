@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::parts::{Index, day, minute, said, value};
 use crate::cli::commands::audit::text::duration;
-use crate::cli::texts::dossier::{merge_words, signers};
+use crate::cli::texts::dossier::{check_marks, merge_words, signers};
 use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
@@ -188,6 +188,7 @@ fn check_event(fact: &CheckFact) -> Event<'_> {
     let what = html! {
         b { (fact.member.name) } " reported that the check " (fact.name) " "
         @if fact.passed { "passed" } @else { strong class="bad" { "failed" } }
+        (check_marks(fact))
         (words(&fact.text, &fact.evidence))
     };
     Event {

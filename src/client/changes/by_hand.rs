@@ -1,0 +1,55 @@
+//! Passes that do not come from the command that the charter names for their check
+//! (`ledger-spec/version-2.md`, "Running checks"). No rule reads the mark.
+
+use std::ffi::OsString;
+
+use crate::charter::{Charter, MemberName};
+use crate::ledger::{CheckReport, limits};
+use crate::quote;
+
+/// The line with which a tool marks such a pass.
+const MARK: &str = "by hand: the command of the charter did not run";
+
+fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
+    charter.workflow().step(check)?.run.as_deref()
+}
+
+/// Marks a pass, unless the charter names no command or `ran` is that command. `ran` has the
+/// program and its arguments, and is empty if nothing ran.
+pub(crate) fn mark_if_by_hand(charter: &Charter, report: &mut CheckReport, ran: &[OsString]) {
+    let Some(line) = command_of(charter, &report.name) else {
+        return;
+    };
+    if !report.passed || is_same_command(line, ran) {
+        return;
+    }
+    if report.evidence.len() < limits::EVIDENCE {
+        report.evidence.push(MARK.to_owned());
+    } else {
+        report.text.push_str(&format!("\n{MARK}"));
+    }
+}
+
+fn is_same_command(line: &str, words: &[OsString]) -> bool {
+    if let [shell, option, script] = words
+        && (shell == "sh" || shell == "/bin/sh")
+        && option == "-c"
+        && script == line
+    {
+        return true;
+    }
+    let quoted: Vec<_> = words
+        .iter()
+        .map(|word| quote::shell_word(&word.to_string_lossy()))
+        .collect();
+    quoted.join(" ") == line
+}
+
+/// Returns whether a report is a pass for which the command of the charter did not run. Older tools
+/// set no mark, but each of their runs has a log.
+pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
+    let is_marked = report.evidence.iter().any(|line| line == MARK) || report.text.ends_with(MARK);
+    report.passed
+        && command_of(charter, &report.name).is_some()
+        && (is_marked || report.log.is_none())
+}

@@ -1,0 +1,254 @@
+//! The output of a command on proposed files: its file, and its end for the author.
+//!
+//! Each run writes a file of its own under `logs/`. The log of a failure is copied to
+//! `failures/<SHA-256>.log`, where the digest in the report finds it. No report depends on a file.
+
+use std::cmp::Reverse;
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::io::{self, Seek as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use crate::client::error::{Error, Result};
+use crate::client::{Code, NextStep};
+use crate::id::Digest;
+use crate::ledger::limits;
+use crate::quote;
+use crate::repo::Repo;
+
+/// How much of the start of the output a file keeps, in bytes.
+const START_BYTES: usize = 1 << 24;
+/// How much of the end of the output a file keeps, in bytes.
+const END_BYTES: usize = 1 << 16;
+/// How many logs of runs are kept.
+const RUNS: usize = 20;
+/// How many logs of failures are kept.
+const FAILURES: usize = 200;
+
+/// The setting that says how many lines a report quotes.
+const LINES_SETTING: &str = "quorum.logLines";
+const DEFAULT_LINES: usize = 20;
+/// How many bytes a report quotes for each of these lines, on average.
+const BYTES_PER_LINE: usize = 200;
+
+/// Variables whose values are no secrets. A name that ends with `_` is a prefix.
+const PUBLIC: [&str; 14] = [
+    "HOME",
+    "LANG",
+    "LC_",
+    "LOGNAME",
+    "OLDPWD",
+    "PATH",
+    "PWD",
+    "RUSTUP_HOME",
+    "SHELL",
+    "TERM",
+    "TMPDIR",
+    "TZ",
+    "USER",
+    "XDG_",
+];
+/// Shorter values occur in any output, so they are not masked.
+const MIN_SECRET_BYTES: usize = 4;
+
+/// The output of one run.
+pub(crate) struct RunLog {
+    repo: Repo,
+    /// `None` if the cache cannot be written.
+    file: Option<(File, PathBuf)>,
+    /// How many bytes the command has printed.
+    length: usize,
+    /// The last of these bytes.
+    end: Vec<u8>,
+    lines: usize,
+    secrets: Vec<String>,
+}
+
+impl RunLog {
+    /// Creates the log of a command that gets these variables. `name` begins the name of its file.
+    ///
+    /// # Errors
+    /// If `quorum.logLines` is not a number.
+    pub fn create(repo: &Repo, name: &str, variables: &[(OsString, OsString)]) -> Result<Self> {
+        let lines = match repo.config(LINES_SETTING)? {
+            None => DEFAULT_LINES,
+            Some(text) => text.trim().parse().map_err(|_| {
+                let message = format!("{LINES_SETTING} must be a number, and is {text:?}.");
+                let next = format!("git config {LINES_SETTING} {DEFAULT_LINES}");
+                Error::new(Code::BadInput, message).next(NextStep::Do(next))
+            })?,
+        };
+        Ok(Self {
+            repo: repo.clone(),
+            file: create_file(repo, name).ok(),
+            length: 0,
+            end: Vec::new(),
+            lines,
+            secrets: secrets(variables),
+        })
+    }
+
+    /// Returns the file that grows while the command runs. `None` if there is none.
+    pub fn path(&self) -> Option<&Path> {
+        self.file.as_ref().map(|(_, path)| path.as_path())
+    }
+
+    pub fn write(&mut self, piece: &[u8]) {
+        let room = START_BYTES.saturating_sub(self.length);
+        if let Some((file, _)) = &mut self.file
+            && file.write_all(piece.get(..room).unwrap_or(piece)).is_err()
+        {
+            self.file = None;
+        }
+        self.length = self.length.saturating_add(piece.len());
+        self.end.extend_from_slice(piece);
+        self.end.drain(..self.end.len().saturating_sub(END_BYTES));
+    }
+
+    /// Keeps the log of a failure under its digest. Returns its path, or `None` if it was not written.
+    pub fn keep(&mut self, digest: Digest) -> Option<PathBuf> {
+        let path = failure_path(&self.repo, digest)?;
+        self.copy_to(&path).ok()?;
+        Some(path)
+    }
+
+    fn copy_to(&mut self, path: &Path) -> io::Result<()> {
+        let (Some((file, _)), Some(directory)) = (&mut self.file, path.parent()) else {
+            return Err(io::ErrorKind::NotFound.into());
+        };
+        make_room(directory, FAILURES)?;
+        let mut copy = tempfile::NamedTempFile::new_in(directory)?;
+        file.rewind()?;
+        io::copy(file, &mut copy)?;
+        let unwritten = self.length.saturating_sub(START_BYTES);
+        if unwritten > END_BYTES {
+            writeln!(copy, "\n[{} bytes are left out]", unwritten - END_BYTES)?;
+        }
+        let first = self.end.len().saturating_sub(unwritten);
+        copy.write_all(self.end.get(first..).unwrap_or_default())?;
+        copy.persist(path)?;
+        Ok(())
+    }
+
+    /// Appends the last lines of the output to the text of a report, as far as they fit.
+    pub fn append_end(&self, text: &mut String) {
+        let heading = if text.is_empty() {
+            "The output ends with:\n"
+        } else {
+            "\nThe output ends with:\n"
+        };
+        let room = limits::TEXT_BYTES.saturating_sub(text.len() + heading.len());
+        let bytes = room.min(self.lines.saturating_mul(BYTES_PER_LINE));
+        let end = last_lines(&self.end, &self.secrets, self.lines, bytes);
+        if !end.is_empty() {
+            text.push_str(heading);
+            text.push_str(&end);
+        }
+    }
+}
+
+/// Returns where the log of a failure is kept. `None` if the user has no cache.
+pub(super) fn failure_path(repo: &Repo, digest: Digest) -> Option<PathBuf> {
+    Some(
+        repo.cache_folder()
+            .ok()?
+            .join(format!("failures/{digest}.log")),
+    )
+}
+
+fn create_file(repo: &Repo, name: &str) -> io::Result<(File, PathBuf)> {
+    let directory = repo.cache_folder().map_err(io::Error::other)?.join("logs");
+    make_room(&directory, RUNS)?;
+    let file = tempfile::Builder::new()
+        .prefix(&format!("{name}."))
+        .suffix(".log")
+        .tempfile_in(&directory)?;
+    Ok(file.keep()?)
+}
+
+/// Creates a directory, and removes its oldest files, so that it has at most `most` with one more.
+fn make_room(directory: &Path, most: usize) -> io::Result<()> {
+    fs::create_dir_all(directory)?;
+    let mut files: Vec<_> = fs::read_dir(directory)?.flatten().collect();
+    files.sort_by_cached_key(|file| Reverse(file.metadata().and_then(|it| it.modified()).ok()));
+    for file in files.iter().skip(most - 1) {
+        // Another run may have removed it.
+        let _ = fs::remove_file(file.path());
+    }
+    Ok(())
+}
+
+/// Returns the lines of all values that may be secrets, the longest first.
+fn secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
+    let mut secrets = Vec::new();
+    for (name, value) in variables {
+        let name = name.to_string_lossy();
+        let is_public = |it: &&str| name == *it || (it.ends_with('_') && name.starts_with(it));
+        if !PUBLIC.iter().any(is_public) {
+            secrets.extend(
+                value
+                    .to_string_lossy()
+                    .lines()
+                    .map(|line| line.trim().to_owned()),
+            );
+        }
+    }
+    secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES);
+    secrets.sort_by_key(|secret| Reverse(secret.len()));
+    secrets
+}
+
+/// Returns the end of an output as a text that the ledger accepts, with masked secrets.
+fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> String {
+    let mut text = without_colors(&String::from_utf8_lossy(output));
+    for secret in secrets {
+        text = text.replace(secret, "***");
+    }
+    let mut lines: Vec<_> = text
+        .split(['\n', '\r'])
+        .rev()
+        .filter(|line| !line.trim().is_empty())
+        .take(count)
+        .map(|line| quote::line(line.trim_end()))
+        .collect();
+    lines.reverse();
+    let end = lines.join("\n");
+    let mut rests = (end.len().saturating_sub(bytes)..).filter_map(|first| end.get(first..));
+    rests.next().unwrap_or_default().to_owned()
+}
+
+/// Removes the sequences `ESC [ ... letter`, with which programs color their output.
+fn without_colors(text: &str) -> String {
+    let mut parts = text.split("\x1b[");
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | '?'));
+        plain.push_str(
+            rest.strip_prefix(|c: char| c.is_ascii_alphabetic())
+                .unwrap_or(rest),
+        );
+    }
+    plain
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_end_has_no_colors_control_characters_or_secrets() {
+        let variables = [("KEY", "first\nsecond"), ("CI", "1"), ("LC_ALL", "POSIX")];
+        let secrets = secrets(&variables.map(|(name, value)| (name.into(), value.into())));
+        let output = b"early\n\x1b[1;31msec\x1b[0mond 1\r\n\nPOSIX\x07\xff\n";
+        assert_eq!(
+            last_lines(output, &secrets, 2, 100),
+            "*** 1\nPOSIX\\u{7}\u{fffd}"
+        );
+    }
+
+    #[test]
+    fn a_long_line_loses_its_start_between_two_characters() {
+        assert_eq!(last_lines("aäöü".as_bytes(), &[], 5, 5), "öü");
+        assert_eq!(last_lines(b"a", &[], 5, 0), "");
+    }
+}
