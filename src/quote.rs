@@ -186,9 +186,49 @@ fn escape(byte: u8) -> String {
     }
 }
 
+/// Removes the user and the password from every HTTP address in a text. A token can be either.
+pub(crate) fn without_credentials(text: &str) -> String {
+    let mut kept = String::new();
+    let mut rest = text;
+    while let Some((before, after)) = rest.split_once("://") {
+        kept.push_str(before);
+        kept.push_str("://");
+        rest = after;
+        let address = after.split(char::is_whitespace).next().unwrap_or_default();
+        let authority = address.split('/').next().unwrap_or_default();
+        // A slash in the password makes its start look like a port.
+        let port = authority.rsplit_once(':').map(|(_, port)| port);
+        let is_cut = port.is_some_and(|port| port.parse::<u16>().is_err());
+        let searched = if is_cut { address } else { authority };
+        if (before.ends_with("http") || before.ends_with("https"))
+            && let Some(at) = authority.rfind('@').or(searched.rfind('@'))
+        {
+            rest = after.get(at + 1..).unwrap_or_default();
+        }
+    }
+    kept + rest
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_credentials_of_http_addresses_are_removed() {
+        for (text, shown) in [
+            ("at https://me:pw@host/r: no", "at https://host/r: no"),
+            (
+                "http://token@a/ 'https://u:p@ss@b:8/r'",
+                "http://a/ 'https://b:8/r'",
+            ),
+            ("https://me:p/w@host/r", "https://host/r"),
+        ] {
+            assert_eq!(without_credentials(text), shown);
+        }
+        for text in ["ssh://git@host/r", "https://host:8/@scope me@host", "://"] {
+            assert_eq!(without_credentials(text), text);
+        }
+    }
 
     /// Line breaks of all kinds, and characters that move the cursor, reorder or hide text.
     const HOSTILE: &str = "a\nb\r\u{b}\u{c}\u{1b}[2J\u{85}\u{2028}\u{2029}\u{202e}\u{200b}\u{3164}";

@@ -45,6 +45,11 @@ pub fn state_root() -> Result<PathBuf, StateError> {
     root.resolve()
 }
 
+/// Returns whether Codex runs this process in a sandbox without network.
+pub fn is_offline_in_codex() -> bool {
+    variable("CODEX_SANDBOX_NETWORK_DISABLED").is_some()
+}
+
 fn path_variable(name: &str) -> Option<PathBuf> {
     variable(name).map(PathBuf::from)
 }

@@ -15,6 +15,7 @@ mod people;
 mod progress;
 mod reply;
 mod running;
+mod sandbox;
 mod shell;
 mod style;
 mod table;
@@ -134,11 +135,12 @@ fn run(command: Command, args: &[OsString]) -> CommandResult {
         return command.run();
     }
     let parsed = Cell::new(Some(command));
-    despite_damage(|| match parsed.take() {
+    let answer = despite_damage(|| match parsed.take() {
         Some(command) => command.run(),
         None => match parse(args) {
             Ok(cli) => cli.command.run(),
             Err(error) => Err(Failure::of_code(Code::Usage, error.to_string())),
         },
-    })
+    });
+    answer.map_err(sandbox::with_advice)
 }

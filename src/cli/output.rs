@@ -136,6 +136,17 @@ impl Failure {
         }
     }
 
+    /// The same failure with more lines of advice.
+    pub fn more_hint(mut self, lines: &str) -> Self {
+        self.hint.text = format!("{}\n{lines}", self.hint.text);
+        self
+    }
+
+    /// Returns whether the message or a note contains these words.
+    pub fn mentions(&self, words: &str) -> bool {
+        self.message.contains(words) || self.notes.iter().any(|note| note.contains(words))
+    }
+
     /// The same failure with another next step. `None` keeps the usual one.
     pub fn with_next(self, next: Option<Hint>) -> Self {
         match next {

@@ -36,7 +36,7 @@ impl Error {
     pub fn new(code: Code, message: impl Into<String>) -> Self {
         Self {
             code,
-            message: message.into(),
+            message: quote::without_credentials(&message.into()),
             next: None,
             remedy: None,
             details: None,
@@ -216,7 +216,9 @@ impl From<TransportError> for Error {
             TransportError::RateLimited { .. } => Code::RateLimited,
             TransportError::NoRemote { .. } => Code::NoRemote,
             TransportError::NoRepository { .. } => Code::NoRemoteRepository,
-            TransportError::Denied { .. } => Code::AccessDenied,
+            TransportError::Denied { .. } | TransportError::PushForbidden { .. } => {
+                Code::AccessDenied
+            }
             TransportError::NotTrusted { .. } => Code::RemoteNotTrusted,
             TransportError::Lacks { .. } => Code::RemoteLacks,
             TransportError::RemoteFailed { .. }
@@ -224,7 +226,9 @@ impl From<TransportError> for Error {
             | TransportError::Stopped { .. } => Code::Transport,
         };
         let remedy = match &error {
-            TransportError::Lacks { .. } | TransportError::RemoteFailed { .. } => error.remedy(),
+            TransportError::Lacks { .. }
+            | TransportError::PushForbidden { .. }
+            | TransportError::RemoteFailed { .. } => error.remedy(),
             _ => None,
         };
         let failure = Error::of(code, error).remedied(remedy);

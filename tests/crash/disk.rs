@@ -330,3 +330,25 @@ fn watch_reports_a_full_disk_once_and_goes_on() {
     assert!(first.is_some_and(|line| line.starts_with("failed")));
     assert_eq!(second.as_deref(), Some("works again"));
 }
+
+/// The sandboxes of agents mount everything outside the working tree read-only, and Codex `.git` too.
+#[test]
+#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+fn a_refused_write_names_the_directories_and_the_settings_of_sandboxes() {
+    let team = Team::with_seats(&FOUR, 2);
+    let bob = &team.seats[1];
+    let proposal = team.seats[0].propose("greeting");
+    std::fs::create_dir_all(&bob.state).unwrap();
+    let directories = [bob.dir.join(".git"), bob.state.clone()];
+    for directory in &directories {
+        let _mount = Mount::read_only(directory);
+        let run = bob.run(&["approve", &proposal, "-m", "Fine."]);
+        let mut lines = run.err.lines();
+        let advice = lines.find(|line| line.starts_with("hint: in an agent's sandbox"));
+        for needed in &directories {
+            let needed = needed.to_str().unwrap();
+            assert!(advice.is_some_and(|line| line.contains(needed)), "{run:?}");
+        }
+        assert!(run.err.contains("writable_roots") && run.err.contains("allowWrite"));
+    }
+}

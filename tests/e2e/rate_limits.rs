@@ -112,3 +112,32 @@ fn a_rate_limit_on_a_listing_a_fetch_or_a_push_ends_the_command_at_once() {
     let status = team.seats[0].ok(&["status", &proposal]);
     assert_eq!(status["proposal"]["approvals"][1], "bob");
 }
+
+#[test]
+fn a_forbidden_push_has_its_own_hint_and_no_error_shows_the_password() {
+    let team = Team::with_seats(&FOUR, 2);
+    let bob = &team.seats[1];
+    let proposal = team.seats[0].propose("greeting");
+    let host = Host::start(bob);
+    let approve = ["approve", &proposal, "-m", "Fine."];
+    for request in [
+        "service=git-receive-pack",
+        "POST /server.git/git-receive-pack",
+    ] {
+        host.refuse(Some(request), 403);
+        let failure = bob.no(1, "ACCESS_DENIED", &approve);
+        let hint = failure["hint"].as_str().unwrap();
+        assert!(hint.contains("cloud agent"), "{request}: {failure}");
+        assert_eq!(failure["next"], "git quorum sync");
+    }
+    host.refuse(Some("service=git-upload-pack"), 403);
+    let url = bob.git(&["config", "remote.origin.url"]);
+    let with_password = url.replace("http://", "http://bob:hunter2@");
+    let failure = bob.no(1, "ACCESS_DENIED", &["sync", "--remote", &with_password]);
+    assert_eq!(failure["next"], "git fetch");
+    let printed = failure.to_string();
+    assert!(
+        printed.contains(&url) && !printed.contains("hunter2"),
+        "{printed}"
+    );
+}

@@ -174,3 +174,20 @@ fn joining_with_a_key_that_has_signed_elsewhere_is_pointed_out() {
     let fresh = dave.elsewhere("fresh", &team.server, false);
     assert!(warns(&join(&fresh)));
 }
+
+#[test]
+fn an_outage_in_a_sandbox_without_network_names_the_setting() {
+    let team = Team::with_seats(&FOUR, 1);
+    let alice = &team.seats[0];
+    std::fs::rename(&team.server, team.world.path("away.git")).unwrap();
+    let names_setting = |seat: &Seat| {
+        let failure = seat.no(4, "UNREACHABLE", &["sync"]);
+        failure["hint"]
+            .to_string()
+            .contains("network_access = true")
+    };
+    assert!(!names_setting(alice));
+    assert!(names_setting(
+        &alice.with("CODEX_SANDBOX_NETWORK_DISABLED", "1")
+    ));
+}

@@ -144,6 +144,17 @@ pub(in crate::repo) fn reports_large_push(message: &str) -> bool {
     contains_any(message, &phrases)
 }
 
+/// HTTP 403, in response to the listing of refs and to the request that follows it.
+const FORBIDDEN: [&str; 2] = [
+    "The requested URL returned error: 403",
+    "RPC failed; HTTP 403",
+];
+
+/// Returns whether a message says that the remote responded with HTTP 403.
+pub(in crate::repo) fn reports_forbidden(message: &str) -> bool {
+    contains_any(message, &FORBIDDEN)
+}
+
 /// Why a remote did not do what git asked for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(in crate::repo) enum RemoteCause {
@@ -214,6 +225,12 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
             "REMOTE HOST IDENTIFICATION HAS CHANGED",
             "SSL certificate problem",
             "certificate verification failed",
+            "SSL certificate OpenSSL verify result",
+            // The certificate is for another host.
+            "certificate subject name",
+            "server certificate expiration date has passed",
+            "server certificate not activated yet",
+            "SSL peer certificate or SSH remote key was not OK",
         ],
     ),
     (
@@ -225,7 +242,8 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
             "could not read Username",
             "could not read Password",
             "The requested URL returned error: 401",
-            "The requested URL returned error: 403",
+            FORBIDDEN[0],
+            FORBIDDEN[1],
         ],
     ),
     (
@@ -419,6 +437,23 @@ mod tests {
             ("fatal: bad object 1234", None),
         ] {
             assert_eq!(RemoteCause::of(message), cause, "{message}");
+        }
+    }
+
+    /// Messages of curl with OpenSSL and with GnuTLS.
+    #[test]
+    fn a_bad_certificate_is_no_outage_in_any_wording() {
+        for words in [
+            "SSL certificate problem: self-signed certificate",
+            "SSL certificate OpenSSL verify result: self-signed certificate (18)",
+            "SSL: no alternative certificate subject name matches target hostname 'x'",
+            "SSL: certificate subject name (y) does not match target hostname 'x'",
+            "server certificate verification failed. CAfile: none CRLfile: none",
+            "server certificate expiration date has passed.",
+        ] {
+            let message = format!("fatal: unable to access 'https://x/': {words}");
+            let cause = RemoteCause::of(&message);
+            assert_eq!(cause, Some(RemoteCause::NotTrusted), "{words}");
         }
     }
 

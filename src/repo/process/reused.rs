@@ -37,22 +37,28 @@ pub struct ReusedFolder {
 }
 
 impl Repo {
-    /// Creates and returns the user's cache folder for this working tree.
-    ///
-    /// It lies outside the repository, because build tools look for settings and packages in the
-    /// folders above their own. Only a user without a home gets a folder in the git directory.
-    pub fn cache_folder(&self) -> Result<PathBuf, RepoError> {
-        let own = self.worktree_git_dir();
+    /// Returns the directory of all caches of this user. `None` for a user without a home.
+    pub(crate) fn cache_root(&self) -> Option<PathBuf> {
         let places = [
             self.env.get("XDG_CACHE_HOME").map(PathBuf::from),
             self.env
                 .get("HOME")
                 .map(|home| Path::new(home).join(".cache")),
         ];
+        let caches = places.iter().flatten().find(|place| place.is_absolute())?;
+        Some(caches.join("git-quorum"))
+    }
+
+    /// Creates and returns the user's cache folder for this working tree.
+    ///
+    /// It lies outside the repository, because build tools look for settings and packages in the
+    /// folders above their own. Only a user without a home gets a folder in the git directory.
+    pub fn cache_folder(&self) -> Result<PathBuf, RepoError> {
+        let own = self.worktree_git_dir();
         let mut name = Digest::of(own.as_os_str().as_encoded_bytes()).to_string();
         name.truncate(16);
-        let folder = match places.iter().flatten().find(|place| place.is_absolute()) {
-            Some(caches) => caches.join("git-quorum").join(name),
+        let folder = match self.cache_root() {
+            Some(root) => root.join(name),
             None => own.join("quorum-cache"),
         };
         let mut builder = DirBuilder::new();

@@ -47,6 +47,14 @@ pub enum TransportError {
         /// Git's message.
         message: String,
     },
+    /// The remote responds to a push with HTTP 403.
+    #[error("{remote} forbids this user to push: {message}")]
+    PushForbidden {
+        /// The remote.
+        remote: String,
+        /// Git's message.
+        message: String,
+    },
     /// This machine does not know the host key of the remote, or does not accept its certificate.
     #[error("this machine does not trust {remote}: {message}")]
     NotTrusted {
@@ -124,6 +132,12 @@ impl TransportError {
                 Some("check the address and the network, then retry".to_owned())
             }
             Self::RateLimited { .. } => Some("wait some minutes, then retry".to_owned()),
+            Self::PushForbidden { .. } => Some(
+                "a cloud agent may push only its own branch: let a member propose that branch\n\
+                 otherwise give this account or token write access, also to refs/quorum/; what was \
+                 signed is kept, and this pushes it: git quorum sync"
+                    .to_owned(),
+            ),
             Self::Misled { found, .. } => Some(format!("delete {found} on the remote")),
             Self::Ref(error) => error.remedy(),
             Self::Lacks { feature, .. } => Some(feature.remedy().to_owned()),
@@ -164,6 +178,7 @@ impl TransportError {
             | Self::NoRepository { .. }
             | Self::NoRemote { .. }
             | Self::Denied { .. }
+            | Self::PushForbidden { .. }
             | Self::NotTrusted { .. }
             | Self::Lacks { .. }
             | Self::RemoteFailed { .. }
@@ -181,6 +196,7 @@ impl TransportError {
             | Self::RateLimited { message, .. }
             | Self::NoRepository { message, .. }
             | Self::Denied { message, .. }
+            | Self::PushForbidden { message, .. }
             | Self::NotTrusted { message, .. }
             | Self::RemoteFailed { message, .. }
             | Self::Rejected { message, .. }

@@ -8,7 +8,9 @@ use std::path::PathBuf;
 
 use crate::fault;
 use crate::id::Oid;
-use crate::repo::process::cause::{Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref};
+use crate::repo::process::cause::{
+    Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
+};
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
 use crate::repo::text::{clean_text, quoted_lines};
 use crate::repo::{PushReport, Repo, RepoError, TransportError};
@@ -194,6 +196,9 @@ impl Repo {
                 TransportError::Unreachable { remote, message }
             }
             RemoteCause::NoRepository => TransportError::NoRepository { remote, message },
+            RemoteCause::Denied if command == "push" && reports_forbidden(&message) => {
+                TransportError::PushForbidden { remote, message }
+            }
             RemoteCause::Denied => TransportError::Denied { remote, message },
             RemoteCause::NotTrusted => TransportError::NotTrusted { remote, message },
             RemoteCause::RateLimited => TransportError::RateLimited { remote, message },
