@@ -153,6 +153,7 @@ impl Run<'_> {
                 "github.event.pull_request.head.sha || github.sha",
                 self.commit.as_str(),
             ),
+            ("github.sha", self.commit.as_str()),
             ("github.token", "token"),
             ("runner.temp", &temporary),
             ("github.server_url", &server),
@@ -260,14 +261,22 @@ fn run<'a>(team: &'a Team, event: Event, commit: &str) -> Run<'a> {
     }
 }
 
+/// Returns the hosts whose check runs on an event.
+fn hosts_for(event: Event) -> &'static [Host] {
+    match event {
+        Event::Push => &HOSTS,
+        Event::Request => &[Host::Forgejo, Host::GitLab],
+    }
+}
+
 fn passes(team: &Team, event: Event, commit: &str) {
-    for host in HOSTS {
+    for &host in hosts_for(event) {
         assert_eq!(run(team, event, commit).check(host), Ok(()), "{host:?}");
     }
 }
 
 fn fails(team: &Team, event: Event, commit: &str, says: &str) {
-    for host in HOSTS {
+    for &host in hosts_for(event) {
         let found = run(team, event, commit).check(host);
         assert!(
             found.as_ref().is_err_and(|text| text.contains(says)),
@@ -404,19 +413,13 @@ fn a_check_fails_without_the_pin_with_another_and_in_a_shallow_clone() {
 fn checks_have_no_more_rights_than_they_need_and_run_on_requests_and_on_main() {
     let file = Host::GitHub.file();
     assert_eq!(file["permissions"], serde_json::json!({"contents": "read"}));
-    for host in [Host::GitHub, Host::Forgejo] {
-        let on = &host.file()["on"];
-        assert_eq!(
-            on["pull_request"]["branches"],
-            serde_json::json!(["main"]),
-            "{host:?}"
-        );
-        assert_eq!(
-            on["push"]["branches"],
-            serde_json::json!(["main"]),
-            "{host:?}"
-        );
-    }
+    let main = serde_json::json!({"branches": ["main"]});
+    // The head of a renewed change is never decided, so its request would fail for ever.
+    assert_eq!(file["on"], serde_json::json!({"push": main}));
+    assert_eq!(
+        Host::Forgejo.file()["on"],
+        serde_json::json!({"pull_request": main, "push": main})
+    );
     let rules = Host::GitLab.job()["rules"].to_string();
     assert!(
         rules.contains("merge_request_event") && rules.contains("CI_COMMIT_BRANCH == \\\"main\\\""),
@@ -435,4 +438,11 @@ fn checks_have_no_more_rights_than_they_need_and_run_on_requests_and_on_main() {
             "{host:?}"
         );
     }
+}
+
+/// The Debian package installs into /usr/bin, and `make install` into /usr/local/bin.
+#[test]
+fn the_service_leaves_the_search_for_the_program_to_systemd() {
+    let unit = include_str!("../docs/server/git-quorum-land.service");
+    assert!(unit.contains("\nExecStart=git-quorum watch"), "{unit}");
 }

@@ -12,7 +12,8 @@
 #  - Write a label of your runner into `runs-on`. A runner of Gitea has "ubuntu-latest", unless it
 #    was registered with other labels. A job waits for ever if no runner has its label.
 #  - Protect main and require the check "quorum / decided*", for administrators too.
-#  - Allow only fast-forward-only merges, or land with `git quorum land`.
+#  - Allow only fast-forward-only merges, or land with `git quorum land`. A renewed change and a
+#    batch are no head of a request, so only `git quorum land` lands them. Let members push for that.
 name: quorum
 
 on:

@@ -1,18 +1,18 @@
-# A required check for GitHub. It fails if main is, or is about to become, a value that no quorum
-# decided. docs/hosting.md says what this check promises and what it cannot promise.
+# A check for GitHub. It fails if main has become a value that no quorum decided. docs/hosting.md
+# says what this check promises and what it cannot promise.
 #
 # To set it up:
 #  - Copy this file to .github/workflows/quorum.yml. Fill in where git-quorum comes from (below).
 #  - Write the full id of your ledger into LEDGER below. `git quorum status` shows it. It is no
-#    secret. A variable of the repository would be empty for pull requests from forks.
-#  - Require the check "decided" for main, from GitHub Actions, for administrators too.
+#    secret.
+#  - Do not make it a required check. GitHub would then refuse every renewed change and every batch:
+#    their commits are made by a tool, and no workflow has run on them. To refuse undecided pushes,
+#    use a landing account (docs/forges.md).
 #  - Land with `git quorum land`, which pushes the decided commit itself. Every merge button creates
 #    a commit that nobody decided.
 name: quorum
 
 on:
-  pull_request:
-    branches: [main]
   push:
     branches: [main]
 
@@ -25,8 +25,7 @@ jobs:
     timeout-minutes: 30
     env:
       LEDGER: "0000000000000000000000000000000000000000000000000000000000000000"
-      # The commit to check: the head of the pull request, not the test merge that GitHub creates.
-      COMMIT: ${{ github.event.pull_request.head.sha || github.sha }}
+      COMMIT: ${{ github.sha }}
     steps:
       # Install before the proposer's files are here, and in another folder. One of their files
       # could make cargo run something else.
@@ -42,7 +41,7 @@ jobs:
       - name: Get the whole history
         uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
-          ref: ${{ github.event.pull_request.head.sha || github.sha }}
+          ref: ${{ github.sha }}
           # Fetch the whole history: a shallow or partial clone certifies nothing.
           fetch-depth: 0
           # The next step needs the token to fetch the ledger. The token can only read.

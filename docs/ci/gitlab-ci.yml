@@ -7,6 +7,8 @@
 #    secret. A protected variable of the project would be empty for requests of feature branches.
 #  - In Settings, Merge requests, choose "Fast-forward merge", squashing "Do not allow", and
 #    "Pipelines must succeed".
+#  - A renewed change and a batch are no head of a request, so only `git quorum land` lands them.
+#    Let members push to main for that.
 #
 # GitLab runs the pipeline of a request from a fork in the fork, which has no ledger, so the check
 # fails there. A member of the project runs it again: in the request, Pipelines, Run pipeline.
