@@ -11,6 +11,7 @@ mod comparison;
 mod decisions;
 pub mod dsse;
 pub(crate) mod judgements;
+pub(crate) mod left_out;
 pub mod proof;
 pub(crate) mod review_records;
 pub(crate) mod sample;
@@ -18,6 +19,7 @@ mod set_back;
 pub mod uri;
 mod values;
 mod verification;
+pub(crate) mod weakening;
 
 pub use arrivals::{Arrival, Arrivals, History, arrivals, commits_let_in, decisions_about};
 pub use backing::{Backing, Place, RefAudit, audit_ref};

@@ -1,14 +1,21 @@
 //! Notes of the client as sentences.
 
+use super::texts::bypass;
+use crate::charter::Holders;
 use crate::client::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
-use crate::quote::shell_word;
+use crate::quote::{shell_word, without_credentials};
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, Resettled, Untracked};
+use crate::wording::kind_name;
 
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {
+    without_credentials(&sentences(note))
+}
+
+fn sentences(note: &Note) -> String {
     match note {
         Note::BadLane { name, reject } => format!("{name}: {reject}"),
         Note::HooksGone { why } => format!(
@@ -64,6 +71,29 @@ pub fn describe(note: &Note) -> String {
         Note::AgreementBroken(subject) => format!(
             "AGREEMENT IS BROKEN: {subject} has two decisions for one slot. See who voted for both: \
              git quorum faults"
+        ),
+        Note::Bypassed(found) => format!(
+            "{} Nothing lands there until the members decide about it.\n{}",
+            bypass::sentence(found),
+            bypass::ways_out(found)
+        ),
+        Note::RuleWeakened {
+            charter,
+            rule,
+            is_dropped,
+            is_decided,
+        } => {
+            let state = if *is_decided { "decided" } else { "proposed" };
+            let verb = if *is_dropped { "DROPS" } else { "WEAKENS" };
+            let id = charter.short();
+            format!(
+                "The {state} charter {id} {verb} the rule {rule}, which you hold. See how: \
+                 git quorum charter diff {id}"
+            )
+        }
+        Note::QuorumCanDrop { rule, by, domains_lacking } => format!(
+            "The quorum can remove the requirement {rule} without its holders. {}",
+            how_to_guard(by, *domains_lacking)
         ),
         Note::NotTracked(Untracked { name, why }) => {
             format!("{name} was not moved: {why}")
@@ -185,6 +215,22 @@ pub fn describe(note: &Note) -> String {
         Note::Import(remark) => remark.to_string(),
         Note::MoreInDraft(more) => format!("The draft ends with {more} more notes."),
     }
+}
+
+/// Says how the holders of a requirement get a say in changes of the charter.
+fn how_to_guard(by: &Holders, domains_lacking: usize) -> String {
+    let holders = match by {
+        Holders::Kind(kind) if domains_lacking == 0 => format!("--kind {}", kind_name(*kind)),
+        Holders::Role(role) if domains_lacking == 0 => format!("--role {role}"),
+        _ => {
+            return format!(
+                "No single holder may block a change of the charter. To guard the rule, give its \
+                 holders and {domains_lacking} more in other fault domains one role, then: \
+                 git quorum charter require NAME --role ROLE --charter"
+            );
+        }
+    };
+    format!("To prevent that: git quorum charter require NAME {holders} --charter")
 }
 
 /// The former address of a remote, for a sentence. The name can still exist, with another address.

@@ -41,7 +41,7 @@ pub use git_quorum_owners::{Effect, Place, Remark};
 pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement};
-pub use note::{CharterWarning, Note, describe_lane_event};
+pub use note::{Bypass, CharterWarning, Note, describe_lane_event};
 pub(crate) use note::{describe_refused_proposal, replace_refused};
 #[doc(hidden)]
 pub use released_paths::{

@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 
+use super::note::Bypass;
 use crate::charter::{MemberName, RefName};
 use crate::id::{Digest, EntryId, ObjectFormat, Oid};
 use crate::ledger::RefProposal;
@@ -97,6 +98,8 @@ pub enum NextStep {
         /// The value that the ref has.
         found: Option<Oid>,
     },
+    /// Look at a value that nobody decided, and propose to keep or to undo it.
+    ResolveBypass(Bypass),
     /// Other members look at the proposal and judge it, and whoever asks waits for them.
     OthersReview(EntryId),
     /// Other members run the checks of the proposal, and whoever asks waits for them.

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::charter::{MemberName, RefName};
+use crate::charter::{Holders, MemberName, RefName};
 use crate::consensus::Subject;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::Reject;
 use crate::quote::shell_word;
 use crate::signer::state::Repair;
@@ -68,6 +68,28 @@ pub enum Note {
     },
     /// This subject has two decisions for one slot.
     AgreementBroken(Subject),
+    /// A protected ref has a value that nobody decided.
+    Bypassed(Bypass),
+    /// A charter drops or weakens a requirement or check that the member holds.
+    RuleWeakened {
+        /// The proposal of the charter.
+        charter: EntryId,
+        /// The name of the requirement or check.
+        rule: MemberName,
+        /// Whether no rule of this name is left.
+        is_dropped: bool,
+        /// Whether the charter is decided.
+        is_decided: bool,
+    },
+    /// The quorum can remove a new requirement without its holders.
+    QuorumCanDrop {
+        /// The name of the requirement.
+        rule: MemberName,
+        /// Who satisfies it.
+        by: Holders,
+        /// How many more fault domains of holders a requirement for the charter would need.
+        domains_lacking: usize,
+    },
     /// A remote-tracking ref of git could not be moved.
     NotTracked(Untracked),
     /// The end of the sign state was repaired.
@@ -170,6 +192,22 @@ impl Note {
             _ => None,
         }
     }
+}
+
+/// A protected ref with a value that nobody decided. Nothing lands until a decision starts there.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Bypass {
+    /// The ref.
+    pub name: RefName,
+    /// The value that was decided last. `None` if a deletion was.
+    pub decided: Option<Oid>,
+    /// The value that the ref has. `None` if it is absent.
+    pub found: Option<Oid>,
+    /// Whether both values are commits, and the ref's value does not contain the decided one.
+    pub lacks_decided: bool,
+    /// The change id of an open proposal that ratifies or undoes the move.
+    pub proposal: Option<EntryId>,
 }
 
 /// Something that everyone should know about the members and rules of a charter.

@@ -9,6 +9,7 @@ use super::names::examine_clone_names;
 use super::settings::examine_repository;
 use super::sharing::examine_sharing;
 use super::targets::{covered, targets, throw_away};
+use crate::audit::{Backing, Place, audit_ref};
 use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
@@ -141,6 +142,7 @@ fn examine_ledger(
     match remote {
         Some(remote) => {
             tests.try_push(remote, findings)?;
+            report_unbacked(&loaded, remote, findings);
             examine_refspec(repo, &loaded, remote, findings)
         }
         // In a clone without remotes, the hooks assume that `origin` holds the ledger.
@@ -242,7 +244,7 @@ impl CloneTests<'_> {
             Err(TransportError::Stopped { message, .. }) => AttemptOutcome::of_refusal(&message),
             Err(error) => AttemptOutcome::Unclear(error.to_string()),
         };
-        let what = format!("to push an undecided commit to {target}");
+        let what = format!("to push an undecided commit to {target} past this clone's hook");
         findings.should_be_refused(
             &Attempt {
                 check,
@@ -252,6 +254,32 @@ impl CloneTests<'_> {
             &outcome,
         );
         Ok(())
+    }
+}
+
+/// Reports protected refs that the remote showed with undecided values. Adds nothing if there are
+/// none, because that proves nothing about the remote's gate.
+fn report_unbacked(loaded: &Loaded, remote: &str, findings: &mut Findings) {
+    for name in loaded.tally.proposed_refs() {
+        let shown = loaded
+            .tips
+            .get(&loaded.refs.incoming(remote, name.as_str()));
+        let Some(value) = shown.copied() else {
+            continue;
+        };
+        let place = Place::Remote(remote.to_owned());
+        let audit = audit_ref(&loaded.tally, name, place, Some(value));
+        if audit.is_some_and(|audit| audit.backing == Backing::NotBacked) {
+            let found = format!("{remote} has let {name} move to a value that nobody decided");
+            let mend = "git quorum verify";
+            findings.add(
+                "remote-backed",
+                Weight::Needed,
+                Status::Missing,
+                found,
+                mend,
+            );
+        }
     }
 }
 

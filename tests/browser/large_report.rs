@@ -64,6 +64,8 @@ pub fn report(count: usize, hostile: &str) -> Report {
             }],
             values: vec![value],
             unexplained: vec![UnexplainedMove {
+                is_undone: false,
+                content: Default::default(),
                 name: main(),
                 decided: Some(commit(3)),
                 found: Some(commit(4)),

@@ -3,6 +3,7 @@
 
 mod audit;
 mod batches;
+mod bypass;
 mod causes;
 mod charter;
 mod charter_workflow;
@@ -48,6 +49,7 @@ mod team;
 mod timeouts;
 mod upgrade;
 mod values;
+mod weakened_rules;
 mod why;
 mod withdrawn;
 mod worktrees;

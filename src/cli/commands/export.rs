@@ -66,5 +66,10 @@ fn exported_text(exported: &Exported) -> Text {
         let line = format!("{} VIOLATIONS: see report.html", exported.violations);
         lines.push(Text::of(Role::Bad, line));
     }
+    if exported.unexplained > 0 {
+        let count = exported.unexplained;
+        let line = format!("moves WITHOUT A DECISION: {count}; see report.html");
+        lines.push(Text::of(Role::Bad, line));
+    }
     Text::lines(lines)
 }

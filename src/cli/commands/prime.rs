@@ -67,11 +67,8 @@ pub fn run(args: PrimeArgs) -> CommandResult {
         quorum: charter.threshold().q,
         due: agenda.map(Listed::of),
     };
-    reply(
-        Answer::yes(primer).next(step).notes(session.notes.clone()),
-        text,
-        never,
-    )
+    let notes = session.daily_notes(primer.member.as_ref());
+    reply(Answer::yes(primer).next(step).notes(notes), text, never)
 }
 
 fn text(primer: &Primer) -> Text {

@@ -20,6 +20,9 @@ use crate::quote;
 /// only the value that the remote has. A value that `git fetch` brought since the last
 /// `git quorum sync` is a violation if no known decision backs it.
 ///
+/// A move without a decision stays listed after a later decision has ratified or undone it. It is
+/// then no violation.
+///
 /// Exit status 7: a value that no decision backs; a ref that was moved back; a broken agreement; a
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
 /// value; a missing entry; or UNPINNED.
@@ -109,8 +112,26 @@ fn verified_text(found: &Verified) -> Text {
         ));
     }
     lines.extend(found.decisions.shown.iter().map(decision_line));
-    let lines = lines.into_iter().map(Text::from);
-    Text::lines(lines.chain(texts::fault::lines(&found.faults)))
+    let mut lines: Vec<_> = lines.into_iter().map(Text::from).collect();
+    if found.unexplained.more > 0 {
+        let more = found.unexplained.more;
+        lines.push(Text::from(format!(
+            "{more} earlier moves without a decision: git quorum verify --all"
+        )));
+    }
+    lines.extend(found.unexplained.shown.iter().map(texts::bypass::finding));
+    for violation in &found.violations.shown {
+        if let (Some(name), Some(place), Some(content)) =
+            (&violation.name, &violation.place, &violation.content)
+        {
+            let (place, content) = (quote::line(place), texts::bypass::content(content));
+            lines.push(Text::from(format!(
+                "undecided in {name} ({place}):{content}"
+            )));
+        }
+    }
+    lines.extend(texts::fault::lines(&found.faults));
+    Text::lines(lines)
 }
 
 /// A value of a protected ref, and the decision behind it.

@@ -95,6 +95,10 @@ pub fn step(next: &NextStep) -> Hint {
             ),
             _ => Hint::words("to accept it, add --ratify"),
         },
+        NextStep::ResolveBypass(found) => Hint::both(
+            crate::cli::texts::bypass::ways_out(found),
+            "git quorum verify",
+        ),
         NextStep::OthersReview(id) => Hint::both(
             format!(
                 "other members look at it and judge it: git quorum show {}",

@@ -169,7 +169,14 @@ fn steps() -> Vec<NextStep> {
             decided: Some(oid),
             found: Some(oid),
         }),
-        N::Ratify { .. } => Some(N::ApproveCharter {
+        N::Ratify { .. } => Some(N::ResolveBypass(crate::client::Bypass {
+            name: "refs/heads/main".parse().unwrap(),
+            decided: Some(oid),
+            found: Some(oid),
+            lacks_decided: true,
+            proposal: None,
+        })),
+        N::ResolveBypass(_) => Some(N::ApproveCharter {
             proposal: id,
             seen: Digest::new([9; 32]),
         }),

@@ -1,5 +1,6 @@
 //! Views that several commands show, as text for people.
 
+pub mod bypass;
 pub mod dossier;
 pub mod entry;
 pub mod fault;

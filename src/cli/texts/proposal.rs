@@ -98,6 +98,9 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         };
         return Some(format!("{why}waits for its author"));
     }
+    if status.blocker == Some(Blocker::CannotLand) {
+        return Some("cannot land".to_owned());
+    }
     if proposal.missing.is_empty() {
         return None;
     }

@@ -99,7 +99,9 @@ pub(crate) fn diff_with(
         step_after_look(session, id)?
     };
     Ok((
-        Answer::yes(view).next(next).notes(session.notes.clone()),
+        Answer::yes(view)
+            .next(next)
+            .notes(session.daily_notes(None)),
         patch,
     ))
 }

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
@@ -96,7 +97,7 @@ pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Ans
     } else {
         Answer::yes(view)
     };
-    Ok(answer.notes(session.notes.clone()))
+    Ok(answer.notes(session.daily_notes(participant.member())))
 }
 
 /// Moves refs, and returns the moves. Plans again after each lost race: an old plan would move a
@@ -218,7 +219,7 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     };
     let moves = &progress.moves;
     let Some(run) = moves.get(place).and_then(|last| path(moves, now, last.to)) else {
-        return Err(cannot_land(name.as_str(), now));
+        return Err(cannot_land(participant, name, now)?);
     };
     Ok(landing(participant, &progress.ahead, run, now))
 }
@@ -236,10 +237,16 @@ fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
         .details(view))
 }
 
-fn cannot_land(name: &str, now: Option<Oid>) -> Error {
-    let now = now.map_or("absent".to_owned(), |oid| format!("at {oid}"));
-    let message = format!("{name} is {now}, which is not where the decision starts.");
-    Error::new(Code::CannotLand, message).next(NextStep::ProposeAgain(name.to_owned()))
+fn cannot_land(participant: &Participant, name: &RefName, now: Option<Oid>) -> Result<Error> {
+    let value = now.map_or("absent".to_owned(), |oid| format!("at {oid}"));
+    let message = format!("{name} is {value}, which is not where the decision starts.");
+    Ok(match participant.session().bypass_at(name, now)? {
+        Some(bypass) => Error::new(Code::CannotLand, message + " Nobody decided that value.")
+            .next(NextStep::ResolveBypass(bypass)),
+        None => {
+            Error::new(Code::CannotLand, message).next(NextStep::ProposeAgain(name.to_string()))
+        }
+    })
 }
 
 /// Every ref that can move, as far along its chain as it can, and every ref that is stuck.

@@ -1,7 +1,9 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
+pub(crate) mod alerts;
 pub mod background;
 pub(crate) mod by_hand;
+pub(crate) mod bypass;
 pub mod check;
 pub mod comment;
 pub(crate) mod comments;

@@ -94,7 +94,9 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     let open = session.open_proposals(usize::MAX)?.shown;
     let agenda = session.agenda(&member, &open, limit)?;
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
-    Ok(Answer::yes(agenda).next(next).notes(session.notes.clone()))
+    Ok(Answer::yes(agenda)
+        .next(next)
+        .notes(session.daily_notes(Some(&member))))
 }
 
 /// The member of this clone.

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::lost::LostProposal;
 use super::next::own_name;
 use super::proposal::{ProposalState, ProposalView};
+use super::status::Blocker;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::charter::warnings::charter_warnings;
@@ -167,7 +168,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let can_land = proposals
         .shown
         .iter()
-        .any(|proposal| proposal.state == ProposalState::Decided);
+        .any(|proposal| proposal.status.blocker == Some(Blocker::Landing));
     let next = if can_land && session.may_land() {
         Some(NextStep::Land(None))
     } else {
@@ -203,7 +204,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     };
     Ok(Answer::yes(view)
         .next(next)
-        .notes(session.notes.clone())
+        .notes(session.daily_notes(None))
         .notes(warnings.into_iter().map(Note::Charter)))
 }
 
@@ -231,7 +232,9 @@ pub fn proposal_status(
         opinions,
         discounted: discounted(session, Some(id), limit),
     };
-    Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
+    Ok(Answer::yes(view)
+        .next(next)
+        .notes(session.daily_notes(None)))
 }
 
 /// The latest statements that do not count; about one proposal, or all.
@@ -301,7 +304,7 @@ fn subject_view(
     limit: usize,
 ) -> Option<SubjectView> {
     let tally = &session.loaded.tally;
-    let progress = tally.ref_progress(name, value)?;
+    let progress = session.progress_of(name, value)?;
     let subject = Subject::Ref(name.clone());
     let newest_first = tally.decisions_back(&subject)?.take(limit.max(SHOWN));
     let mut latest: Vec<_> = newest_first.map(|proposal| proposal.id).collect();

@@ -2,7 +2,7 @@
 
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
-use crate::charter::MemberName;
+use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement};
@@ -33,11 +33,33 @@ impl Session {
         match blocker {
             _ if status.state.is_lost() => None,
             Blocker::FailedCheck => Some(self.after_objection(proposal, member)),
-            Blocker::Landing => self.may_land().then_some(NextStep::Land(Some(id))),
+            Blocker::Landing if !self.may_land() => None,
+            Blocker::Landing if status.lands_directly => Some(NextStep::Land(Some(id))),
+            Blocker::Landing => Some(NextStep::Land(None)),
+            Blocker::CannotLand => self.step_when_stuck(proposal.subject.ref_name()?),
             Blocker::Checks => Some(NextStep::OthersCheck(id)),
             Blocker::Votes | Blocker::Queue | Blocker::Batch => Some(NextStep::OthersSync(id)),
             _ => Some(NextStep::OthersReview(id)),
         }
+    }
+
+    /// Returns what helps a decision about this ref that cannot land. `None` if the ref is no longer
+    /// protected.
+    pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<NextStep> {
+        let value = self.ref_value(name.as_str()).ok()?;
+        if !self
+            .loaded
+            .tally
+            .ref_progress(name, value)?
+            .rivals
+            .is_empty()
+        {
+            return Some(NextStep::ListFaults);
+        }
+        Some(match self.bypass_at(name, value).ok()? {
+            Some(bypass) => NextStep::ResolveBypass(bypass),
+            None => NextStep::ProposeAgain(name.to_string()),
+        })
     }
 
     /// Returns the step by which a member does a duty. `None` if its `watch` does it.

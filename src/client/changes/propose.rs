@@ -97,7 +97,7 @@ impl Proposed {
             .next_step(&view.proposal, Some(writer.member()));
         Ok(Answer::yes(view)
             .next(next)
-            .notes(writer.session().notes.clone()))
+            .notes(writer.session().daily_notes(Some(writer.member()))))
     }
 }
 

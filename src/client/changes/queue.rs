@@ -96,7 +96,7 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
         more,
         waiting_for_authors,
     })
-    .notes(session.notes.clone()))
+    .notes(session.daily_notes(None)))
 }
 
 /// What the next batch for a ref would carry. Changes whose commits are not here are left out.

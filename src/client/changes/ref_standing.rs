@@ -2,12 +2,28 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::audit::left_out::is_left_out;
 use crate::charter::RefName;
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::consensus::Proposal;
-use crate::consensus::landing::{RefProgress, path};
+use crate::consensus::landing::{RefProgress, furthest, path};
 use crate::id::{EntryId, Oid};
+use crate::repo::Ancestry;
+
+/// How many decisions are looked for in a value that nobody decided, from the latest one back.
+const DECISIONS_SEARCHED: usize = 64;
+
+/// How a decision that has not landed can land.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Route {
+    /// The ref can move to its value.
+    Direct,
+    /// The ref can move only to a later decision.
+    Later,
+    /// No landing takes the ref there or past it.
+    Closed,
+}
 
 /// What refs hold, and how far each one follows its decisions.
 pub(crate) struct RefStanding<'a>(BTreeMap<&'a RefName, Standing>);
@@ -29,6 +45,29 @@ impl RefStanding<'_> {
     pub(super) fn ahead(&self) -> impl Iterator<Item = EntryId> {
         let progress = self.0.values().filter_map(|it| it.progress.as_ref());
         progress.flat_map(|progress| progress.ahead.iter().copied())
+    }
+
+    /// Returns how a decision that has not landed can land.
+    pub(super) fn route(&self, proposal: &Proposal) -> Route {
+        let Some(Standing {
+            value,
+            progress: Some(progress),
+        }) = self.of(proposal)
+        else {
+            return Route::Closed;
+        };
+        let Some(index) = progress.ahead.iter().position(|id| *id == proposal.id) else {
+            return Route::Closed;
+        };
+        let moves = &progress.moves;
+        let own = moves.get(index);
+        if own.is_some_and(|own| path(moves, *value, own.to).is_some()) {
+            Route::Direct
+        } else if furthest(moves, *value).is_some_and(|run| index < run.end) {
+            Route::Later
+        } else {
+            Route::Closed
+        }
     }
 
     /// The ref that a proposal is about. `None` if it is about something else.
@@ -58,21 +97,61 @@ impl Session {
         let values = self.ref_values(names.iter().map(|name| name.as_str()))?;
         let standing = names.into_iter().map(|name| {
             let value = values.get(name.as_str()).copied();
-            let progress = self.loaded.tally.ref_progress(name, value);
+            let progress = self.progress_of(name, value);
             (name, Standing { value, progress })
         });
         Ok(RefStanding(standing.collect()))
     }
 
-    /// Whether the ref holds the decision or a later one.
-    pub(super) fn has_landed(&self, id: EntryId, standing: &RefStanding<'_>) -> bool {
-        let proposal = self.loaded.tally.proposal(id);
-        proposal.is_some_and(|proposal| {
-            let progress = standing
-                .of(proposal)
-                .and_then(|ref_| ref_.progress.as_ref());
-            progress.is_some_and(|progress| progress.has_landed(proposal))
+    /// Returns how far a ref follows its decisions. A value that nobody decided still holds the
+    /// decisions that it was built on. `None` if the charter in force does not protect the ref.
+    pub(super) fn progress_of(&self, name: &RefName, value: Option<Oid>) -> Option<RefProgress> {
+        let mut progress = self.loaded.tally.ref_progress(name, value)?;
+        if progress.landed == 0
+            && let Some(value) = value
+            && let Some(last) = self.last_contained(&progress, value)
+        {
+            progress.landed = last + 1;
+            progress.last_landed = progress.ahead.drain(..=last).next_back();
+            progress.moves.drain(..=last);
+        }
+        Some(progress)
+    }
+
+    /// Returns the index of the last decision that `value` contains. Decisions that start at the
+    /// value, and those after them, are still to land.
+    fn last_contained(&self, progress: &RefProgress, value: Oid) -> Option<usize> {
+        let mut ancestry = Ancestry::new(self.loaded.objects());
+        let mut contains = |commit: Option<Oid>| {
+            commit.is_some_and(|commit| matches!(ancestry.contains(value, commit), Ok(true)))
+        };
+        let earlier = progress
+            .moves
+            .iter()
+            .take_while(|it| it.from != Some(value));
+        let end = earlier.count();
+        (0..end).rev().take(DECISIONS_SEARCHED).find(|index| {
+            let id = progress.ahead.get(*index);
+            let change = id.and_then(|id| self.loaded.tally.ref_change(*id));
+            // A rewrite has not landed while the ref has the commits that it removes.
+            change.is_some_and(|it| contains(it.to) && !(it.rewrite && contains(it.from)))
         })
+    }
+
+    /// Whether the ref holds the decision or a later one that builds on it.
+    pub(super) fn has_landed(&self, id: EntryId, standing: &RefStanding<'_>) -> bool {
+        let tally = &self.loaded.tally;
+        let Some(proposal) = tally.proposal(id) else {
+            return false;
+        };
+        let Some(Standing {
+            value,
+            progress: Some(progress),
+        }) = standing.of(proposal)
+        else {
+            return false;
+        };
+        progress.has_landed(proposal) && !is_left_out(tally, self.loaded.objects(), id, *value)
     }
 
     /// Whether an undecided proposal expects a value that the ref neither has nor will have.

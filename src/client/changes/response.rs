@@ -35,7 +35,7 @@ impl ProposalAnswer {
         let notes = notes_on_last_word(session, &view.proposal, writer.member());
         Ok(Answer::yes(view)
             .next(next)
-            .notes(session.notes.clone())
+            .notes(session.daily_notes(Some(writer.member())))
             .notes(notes))
     }
 }

@@ -123,7 +123,7 @@ pub fn show(session: &Session, typed: &str) -> Result<Answer<Shown>> {
         Some(NextStep::Review(proposal)) => Some(next_to_judge(tally, proposal)),
         other => other,
     };
-    let mut notes = session.notes.clone();
+    let mut notes = session.daily_notes(None);
     if let Some(about) = &mut about
         && let Err(BindingError::Differs(field)) = session.compare_versions(about.proposal.id)
     {

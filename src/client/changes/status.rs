@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::ref_standing::RefStanding;
+use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject};
@@ -95,6 +95,9 @@ pub enum Blocker {
     Votes,
     /// The ref has not moved to the decision.
     Landing,
+    /// It is decided, and cannot land. Somebody moved its ref without a decision, agreement is
+    /// broken, or the ref is no longer protected.
+    CannotLand,
     /// It has all approvals, and waits for its turn.
     Queue,
     /// An open batch carries it.
@@ -169,6 +172,9 @@ pub struct Status {
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
     pub(super) lacks: (Need, BTreeSet<MemberName>),
+    /// Whether `land` can move the ref to this very decision.
+    #[serde(skip)]
+    pub(super) lands_directly: bool,
 }
 
 impl Status {
@@ -217,6 +223,7 @@ impl Session {
             replaced_by: None,
             no_result: None,
             lacks: (Need::Nothing, BTreeSet::new()),
+            lands_directly: false,
         };
         match state {
             ProposalState::Open | ProposalState::Queued => {
@@ -228,10 +235,16 @@ impl Session {
                 status.lacks = (report.needs, report.missing.clone());
                 status.ask(&report.missing - &rejections(report), &Duty::Vote);
             }
-            ProposalState::Decided => {
-                status.blocker = tally.ref_change(id).and(Some(Blocker::Landing))
+            ProposalState::Decided if tally.ref_change(id).is_some() => {
+                let decided = tally.proposal(tally.current_version(id));
+                let route = standing.route(decided.unwrap_or(proposal));
+                status.lands_directly = route == Route::Direct;
+                status.blocker = Some(match route {
+                    Route::Direct | Route::Later => Blocker::Landing,
+                    Route::Closed => Blocker::CannotLand,
+                });
             }
-            ProposalState::Landed => {}
+            ProposalState::Decided | ProposalState::Landed => {}
             ProposalState::Withdrawn | ProposalState::Contained => {
                 status.replaced_by = self.successor(id).map(|new| self.change_id(new));
             }

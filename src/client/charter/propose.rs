@@ -1,5 +1,6 @@
 //! Proposing the next charter.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use schemars::JsonSchema;
@@ -91,7 +92,29 @@ fn notes_about(session: &Session, in_force: &Charter, next: &Charter) -> Result<
     let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
     let mut notes: Vec<_> = warnings.collect();
     notes.extend(missing_refs(&session.repo, &added)?);
+    notes.extend(unguarded_requirements(in_force, next));
     Ok(notes)
+}
+
+/// Returns a note for each new or changed requirement whose holders have no say in the charter.
+fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
+    let all = &next.rules().requirements;
+    let mut notes = Vec::new();
+    for rule in all {
+        let is_guarded = all.iter().any(|guard| guard.charter && guard.by == rule.by);
+        if !is_guarded && !in_force.rules().requirements.contains(rule) {
+            let holders = next.members().iter().filter(|it| rule.by.include(it));
+            let domains: BTreeSet<_> = holders.map(|member| &member.domain).collect();
+            // No holder may block its own removal (`ledger-spec/charter.md`, section 4).
+            let needed = next.threshold().f.max(1) + 1;
+            notes.push(Note::QuorumCanDrop {
+                domains_lacking: needed.saturating_sub(domains.len()),
+                rule: rule.name.clone(),
+                by: rule.by.clone(),
+            });
+        }
+    }
+    notes
 }
 
 /// Builds the next charter. Fails if it is the one in force.

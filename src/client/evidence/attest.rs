@@ -140,7 +140,7 @@ fn backed_value(session: &Session, name: &RefName) -> Result<RefAudit> {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
     let found = crate::audit::verify(tally, objects, values, policy, |_, _| {});
     if let Some(violation) = found.violations.first() {
-        let message = view_violation(violation).text;
+        let message = view_violation(session, violation).text;
         return Err(Error::new(Code::VerificationFailed, message).next(NextStep::Verify));
     }
     let mut values = found.refs.into_iter();

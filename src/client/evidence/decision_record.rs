@@ -88,6 +88,30 @@ impl Dossier {
         last.into_values().collect()
     }
 
+    /// Returns the members whose approvals stand and are no part of the quorum: holders of the
+    /// requirements, and persons outside the author's fault domain.
+    pub(crate) fn approvers_without_vote(&self) -> Vec<&Signer> {
+        let mut members = BTreeMap::new();
+        for review in &self.reviews {
+            let member = &review.member;
+            let is_holder = self.conditions.iter().any(|condition| {
+                condition.kind == ConditionKind::Requirement && condition.by.contains(&member.name)
+            });
+            let is_other_person =
+                member.kind == Some(MemberKind::Human) && member.domain != self.proposer.domain;
+            if review.verdict == Verdict::Approve
+                && !self.is_taken_back(review)
+                && (is_holder || is_other_person)
+            {
+                members.insert(&member.name, member);
+            }
+        }
+        for voter in self.decision.iter().flat_map(|it| &it.approvals) {
+            members.remove(&voter.name);
+        }
+        members.into_values().collect()
+    }
+
     /// Returns the members that took back their approval, each once.
     pub fn taken_back_by(&self) -> Vec<&Signer> {
         let mut members = BTreeMap::new();

@@ -69,7 +69,7 @@ pub fn log(session: &Session, request: &Log) -> Result<Answer<LogView>> {
         entries: view_entries(tally, &indices),
         more,
     };
-    Ok(Answer::yes(view).notes(session.notes.clone()))
+    Ok(Answer::yes(view).notes(session.daily_notes(None)))
 }
 
 /// Whether a proposal was decided, by votes for itself or as a part of a batch.

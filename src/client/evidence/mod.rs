@@ -13,5 +13,6 @@ pub mod faults;
 pub mod log;
 pub mod proof;
 pub mod spot_checks;
+pub mod unexplained;
 pub mod verify;
 pub mod why;

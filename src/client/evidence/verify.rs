@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault::{FaultView, evidence_of, first_faults};
+use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
 use crate::audit::{
     Backing, DecisionAudit, Holder, ObjectCheck, Place, Policy, ProtectedValue, RefAudit,
     Verification, Violation, audit_ref, known_values, set_back_from, values_of,
@@ -17,7 +18,8 @@ use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, find_id, pinned_ledger, usual_remote};
-use crate::client::{Code, Context, NextStep};
+use crate::client::{Code, Context, NextStep, Note};
+use crate::consensus::landing::furthest;
 use crate::consensus::{Evidence, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Round;
@@ -58,6 +60,9 @@ pub struct Verified {
     pub faults: Bounded<FaultView>,
     /// Why the repository does not hold what was decided. Empty if it does.
     pub violations: Bounded<ViolationView>,
+    /// The latest moves that no decision made, and that a later one ratified or undid. They are no
+    /// violations.
+    pub unexplained: Bounded<UnexplainedMove>,
     /// How many entries the ledger has.
     pub entries: usize,
     /// The charter in force.
@@ -180,6 +185,9 @@ pub struct ViolationView {
     pub decisions: Vec<EntryId>,
     /// The violation in a sentence.
     pub text: String,
+    /// How a value that no decision backs differs from the one decided last.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content: Option<MoveContent>,
 }
 
 /// A ref of the ledger that does not lead to an entry of its owner.
@@ -245,12 +253,7 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         all if all.iter().all(is_behind) => Some(Code::NotLanded),
         _ => Some(Code::VerificationFailed),
     };
-    let view = view(
-        &session,
-        found,
-        pin.is_some() || names_whole_id,
-        request.limit,
-    );
+    let view = view(&session, found, pin.is_some() || names_whole_id, request)?;
     let answer = if let Some(code) = code {
         Answer::no(code, view).next(next)
     } else if view.pinned {
@@ -259,7 +262,16 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         Answer::no(Code::Unpinned, view).next(NextStep::VerifyGenesis(ledger))
     };
     let former = session.former_remotes(&kept)?;
-    Ok(answer.notes(session.notes).notes(former))
+    let mut bypasses = session.bypasses()?;
+    let violations = &answer.view.violations.shown;
+    bypasses.retain(|bypass| {
+        let mut of_ref = violations
+            .iter()
+            .filter(|it| it.name.as_ref() == Some(&bypass.name));
+        of_ref.any(|it| it.value == bypass.found)
+    });
+    let ways_out = bypasses.into_iter().map(Note::Bypassed);
+    Ok(answer.notes(session.notes).notes(former).notes(ways_out))
 }
 
 /// The values to check, with the decisions that they were moved back from.
@@ -422,16 +434,29 @@ fn values_at(
     Ok(values)
 }
 
-fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> Verified {
+fn view(
+    session: &Session,
+    found: Verification,
+    pinned: bool,
+    request: &Verify,
+) -> Result<Verified> {
+    let limit = request.limit;
     let tally = &session.loaded.tally;
     let problems = session.loaded.problems.iter().map(LaneProblemView::from);
-    let violations = found.violations.iter().map(view_violation);
+    let violations = found
+        .violations
+        .iter()
+        .map(|it| view_violation(session, it));
+    let mut unexplained = unexplained_moves(session)?;
+    if !request.refs.is_empty() {
+        unexplained.retain(|moved| found.refs.iter().any(|audit| audit.name == moved.name));
+    }
     let last = Bounded::last(found.decisions, limit);
     let decisions = last
         .shown
         .iter()
         .filter_map(|audit| AuditedDecision::of(tally, session.loaded.objects(), audit));
-    Verified {
+    Ok(Verified {
         ledger: session.ledger(),
         pinned,
         evidence: evidence_of(&found.faults, limit),
@@ -445,10 +470,11 @@ fn view(session: &Session, found: Verification, pinned: bool, limit: usize) -> V
         entries: tally.dag().entries().len(),
         charter: tally.charter_in_force(),
         lane_problems: Bounded::first(problems.collect(), limit),
-    }
+        unexplained: Bounded::last(unexplained, limit),
+    })
 }
 
-pub(crate) fn view_violation(violation: &Violation) -> ViolationView {
+pub(crate) fn view_violation(session: &Session, violation: &Violation) -> ViolationView {
     match violation {
         Violation::NotBacked {
             name,
@@ -471,6 +497,15 @@ pub(crate) fn view_violation(violation: &Violation) -> ViolationView {
                 | Backing::Older
                 | Backing::AgreementBroken => (ViolationKind::NotBacked, "which no decision backs"),
             };
+            let objects = session.loaded.objects();
+            let content = match kind {
+                ViolationKind::NotBacked => Some(MoveContent::of(
+                    objects,
+                    last_decided(session, name),
+                    *value,
+                )),
+                _ => None,
+            };
             ViolationView {
                 kind,
                 name: Some(name.clone()),
@@ -478,6 +513,7 @@ pub(crate) fn view_violation(violation: &Violation) -> ViolationView {
                 value: *value,
                 decisions: Vec::new(),
                 text: format!("{name} ({place}) is {shown}, {why}."),
+                content,
             }
         }
         Violation::SetBack {
@@ -501,6 +537,7 @@ pub(crate) fn view_violation(violation: &Violation) -> ViolationView {
                 value: *value,
                 decisions: vec![*from],
                 text: format!("{name} ({place}) was moved back to an older value: {why}."),
+                content: None,
             }
         }
         Violation::DecisionDiffers { proposal, field } => {
@@ -529,6 +566,7 @@ fn about_decisions(kind: ViolationKind, decisions: Vec<EntryId>, text: String) -
         value: None,
         decisions,
         text,
+        content: None,
     }
 }
 
@@ -567,8 +605,15 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
     if may_be_old {
         return Ok(NextStep::FetchAndVerify);
     }
-    if found.refs.iter().any(|audit| audit.set_back_from.is_some()) {
-        return Ok(NextStep::Land(None));
+    if let Some(audit) = found.refs.iter().find(|it| it.set_back_from.is_some()) {
+        // No decision starts at a value from before a ratified move.
+        let progress = session.loaded.tally.ref_progress(&audit.name, audit.value);
+        return Ok(
+            match progress.and_then(|it| furthest(&it.moves, audit.value)) {
+                Some(_) => NextStep::Land(None),
+                None => NextStep::FindWhoMovedIt,
+            },
+        );
     }
     let convicted = crate::client::evidence::fault::convicted(&found.faults);
     if !convicted.is_empty() {
@@ -598,12 +643,16 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
     })
 }
 
+/// Returns the value of a ref that was decided last. `None` after a deletion, and without decisions.
+fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
+    let tally = &session.loaded.tally;
+    let slot = tally.next_slot(&Subject::from(name.clone()))?;
+    tally.ref_change(slot.base)?.to
+}
+
 /// How members give a ref of a remote its decided value again.
 fn restore(session: &Session, name: &RefName) -> NextStep {
-    let tally = &session.loaded.tally;
-    let chain = tally.chain(&Subject::from(name.clone()));
-    let last = chain.and_then(|chain| tally.ref_change(*chain.decided.last()?)?.to);
-    match last {
+    match last_decided(session, name) {
         Some(to) => NextStep::ProposeDecidedValue {
             name: name.clone(),
             to,

@@ -128,7 +128,7 @@ fn new_tasks(
     let agenda = Agenda { tasks, ..all };
     Ok(Answer::yes(Inbox { agenda, state })
         .next(next)
-        .notes(session.notes.clone()))
+        .notes(session.daily_notes(Some(member))))
 }
 
 /// Returns a digest that stays the same while a task asks for the same judgement, also across

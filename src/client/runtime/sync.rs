@@ -111,5 +111,5 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     } else {
         Answer::yes(view).next(next)
     };
-    Ok(answer.notes(session.notes.clone()))
+    Ok(answer.notes(session.daily_notes(participant.member())))
 }

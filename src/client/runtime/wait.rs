@@ -105,6 +105,8 @@ pub fn wait(
             }
             Answer::no(Code::NotDecided, view).next(next)
         };
-        Ok(ControlFlow::Break(answer.notes(session.notes.clone())))
+        Ok(ControlFlow::Break(
+            answer.notes(session.daily_notes(member)),
+        ))
     })
 }

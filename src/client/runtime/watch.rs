@@ -118,7 +118,11 @@ pub fn watch_and_check(
             EventKind::Checking | EventKind::Failed | EventKind::Recovered => 2,
             _ => 1,
         });
-        let mut notes = session.notes.clone();
+        let mut notes = if step.tick.is_skipped {
+            session.notes.clone()
+        } else {
+            session.daily_notes(step.member.name.as_ref())
+        };
         notes.retain(|note| !noted.contains(note));
         noted.extend(notes.iter().cloned());
         for news in notes

@@ -140,6 +140,28 @@ impl<'a> Ancestry<'a> {
         Ok(new)
     }
 
+    /// Returns the latest `limit` commits that `commit` contains and `base` does not, and how many
+    /// more there are. Commits with wrong times can make that number too large. Tags are peeled.
+    pub(crate) fn latest_new(
+        &mut self,
+        commit: Oid,
+        base: Option<Oid>,
+        limit: usize,
+    ) -> Result<(Vec<Oid>, usize), RepoError> {
+        let commit = self.peel(commit)?;
+        let base = base.map(|base| self.peel(base)).transpose()?;
+        let mut visited = Vec::new();
+        self.walk(commit, base, |new| {
+            visited.push(new);
+            ControlFlow::Continue(())
+        })?;
+        let more = visited.len().saturating_sub(limit);
+        visited.truncate(limit);
+        let new = self.new_among(&visited.iter().copied().collect(), commit, base)?;
+        visited.retain(|commit| new.contains(commit));
+        Ok((visited, more))
+    }
+
     /// Visits all commits that `start` leads to and `base` does not, and perhaps some more. Returns
     /// whether `start` leads to `base`, or `false` if `visit` stops the walk.
     fn walk(

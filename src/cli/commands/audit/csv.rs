@@ -146,7 +146,7 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         number(decision.map_or(0, |d| d.quorum)),
         number(decision.map_or(0, |d| d.voters)),
         Cell::Number(decision.map_or(0, |d| i128::from(d.round.number()))),
-        Cell::Text(signers(row.approvals())),
+        Cell::Text(signers(row.approvers())),
         Cell::Text(signers(rejecting.map(|review| &review.member))),
         Cell::Text(decision.map_or(String::new(), |d| {
             signers(d.votes.iter().map(|vote| &vote.member))

@@ -21,10 +21,9 @@ pub fn page(report: &Report) -> String {
     page.line(&escaped(&count_words(&report.population)));
     page.items(report.population.values.iter().map(verify::ref_line));
     page.items(report.population.unexplained.iter().map(|moved| {
-        format!(
-            "{} was moved without a decision before decision {}",
-            moved.name, moved.before
-        )
+        let mut parts = vec![texts::bypass::outcome(moved)];
+        parts.extend(texts::bypass::content_lines(&moved.content));
+        format!("moved without a decision: {}", parts.join("; "))
     }));
     if !report.violations.is_empty() {
         page.heading("Violations");

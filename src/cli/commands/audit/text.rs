@@ -21,7 +21,9 @@ const IDS_SHOWN: usize = 6;
 pub fn findings(report: &Report) -> Vec<Text> {
     let mut lines = population(report);
     lines.extend(report.violations.iter().map(|found| {
-        Text::of(Role::Bad, "VIOLATION ").with(Role::Plain, quote::line(&found.text))
+        let content = found.content.as_ref().map(texts::bypass::content);
+        let text = quote::line(&found.text) + &content.unwrap_or_default();
+        Text::of(Role::Bad, "VIOLATION ").with(Role::Plain, text)
     }));
     lines.extend(report.faults.iter().take(SHOWN).map(texts::fault::line));
     lines
@@ -111,14 +113,7 @@ fn population(report: &Report) -> Vec<Text> {
         Text::from(format!("  {subject}: {decided} decided, {listed} listed"))
     }));
     lines.extend(values.iter().take(SHOWN).map(value));
-    lines.extend(unexplained.iter().take(SHOWN).map(|moved| {
-        let text = format!(
-            "{} had another value than the decided one before decision {}",
-            moved.name,
-            moved.before.short()
-        );
-        Text::of(Role::Bad, "  MOVED WITHOUT A DECISION ").with(Role::Plain, text)
-    }));
+    lines.extend(unexplained.iter().take(SHOWN).map(texts::bypass::finding));
     lines
 }
 
@@ -236,7 +231,7 @@ fn decision(row: &DecisionRow) -> Text {
 
 /// The members whose approvals counted, and those that took theirs back.
 pub fn approved_by(row: &DecisionRow) -> String {
-    let approved = signers(row.approvals());
+    let approved = signers(row.approvers());
     let taken_back = row.dossier.taken_back_by();
     if taken_back.is_empty() {
         return approved;

@@ -9,6 +9,10 @@ use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::CharterPlan;
 
 /// Propose to require approvals in addition to the quorum.
+///
+/// The quorum can remove the rule again without its holders, who then get a note. To prevent that,
+/// add a second requirement for the same holders with --charter. It needs holders in at least two
+/// fault domains, so that none of them can block its own removal.
 #[derive(Debug, clap::Args)]
 pub struct RequireArgs {
     #[command(flatten)]

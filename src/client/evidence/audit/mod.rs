@@ -9,12 +9,14 @@ mod rows;
 use std::collections::HashMap;
 
 use super::fault::FaultView;
+use super::unexplained::unexplained_moves;
 use super::verify::{Verify, audited_values, view_violation};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
-use crate::audit::{Policy, Verification, decisions_about};
+use crate::audit::weakening::weakenings;
+use crate::audit::{Policy, Verification};
 use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
@@ -22,8 +24,8 @@ use crate::client::error::Result;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole};
 use crate::client::{Context, NextStep};
-use crate::consensus::{Subject, Tally};
-use crate::id::{EntryId, Oid};
+use crate::consensus::{ConditionKind, Subject, Tally};
+use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::time::rfc3339;
 use crate::wording::charter_changes;
@@ -128,7 +130,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     let verified = verified(session)?;
 
     let all = decided(tally, &history, &verified.decisions);
-    let unexplained = unexplained_moves(tally);
+    let unexplained = unexplained_moves(session)?;
     let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
     let mut rows = Vec::new();
@@ -154,7 +156,10 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         drawn: draw(&changes, *size, seed),
     });
     let is_about = |other: &RefName| name.as_ref().is_none_or(|name| name == other);
-    let violations = verified.violations.iter().map(view_violation);
+    let violations = verified
+        .violations
+        .iter()
+        .map(|it| view_violation(session, it));
     let exceptions = exceptions(&rows);
     let mut not_shown = Vec::new();
     if !session.pinned {
@@ -179,6 +184,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
             unexplained: unexplained
                 .into_iter()
                 .filter(|moved| is_about(&moved.name))
+                .filter(|moved| reaches_into(&period, session, &history, moved))
                 .collect(),
             values: verified
                 .refs
@@ -296,33 +302,26 @@ fn population(tally: &Tally, rows: &[DecisionRow]) -> Population {
     }
 }
 
-/// Finds decisions that start at another value than the one decided before them.
-fn unexplained_moves(tally: &Tally) -> Vec<UnexplainedMove> {
-    let mut found = Vec::new();
-    for subject in tally.subjects() {
-        let Some(name) = subject.ref_name() else {
-            continue;
-        };
-        let mut values: HashMap<EntryId, Option<Oid>> = HashMap::new();
-        for id in decisions_about(tally, subject) {
-            let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id)) else {
-                continue;
-            };
-            let before = values.get(&proposal.slot.base).copied();
-            values.insert(id, change.to);
-            if let Some(decided) = before
-                && decided != change.from
-            {
-                found.push(UnexplainedMove {
-                    name: name.clone(),
-                    decided,
-                    found: change.from,
-                    before: id,
-                });
-            }
-        }
-    }
-    found
+/// Returns whether a move can have lasted into the period.
+///
+/// Nothing records the push. It came before the next decision, and after both the decision before
+/// it and the time that its commit claims. So no claim hides it from the next decision's period.
+fn reaches_into(
+    period: &Period,
+    session: &Session,
+    history: &History<'_>,
+    moved: &UnexplainedMove,
+) -> bool {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let moment_of = |id| history.of_decision(&tally.decision(id)?);
+    let Some(end) = moment_of(moved.before) else {
+        return true;
+    };
+    let base = tally.ref_change(moved.before).map(|change| change.base);
+    let decided = base.and_then(moment_of).map(|moment| moment.time);
+    let committed = moved.found.and_then(|it| objects.commit_time(it).ok());
+    let time = decided.max(committed).unwrap_or(end.time).min(end.time);
+    period.overlaps(Moment { time, ..end }, end)
 }
 
 /// Lists proposals that were not decided, the earliest first. Leaves out those whose change was
@@ -383,6 +382,14 @@ fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
             None => history.of_entry(id),
         };
         let change = tally.charter_change(id);
+        let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));
+        for weakening in weakenings(tally, id).iter().filter(|it| !it.is_dropped) {
+            let kind = match weakening.kind {
+                ConditionKind::Check => "check",
+                _ => "requirement",
+            };
+            changes.push(format!("so it WEAKENS the {kind} {}", weakening.name));
+        }
         found.push(CharterPeriod {
             charter: id,
             since: rfc3339(since.map_or(0, |moment| moment.time)),
@@ -391,7 +398,7 @@ fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
             voters: charter.threshold().n,
             members: charter.members().iter().map(view_member).collect(),
             protects: charter.protected().to_vec(),
-            changes: before.map_or(Vec::new(), |before| charter_changes(before, charter)),
+            changes,
         });
         before = Some(charter);
     }

@@ -82,15 +82,20 @@ impl Period {
 
     /// Whether a moment belongs to the period.
     pub fn contains(&self, moment: Moment) -> bool {
+        self.overlaps(moment, moment)
+    }
+
+    /// Whether some moment from `first` to `last` belongs to the period.
+    pub fn overlaps(&self, first: Moment, last: Moment) -> bool {
         let is_after_start = match self.from {
             None => true,
-            Some(Bound::Time(time)) => time <= moment.time,
-            Some(Bound::Place(place)) => place <= moment.place,
+            Some(Bound::Time(time)) => time <= last.time,
+            Some(Bound::Place(place)) => place <= last.place,
         };
         let is_before_end = match self.to {
             None => true,
-            Some(Bound::Time(time)) => moment.time <= time,
-            Some(Bound::Place(place)) => moment.place <= place,
+            Some(Bound::Time(time)) => first.time <= time,
+            Some(Bound::Place(place)) => first.place <= place,
         };
         is_after_start && is_before_end
     }

@@ -21,7 +21,8 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
     let Some(decision) = &dossier.decision else {
         return Vec::new();
     };
-    let approvals = &decision.approvals;
+    let mut approvals = dossier.approvers_without_vote();
+    approvals.extend(&decision.approvals);
     let domains: BTreeSet<_> = approvals.iter().map(|s| &s.domain).collect();
     let votes = decision.votes.iter().map(|vote| &vote.member.name);
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
@@ -33,7 +34,7 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
             !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
         }
         Question::AgentsOnly => {
-            !approvals.is_empty() && approvals.iter().all(|s| s.kind == Some(MemberKind::Agent))
+            !approvals.is_empty() && approvals.iter().all(|s| s.kind != Some(MemberKind::Human))
         }
         Question::OneDomainOnly => domains.len() == 1,
         Question::NoReviewText => has_no_text,
@@ -45,7 +46,7 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
         Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
         Question::Rewrite => dossier.rewrite,
         // These need more than the dossier.
-        Question::NotCompared | Question::UnexplainedStart => false,
+        Question::NotCompared | Question::UnexplainedStart | Question::WeakensRule => false,
     });
     questions
 }

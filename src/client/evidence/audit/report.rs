@@ -13,9 +13,10 @@ use crate::client::changes::merged::MergeFact;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, Signer};
 use crate::client::evidence::fault::FaultView;
+pub use crate::client::evidence::unexplained::UnexplainedMove;
 use crate::client::evidence::verify::ViolationView;
 use crate::consensus::Subject;
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 
 /// What this clone knows about the decisions of a period.
 ///
@@ -84,7 +85,7 @@ pub struct Population {
     pub subjects: Vec<SubjectCount>,
     /// The known values of protected refs, and whether a decision backs them.
     pub values: Vec<RefAudit>,
-    /// Moves of protected refs that no decision made.
+    /// Moves of protected refs that no decision made, and that can have lasted into the period.
     pub unexplained: Vec<UnexplainedMove>,
 }
 
@@ -110,27 +111,13 @@ pub struct SubjectCount {
     pub listed: usize,
 }
 
-/// A protected ref had another value than the one decided last.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct UnexplainedMove {
-    /// The ref.
-    #[serde(rename = "ref")]
-    pub name: RefName,
-    /// The value that was decided last.
-    pub decided: Option<Oid>,
-    /// The value that the ref had instead.
-    pub found: Option<Oid>,
-    /// The next decision, which starts at `found`.
-    pub before: EntryId,
-}
-
 /// What an auditor asks about every decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Question {
     /// Only members of the author's fault domain approved it.
     OwnDomainOnly,
-    /// Only agents approved it.
+    /// No person approved it, with or without a vote.
     AgentsOnly,
     /// Only members of one fault domain approved it.
     OneDomainOnly,
@@ -154,11 +141,13 @@ pub enum Question {
     PassedByHand,
     /// Its author's pass on the batch counted for a check with `not_author`.
     CheckedByAuthor,
+    /// It is a charter that drops or weakens a requirement or check.
+    WeakensRule,
 }
 
 impl Question {
     /// Every question, in the order of the report.
-    pub const ALL: [Question; 13] = [
+    pub const ALL: [Question; 14] = [
         Self::OwnDomainOnly,
         Self::AgentsOnly,
         Self::OneDomainOnly,
@@ -172,6 +161,7 @@ impl Question {
         Self::UnexplainedStart,
         Self::PassedByHand,
         Self::CheckedByAuthor,
+        Self::WeakensRule,
     ];
 
     /// The name, as it is in JSON.
@@ -190,6 +180,7 @@ impl Question {
             Self::Rewrite => "rewrite",
             Self::NotCompared => "not-compared",
             Self::UnexplainedStart => "unexplained-start",
+            Self::WeakensRule => "weakens-rule",
         }
     }
 
@@ -209,6 +200,7 @@ impl Question {
             Self::Rewrite => "replaces history",
             Self::NotCompared => "its commits differ from what was decided, or are not here",
             Self::UnexplainedStart => "starts at a value that nothing decided",
+            Self::WeakensRule => "drops or weakens a requirement or check",
         }
     }
 }
@@ -354,6 +346,13 @@ impl DecisionRow {
     pub fn approvals(&self) -> &[Signer] {
         let decision = self.dossier.decision.as_ref();
         decision.map_or(&[], |decision| decision.approvals.as_slice())
+    }
+
+    /// The same members, and then those that approved without a vote.
+    pub(crate) fn approvers(&self) -> impl Iterator<Item = &Signer> {
+        self.approvals()
+            .iter()
+            .chain(self.dossier.approvers_without_vote())
     }
 }
 

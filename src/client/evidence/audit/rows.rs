@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use super::period::{History, Moment};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
+use crate::audit::left_out::is_left_out;
+use crate::audit::weakening::weakenings;
 use crate::audit::{DecisionAudit, ObjectCheck, RefAudit, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
@@ -142,6 +144,9 @@ impl<'a> RowMaker<'a> {
         if self.unexplained.contains(&id) {
             exceptions.push(Question::UnexplainedStart);
         }
+        if !weakenings(self.tally, id).is_empty() {
+            exceptions.push(Question::WeakensRule);
+        }
         exceptions.sort_unstable();
         let certificate = if self.with_certificates {
             certificate_text(self.tally, id)
@@ -164,7 +169,11 @@ impl<'a> RowMaker<'a> {
         let name = &self.tally.ref_change(id)?.name;
         let place = self.places.get(&id)?;
         let mut values = self.refs.iter().filter(|value| value.name == *name);
-        Some(values.any(|value| value.landed > *place))
+        let has_gaps = !self.unexplained.is_empty();
+        Some(values.any(|audit| {
+            audit.landed > *place
+                && !(has_gaps && is_left_out(self.tally, self.objects, id, audit.value))
+        }))
     }
 }
 

@@ -75,6 +75,8 @@ pub struct Exported {
     pub decisions: usize,
     /// How many violations the report names. They are a part of the evidence.
     pub violations: usize,
+    /// How many moves without a decision a later decision ratified or undid.
+    pub unexplained: usize,
 }
 
 /// The file that lists the exported refs and the digests of all other files.
@@ -134,6 +136,7 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
         files: folder.files().len(),
         decisions: report.decisions.len(),
         violations: report.violations.len(),
+        unexplained: report.population.unexplained.len(),
     };
     folder.finish()?;
     let next = NextStep::CheckEvidence {

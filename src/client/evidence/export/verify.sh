@@ -7,7 +7,7 @@
 # folder with members of their own.
 #
 # The last line is the verdict. Exit status 0: VERIFIED. 7: FAILED or UNPINNED. 1: a program is
-# missing.
+# missing. VERIFIED is followed by "except" if lines above it name something that nobody decided.
 for program in git openssl python3; do
     if ! command -v "$program" >/dev/null; then
         echo "This check needs the program $program." >&2
@@ -33,6 +33,8 @@ AGREEMENT = "urn:git-quorum:agreement:v1"
 PAYLOAD_TYPE = "application/vnd.in-toto+json"
 # What comes before an ed25519 key in the form that OpenSSL reads (RFC 8410).
 KEY_HEADER = bytes.fromhex("302a300506032b6570032100")
+# How many commits and files a finding names.
+NAMED = 10
 
 
 class Failed(Exception):
@@ -172,18 +174,57 @@ def check_certificates(files, ledger, first, scratch):
 
 
 def check_ref(name, value, agreed):
-    """Finds the decision that names the value of a protected ref."""
+    """Returns whether a decision names the value of a protected ref, and the finding in words."""
     moves = [move for move in agreed if move.get("ref") == name]
     for move in moves:
         if move["to"] == value:
             is_old = any(later["from"] == value for later in moves)
             more = ", and a later decision has not landed" if is_old else ""
-            return f"decided as {move['proposal'][:12]}{more}"
+            return True, f"decided as {move['proposal'][:12]}{more}"
     if not moves:
-        return "nothing was decided about it yet"
+        return False, "nothing was decided about it yet"
     is_start = any(move["from"] == value for move in moves)
     need(is_start, f"{name} is {value}, which no decision names")
-    return "none of its decisions has landed"
+    return False, "none of its decisions has landed"
+
+
+def absent_refs(refs, agreed):
+    """Returns the refs that the bundle lacks, although their last decision gives them a value."""
+    bases = {move["base"] for move in agreed}
+    last = [move for move in agreed if move.get("to") and move["proposal"] not in bases]
+    return sorted({move["ref"] for move in last} - set(refs))
+
+
+def describe_move(git, decided, found):
+    """Prints the commits and files of an undecided value, as far as the bundle has them."""
+    if not found:
+        return
+    values = [found, f"^{decided}"] if decided else [found]
+    form = "--format=commit %h by %an <%ae>, %cI: %s"
+    log = run(*git, "log", "--abbrev=12", f"-{NAMED}", form, "--end-of-options", *values)
+    for line in (log or b"its commits are not in the bundle").splitlines():
+        say("    " + line.decode(errors="replace"))
+    compare = ("diff-tree", "-r", "--name-only", "--end-of-options", decided, found)
+    paths = (run(*git, *compare) or b"").decode().splitlines() if decided else []
+    if paths:
+        more = f" and {len(paths) - NAMED} more" if len(paths) > NAMED else ""
+        say(f"    differs from the decided value in {', '.join(paths[:NAMED])}{more}")
+
+
+def report_moves(git, agreed):
+    """Prints each decision that does not start where the one before it ended. Returns their refs."""
+    moves = {move["proposal"]: move for move in agreed if "ref" in move}
+    names = set()
+    for move in moves.values():
+        before = moves.get(move["base"])
+        if before is None or before["to"] == move["from"]:
+            continue
+        verb = "undid" if move["to"] == before["to"] else "ratified"
+        was = f"{move['ref']} was {(move['from'] or 'absent')[:12]}"
+        say(f"MOVED WITHOUT A DECISION {was}, and decision {move['proposal'][:12]} {verb} that")
+        describe_move(git, before["to"], move["from"])
+        names.add(move["ref"])
+    return names
 
 
 def check(asked):
@@ -196,17 +237,24 @@ def check(asked):
     with tempfile.TemporaryDirectory() as scratch:
         git = import_bundle(refs, scratch)
         agreed = check_certificates(files, ledger, first_charter(git, ledger), scratch)
-    say(f"certificates: {len(agreed)}, each signed by a quorum")
+        say(f"certificates: {len(agreed)}, each signed by a quorum")
+        undecided = report_moves(git, agreed)
     for name, value in refs.items():
         if not name.startswith("refs/quorum/"):
-            say(f"{name} is {value[:12]}: {check_ref(name, value, agreed)}")
-    return ledger
+            is_decided, finding = check_ref(name, value, agreed)
+            say(f"{name} is {value[:12]}: {finding}")
+            if not is_decided:
+                undecided.add(name)
+    for name in absent_refs(refs, agreed):
+        say(f"{name} is absent: it was deleted, has not landed, or is no longer protected")
+        undecided.add(name)
+    return ledger, sorted(undecided)
 
 
 def verdict(asked):
     """Returns the exit status and the verdict."""
     try:
-        ledger = check(asked)
+        ledger, undecided = check(asked)
     except Failed as failed:
         return 7, f"FAILED: {failed}."
     except (AttributeError, KeyError, OSError, TypeError, ValueError) as error:
@@ -214,7 +262,8 @@ def verdict(asked):
     if asked is None:
         ask = "Ask somebody you trust for its id, and run: sh verify.sh LEDGER-ID"
         return 7, f"UNPINNED: nothing says that ledger {ledger} is the right one. {ask}"
-    return 0, f"VERIFIED: members of ledger {ledger} decided this."
+    but = f", except what is said above about {', '.join(undecided)}" if undecided else ""
+    return 0, f"VERIFIED: members of ledger {ledger} decided this{but}."
 
 
 status, text = verdict(sys.argv[1] if len(sys.argv) > 1 else None)

@@ -6,7 +6,9 @@ use maud::{Markup, html};
 use super::parts::{Index, said, value};
 use crate::cli::commands::audit::text::counts_by_subject;
 use crate::cli::commands::verify;
+use crate::cli::texts;
 use crate::client::evidence::audit::report::{Population, Report};
+use crate::client::evidence::unexplained::MoveContent;
 
 /// A property of the ledger or its refs, which the page shows as OK or FINDING.
 struct Aspect {
@@ -68,6 +70,14 @@ fn sum(population: &Population) -> Markup {
     }
 }
 
+/// The commits and files of a move that nobody decided.
+fn content(brought: &MoveContent) -> Markup {
+    let lines = texts::bypass::content_lines(brought);
+    html! {
+        @if !lines.is_empty() { ul { @for line in &lines { li { (said(line)) } } } }
+    }
+}
+
 fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
     let population = &report.population;
     let counts =
@@ -80,11 +90,18 @@ fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
         .values
         .iter()
         .map(|value| said(&verify::ref_line(value)));
-    let violations = report.violations.iter().map(|found| said(&found.text));
+    let violations = report.violations.iter().map(|found| {
+        html! {
+            (said(&found.text))
+            @if let Some(brought) = &found.content { (content(brought)) }
+        }
+    });
     let moves = population.unexplained.iter().map(|moved| {
         html! {
             (said(moved.name.as_str())) " had " (value(moved.found)) " instead of "
             (value(moved.decided)) " before " (index.decision(moved.before))
+            @if moved.is_undone { ", which undid that" } @else { ", which ratified that" }
+            (content(&moved.content))
         }
     });
     let faults = report.faults.iter().map(|fault| said(&fault.text));

@@ -1,0 +1,106 @@
+//! Finds the requirements and checks that a charter drops or weakens. Compares charters only.
+
+use crate::charter::{Charter, Condition, Member, MemberName};
+use crate::consensus::{ConditionKind, Tally};
+use crate::id::EntryId;
+
+/// A requirement or check that asks for less than under the charter before.
+#[derive(Debug)]
+pub(crate) struct Weakening {
+    pub kind: ConditionKind,
+    pub name: MemberName,
+    /// Whether no rule of this name is left.
+    pub is_dropped: bool,
+    /// The members that could satisfy it before.
+    pub holders: Vec<MemberName>,
+}
+
+/// Compares a proposed charter with the one that it follows. Empty for any other proposal.
+pub(crate) fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
+    let dag = tally.dag();
+    let base = tally.charter_change(proposal).map(|change| change.base);
+    let (Some(before), Some(after)) = (base.and_then(|id| dag.charter(id)), dag.charter(proposal))
+    else {
+        return Vec::new();
+    };
+    let (before, after) = (&before.charter, &after.charter);
+    let (old_rules, new_rules) = (before.rules(), after.rules());
+    let mut found = Vec::new();
+    for (kind, old_list, new_list) in [
+        (
+            ConditionKind::Requirement,
+            &old_rules.requirements,
+            &new_rules.requirements,
+        ),
+        (ConditionKind::Check, &old_rules.checks, &new_rules.checks),
+    ] {
+        for old in old_list {
+            let is_kept = new_list.iter().any(|new| {
+                // A check is a test with a name, and more testers do not weaken it.
+                let is_same_rule = match kind {
+                    ConditionKind::Check => {
+                        new.name == old.name
+                            && (new.by == old.by || has_no_new_holder((before, old), (after, new)))
+                    }
+                    _ => has_no_new_holder((before, old), (after, new)),
+                };
+                is_same_rule && asks_as_much(new, old)
+            });
+            if is_kept && !loses_a_ref(old, before, after) {
+                continue;
+            }
+            let holders = before.members().iter().filter(|it| old.by.include(it));
+            found.push(Weakening {
+                kind,
+                name: old.name.clone(),
+                is_dropped: new_list.iter().all(|new| new.name != old.name),
+                holders: holders.map(|member| member.name.clone()).collect(),
+            });
+        }
+    }
+    found
+}
+
+/// Returns whether `new` needs as many holders as `old`, for at least the same changes.
+fn asks_as_much(new: &Condition, old: &Condition) -> bool {
+    new.charter == old.charter
+        && new.count >= old.count
+        && (new.not_author || !old.not_author)
+        && has_all(&new.paths, &old.paths)
+        && has_all(&new.refs, &old.refs)
+}
+
+/// Compares patterns as texts, so a pattern that is rewritten counts as lost. An empty list covers
+/// everything.
+fn has_all<T: PartialEq>(new: &[T], old: &[T]) -> bool {
+    new.is_empty() || (!old.is_empty() && old.iter().all(|pattern| new.contains(pattern)))
+}
+
+/// Returns whether everybody who satisfies the new rule satisfied the old one. A holder with a new
+/// key is a new holder: nothing shows who has that key.
+fn has_no_new_holder(
+    (before, old): (&Charter, &Condition),
+    (after, new): (&Charter, &Condition),
+) -> bool {
+    let was_holder = |member: &Member| {
+        let earlier = before.member(&member.name);
+        earlier.is_some_and(|earlier| old.by.include(earlier))
+    };
+    let members = after.members().iter();
+    members.filter(|it| new.by.include(it)).all(was_holder)
+}
+
+/// Returns whether a ref that the rule is for is no longer protected.
+fn loses_a_ref(rule: &Condition, before: &Charter, after: &Charter) -> bool {
+    if rule.charter {
+        return false;
+    }
+    before.protected().iter().any(|pattern| {
+        // The text of a pattern matches each pattern that covers all its refs.
+        let text = pattern.as_str();
+        let mut own = rule.refs.iter();
+        let overlaps = rule.refs.is_empty()
+            || own.any(|refs| refs.matches(text) || pattern.matches(refs.as_str()));
+        overlaps && !after.protected().iter().any(|kept| kept.matches(text))
+    })
+}

@@ -1,0 +1,89 @@
+//! Moves of protected refs that nobody decided: what they brought, and the ways out.
+
+use crate::cli::style::{Role, Text};
+use crate::client::Bypass;
+use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
+use crate::quote::{self, shell_word};
+
+/// How many commits and files a text names.
+const NAMED: usize = 10;
+
+/// Says what has happened to the ref.
+pub fn sentence(bypass: &Bypass) -> String {
+    let name = &bypass.name;
+    match bypass.found {
+        Some(found) => format!("{name} is at {}, which NOBODY DECIDED.", found.short()),
+        None => format!("{name} was deleted, which NOBODY DECIDED."),
+    }
+}
+
+/// Says how the members deal with the move, in a line for each way.
+pub fn ways_out(bypass: &Bypass) -> String {
+    if let Some(proposal) = bypass.proposal {
+        let id = proposal.short();
+        return format!("Proposal {id} deals with that: git quorum show {id}");
+    }
+    let onto = format!("--onto {}", shell_word(bypass.name.as_str()));
+    let undo = match bypass.decided {
+        Some(decided) => format!("{} {onto} --rewrite", decided.short()),
+        None => format!("--delete {onto}"),
+    };
+    let keep = match (bypass.decided, bypass.found) {
+        (_, None) => String::new(),
+        (Some(decided), _) if bypass.lacks_decided => format!(
+            "To keep it and what was decided: git quorum propose {} {onto} --merge --ratify -m TITLE\n",
+            decided.short()
+        ),
+        _ => format!(
+            "To keep it, commit on top of it: git quorum propose {onto} --ratify -m TITLE\n"
+        ),
+    };
+    format!("{keep}To undo it: git quorum propose {undo} -m TITLE")
+}
+
+/// Says which decision followed a move, and what it did about it.
+pub fn outcome(moved: &UnexplainedMove) -> String {
+    let verb = if moved.is_undone { "undid" } else { "ratified" };
+    let value = moved.found.map_or("absent".to_owned(), |oid| oid.short());
+    let (name, id) = (&moved.name, moved.before.short());
+    format!("{name} was {value}, and decision {id} {verb} that")
+}
+
+/// Returns a line for each commit, and one for the files.
+pub fn content_lines(MoveContent { commits, files }: &MoveContent) -> Vec<String> {
+    let mut lines = Vec::new();
+    for commit in commits.shown.iter().take(NAMED) {
+        lines.push(format!(
+            "commit {} by {}, {}: {}",
+            commit.commit.short(),
+            quote::line(&commit.author),
+            commit.time,
+            quote::line(&commit.title)
+        ));
+    }
+    let more_commits = commits.shown.len().saturating_sub(NAMED) + commits.more;
+    if more_commits > 0 {
+        lines.push(format!("… and {more_commits} more commits"));
+    }
+    if !files.shown.is_empty() {
+        let more = match files.shown.len().saturating_sub(NAMED) + files.more {
+            0 => String::new(),
+            more => format!(" and {more} more"),
+        };
+        let paths = quote::paths(files.shown.iter().take(NAMED));
+        lines.push(format!("differs from the decided value in {paths}{more}"));
+    }
+    lines
+}
+
+/// The same lines, each one indented below the line before.
+pub fn content(content: &MoveContent) -> String {
+    let lines = content_lines(content).into_iter();
+    lines.map(|line| format!("\n    {line}")).collect()
+}
+
+/// A move with everything that is known about it.
+pub fn finding(moved: &UnexplainedMove) -> Text {
+    Text::of(Role::Bad, "MOVED WITHOUT A DECISION ")
+        .with(Role::Plain, outcome(moved) + &content(&moved.content))
+}

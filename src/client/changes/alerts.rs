@@ -1,0 +1,73 @@
+//! The notes that every daily command adds to its answer.
+
+use crate::audit::weakening::weakenings;
+use crate::charter::MemberName;
+use crate::client::note::Note;
+use crate::client::session::Session;
+use crate::consensus::{State, Subject, own_tips};
+use crate::id::EntryId;
+use crate::ledger::Verdict;
+
+impl Session {
+    /// Returns the notes of this session, and what nobody may miss: bypassed refs, and charters that
+    /// weaken a rule that the member holds. `None` means the member of this clone.
+    pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
+        let mut notes = self.notes.clone();
+        // The command has done its work, so a note that cannot be made must not fail it.
+        let bypasses = self.bypasses().unwrap_or_default();
+        notes.extend(bypasses.into_iter().map(Note::Bypassed));
+        let configured = self.member().unwrap_or_default();
+        if let Some(member) = member.or(configured.as_ref()) {
+            for charter in self.charters_new_to(member) {
+                notes.extend(self.weakening_notes(charter, member));
+            }
+        }
+        notes
+    }
+
+    /// Returns the charters that were decided since the member's last entry, and the open proposals
+    /// of charters. Members that sync seldom see no proposal while it is open.
+    fn charters_new_to(&self, member: &MemberName) -> Vec<EntryId> {
+        let tally = &self.loaded.tally;
+        let tips = own_tips(tally, member).into_iter();
+        let known: Vec<_> = tips.map(|tip| tally.dag().entry(tip).charter).collect();
+        let decided = tally
+            .decisions_back(&Subject::Charter)
+            .into_iter()
+            .flatten();
+        let mut ids: Vec<_> = decided
+            .map(|proposal| proposal.id)
+            .take_while(|id| !known.contains(id))
+            .collect();
+        ids.reverse();
+        if let Some(slot) = tally.next_slot(&Subject::Charter) {
+            let proposed = tally.rivals(&slot).map(|proposal| proposal.id);
+            ids.extend(
+                proposed
+                    .filter(|id| matches!(tally.state(*id), Some(State::Open | State::Approved))),
+            );
+        }
+        ids
+    }
+
+    /// Returns a note for each rule of a member that a charter weakens without the member's consent.
+    fn weakening_notes(&self, charter: EntryId, member: &MemberName) -> Vec<Note> {
+        let tally = &self.loaded.tally;
+        let mut found = weakenings(tally, charter);
+        found.retain(|weakening| weakening.holders.contains(member));
+        let is_author = tally
+            .proposal(charter)
+            .is_some_and(|it| it.proposer == *member);
+        if found.is_empty() || is_author || tally.opinion(member, charter) == Some(Verdict::Approve)
+        {
+            return Vec::new();
+        }
+        let notes = found.into_iter().map(|weakening| Note::RuleWeakened {
+            charter,
+            rule: weakening.name,
+            is_dropped: weakening.is_dropped,
+            is_decided: tally.is_decided(charter),
+        });
+        notes.collect()
+    }
+}
