@@ -12,7 +12,7 @@ use ssh_key::{PrivateKey, PublicKey};
 use zeroize::Zeroizing;
 
 use super::error::{ForeignContent, plain_name};
-use super::{PassphraseSource, SignerError, private_fs};
+use super::{PassphraseSource, SignerError, key_comment, private_fs};
 use crate::reader::to_text;
 
 /// The largest key file that is read, in bytes. Real key files are far smaller.
@@ -83,8 +83,11 @@ pub fn read_public(path: &Path) -> Result<[u8; 32], SignerError> {
             ed25519(path, key.public_key().key_data())
         }
         Content::Public => {
-            let line = std::str::from_utf8(&bytes).unwrap_or_default().trim();
-            let key = PublicKey::from_openssh(line).map_err(|source| damaged(path, source))?;
+            // OpenSSH takes any bytes for the comment, and any blanks between the words.
+            let line = String::from_utf8_lossy(&bytes);
+            let words: Vec<_> = line.split_ascii_whitespace().take(2).collect();
+            let key = PublicKey::from_openssh(&words.join(" "))
+                .map_err(|source| damaged(path, source))?;
             ed25519(path, key.key_data())
         }
         Content::Certificate => Err(SignerError::Certificate {
@@ -127,7 +130,10 @@ impl Content {
         // A file with several lines is a list of keys, such as authorized_keys. It names no single
         // key.
         if starts_with_algorithm && !text.contains(&b'\n') {
-            let algorithm = text.split(|b| *b == b' ').next().unwrap_or_default();
+            let algorithm = text
+                .split(u8::is_ascii_whitespace)
+                .next()
+                .unwrap_or_default();
             let is_certificate = algorithm.ends_with(b"-cert-v01@openssh.com");
             return if is_certificate {
                 Self::Certificate
@@ -201,10 +207,9 @@ fn normalized(bytes: &Zeroizing<Vec<u8>>) -> Zeroizing<Vec<u8>> {
 }
 
 fn parse_private(path: &Path, bytes: &[u8]) -> Result<PrivateKey, SignerError> {
-    PrivateKey::from_openssh(bytes).map_err(|source| SignerError::Damaged {
-        path: path.to_owned(),
-        source,
-    })
+    PrivateKey::from_openssh(bytes)
+        .or_else(|error| key_comment::parse_ignoring(bytes).ok_or(error))
+        .map_err(|source| damaged(path, source))
 }
 
 /// Returns the key, decrypted if it is encrypted.
@@ -217,7 +222,13 @@ fn decrypted(
         return Ok(key);
     }
     let passphrase = passphrase.resolve(path)?;
-    let decrypted = key.decrypt(&*passphrase.secret);
+    let decrypted = match key.decrypt(&*passphrase.secret) {
+        // The passphrase was right, so the comment may be the cause.
+        Err(error @ ssh_key::Error::Encoding(_)) => {
+            key_comment::decrypt_ignoring(&key, passphrase.secret.as_ref()).ok_or(error)
+        }
+        other => other,
+    };
     decrypted.map_err(|error| match error {
         ssh_key::Error::Crypto => SignerError::WrongPassphrase {
             path: path.to_owned(),

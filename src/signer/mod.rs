@@ -6,6 +6,7 @@
 mod agent;
 mod auditor;
 mod error;
+mod key_comment;
 mod key_file;
 mod keygen;
 mod nonce;

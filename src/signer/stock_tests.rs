@@ -96,6 +96,30 @@ fn a_key_loads_however_its_file_was_saved_since() {
 
 #[test]
 #[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
+fn a_key_loads_whatever_bytes_its_comment_has() {
+    use std::os::unix::ffi::OsStrExt as _;
+    let stock = Stock::new();
+    for (name, cipher, passphrase) in [
+        ("plain", "aes256-ctr", ""),
+        ("locked", "aes256-ctr", "pass"),
+        ("tagged", "chacha20-poly1305@openssh.com", "pass"),
+    ] {
+        let mut keygen = stock.command("ssh-keygen");
+        keygen.args(["-q", "-t", "ed25519", "-a", "1", "-Z", cipher]);
+        keygen.args(["-N", passphrase, "-f", name, "-C"]);
+        let made = keygen.arg(std::ffi::OsStr::from_bytes(b"Ren\xe9")).status();
+        assert!(made.unwrap().success());
+        let source = PassphraseSource::text(passphrase);
+        let signer = Signer::from_file(&stock.path(name), &source).unwrap();
+        stock_verifies(&stock, &signer);
+        for file in [name.to_owned(), format!("{name}.pub")] {
+            assert_eq!(read_public(&stock.path(&file)).unwrap(), signer.public());
+        }
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
 fn a_key_encrypted_with_any_stock_cipher_loads() {
     let stock = Stock::new();
     for cipher in [
