@@ -21,8 +21,8 @@ use crate::reader::read_text;
 use crate::repo::{Repo, is_unprintable, valid_ref_name};
 use crate::store::find_ledgers;
 use git_quorum_owners::{
-    Draft, DraftCondition, Effect, ImportedRole, Ownership, Remark, SourceError, check_characters,
-    compile, count_patterns, github, gitlab, prow, ruleset,
+    Draft, DraftCondition, Effect, ImportedRole, Ownership, Place, Remark, SourceError,
+    check_characters, compile, count_patterns, github, gitlab, prow, ruleset,
 };
 
 /// The largest file that is read, in bytes.
@@ -97,12 +97,25 @@ pub fn import_charter(
     let start = session.as_ref().map(Session::charter).transpose()?;
     let branch = repo.map_or(Ok(None), default_branch)?;
     let mut ownership = Ownership::default();
+    let mut without_rules = Vec::new();
     for source in &request.sources {
-        ownership.add(read(source, repo, branch.as_ref())?);
+        let found = read(source, repo, branch.as_ref())?;
+        if found.pattern_lengths().next().is_none() && found.list_sizes().next().is_none() {
+            without_rules.push(source);
+        }
+        ownership.add(found);
     }
     check_size(&ownership)?;
     let in_force = start.map(|(_, charter)| charter);
     let mut draft = compile(ownership, in_force, request.exact);
+    // Rules can also come to nothing, such as patterns without owners.
+    let adds_nothing =
+        draft.requirements.is_empty() && draft.checks.is_empty() && draft.protect.is_empty();
+    if adds_nothing && draft.remarks.is_empty() {
+        without_rules = request.sources.iter().collect();
+    }
+    let remarks = without_rules.into_iter().map(adds_no_rule);
+    draft.remarks.splice(..0, remarks);
     if in_force.is_none() {
         complete_first_charter(&mut draft, branch);
     }
@@ -130,6 +143,21 @@ pub fn import_charter(
     };
     let earlier = session.map(|session| session.notes).unwrap_or_default();
     Ok(Answer::yes(view).next(next).notes(earlier).notes(notes))
+}
+
+/// Reports a source that changes nothing in the draft. It may be the wrong file.
+fn adds_no_rule(source: &Source) -> Remark {
+    let (Source::GitHub(path) | Source::GitLab(path) | Source::Prow(path) | Source::Ruleset(path)) =
+        source;
+    Remark {
+        place: Place {
+            file: path.display().to_string(),
+            line: None,
+        },
+        effect: Effect::LeftOut,
+        text: "It has no rule that adds anything to the draft. Check that this is the right file."
+            .to_owned(),
+    }
 }
 
 /// Refuses files of owners that are too large, before their patterns are compared.
