@@ -1,6 +1,7 @@
 //! Adds working trees and clones beside a repository, and finds out what a removal would lose.
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 
 use super::process::git::{GitCommand, parse_oid};
@@ -46,6 +47,33 @@ impl Repo {
             .arg(commit.to_string())
             .run()?;
         Repo::discover_with(folder, self.env.clone())
+    }
+
+    /// Makes a linked working tree again whose folder was deleted or emptied. Its HEAD, reflog, index
+    /// and settings are still in the git directory. Returns `None` if Git knows none at `folder`.
+    pub(crate) fn restore_worktree(&self, folder: &Path) -> Result<Option<Repo>, RepoError> {
+        fs::create_dir_all(folder).map_err(RepoError::io(folder))?;
+        let wanted = folder.canonicalize().map_err(RepoError::io(folder))?;
+        for git_dir in self.worktrees()? {
+            let Ok(link) = fs::read_to_string(git_dir.join("gitdir")) else {
+                continue;
+            };
+            // The link is absolute, or relative to the git directory.
+            let file = git_dir.join(link.trim_end_matches('\n'));
+            let place = file.parent().and_then(|place| place.canonicalize().ok());
+            // A locked working tree may be on a disk that is not mounted.
+            if place.as_ref() != Some(&wanted) || git_dir.join("locked").exists() {
+                continue;
+            }
+            let line = [b"gitdir: ", git_dir.as_os_str().as_encoded_bytes(), b"\n"].concat();
+            fs::write(&file, line).map_err(RepoError::io(&file))?;
+            let tree = Repo::discover_with(folder, self.env.clone())?;
+            tree.git("checkout-index")
+                .args(["--all", "--index"])
+                .run()?;
+            return Ok(Some(tree));
+        }
+        Ok(None)
     }
 
     /// Clones a remote of this repository, and copies the `settings` that this repository's own file

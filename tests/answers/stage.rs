@@ -50,6 +50,8 @@ impl Stage {
         let seat = self.world.seat(name, self.server.to_str().unwrap());
         seat.with("GIT_QUORUM_TIME", TIME)
             .with("GIT_QUORUM_NONCE", NONCE)
+            // No pages are found, whatever this machine has installed.
+            .with("MANPATH", self.world.path("home").to_str().unwrap())
             .with("GIT_AUTHOR_DATE", DATE)
             .with("GIT_COMMITTER_DATE", DATE)
     }

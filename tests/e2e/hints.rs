@@ -7,7 +7,7 @@ use crate::world::{Seat, Team, World, id};
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
 /// Types a command into a shell, as people do. Returns whether it succeeded, and what it printed.
-fn typed(seat: &Seat, line: &str) -> (bool, String) {
+pub fn typed(seat: &Seat, line: &str) -> (bool, String) {
     let mut command = seat.world.command("sh", &seat.dir);
     command
         .env("PATH", seat.world.path_with_program())
@@ -20,7 +20,7 @@ fn typed(seat: &Seat, line: &str) -> (bool, String) {
 }
 
 /// Types the next command of an answer. It must succeed. Returns what it printed.
-fn follow(seat: &Seat, answer: &Value) -> String {
+pub fn follow(seat: &Seat, answer: &Value) -> String {
     let next = answer["next"].as_str();
     let next = next.unwrap_or_else(|| panic!("no next command: {answer}"));
     let (succeeded, text) = typed(seat, next);

@@ -5,6 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
+use crate::e2e::hints::follow;
 use crate::world::{Seat, World, id};
 
 const NEW: [&str; 4] = ["team", "new", "alice", "bob"];
@@ -134,4 +135,59 @@ fn a_clone_stands_alone_and_outlasts_its_member() {
     let removed = app.ok(&REMOVE);
     assert_eq!(removed["deleted"][1], team["members"][1]["key"]);
     assert!(bob.dir.join(".git").is_dir());
+}
+
+#[test]
+fn the_remote_says_which_branch_to_protect() {
+    let app = app();
+    let server = app.at(app.world.path("server.git"));
+    app.git(&["switch", "-q", "-c", "topic"]);
+    app.git(&["push", "-q", "-u", "origin", "topic"]);
+    server.git(&["symbolic-ref", "HEAD", "refs/heads/absent"]);
+    app.no(2, "USAGE", &NEW);
+
+    // This clone has not fetched the default branch, and has another one in mind.
+    app.git(&["remote", "set-head", "origin", "topic"]);
+    server.git(&["branch", "trunk", "main"]);
+    server.git(&["symbolic-ref", "HEAD", "refs/heads/trunk"]);
+    follow(&app, &app.no(3, "NOT_FOUND", &NEW));
+    let team = app.ok(&NEW);
+    assert_eq!(team["founded"]["protect"], json!(["refs/heads/trunk"]));
+    let primer = seats(&app, &team)[0].run(&["prime"]).out;
+    assert!(primer.contains("TOPIC origin/trunk"), "{primer}");
+}
+
+#[test]
+fn a_repository_without_a_remote_gets_one_by_the_next_command_and_the_team_has_hooks() {
+    for options in [&[][..], &["--clones"]] {
+        let app = app();
+        app.git(&["remote", "remove", "origin"]);
+        app.git(&["switch", "-q", "-c", "topic"]);
+        let new = [&NEW[..], options].concat();
+        follow(&app, &app.no(3, "NO_REMOTE", &new));
+        let team = app.ok(&new);
+        assert_eq!(team["founded"]["protect"], json!(["refs/heads/main"]));
+        app.ok(&["doctor"]);
+        seats(&app, &team)[1].ok(&["doctor"]);
+    }
+}
+
+#[test]
+fn a_deleted_worktree_comes_back_with_its_commits() {
+    let app = app();
+    let new = [&NEW[..], &["--dir", "../team", "--check", "true"]].concat();
+    let [alice, bob] = seats(&app, &app.ok(&new));
+    let commit = bob.commit("a", "a");
+    for again in [&new[..], &["team", "new", "bob"]] {
+        fs::remove_dir_all(&bob.dir).unwrap();
+        app.ok(again);
+        assert_eq!(bob.git(&["rev-parse", "HEAD"]), commit);
+        assert_eq!(bob.git(&["status", "--porcelain"]), "");
+        assert_eq!(bob.ok(&["status"])["member"], "bob");
+    }
+    // Git gives a new worktree the settings of the one in which it is added.
+    app.git(&["worktree", "remove", bob.dir.to_str().unwrap()]);
+    alice.ok(&["team", "new", "bob"]);
+    assert_eq!(bob.git(&["config", "user.name"]), "bob");
+    assert_eq!(bob.ok(&["status"])["member"], "bob");
 }

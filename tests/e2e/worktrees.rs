@@ -49,6 +49,14 @@ fn a_working_tree_without_a_member_of_its_own_signs_as_the_member_of_the_clone()
 }
 
 #[test]
+fn a_working_tree_that_is_added_from_a_members_has_that_member() {
+    let team = Team::with_seats(&FOUR, 1);
+    let bob = beside(&team.seats[0], "bob");
+    bob.git(&["worktree", "add", "-q", "--detach", "../task"]);
+    assert_eq!(proposer(&bob.at(bob.world.path("task")), "x"), "bob");
+}
+
+#[test]
 fn members_of_one_clone_decide_at_the_same_time() {
     let team = Team::with_seats(&FOUR, 1);
     team.patience("50ms");

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use super::man;
 use crate::charter::{Charter, Member, MemberKind, Version};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -135,7 +136,7 @@ pub fn run(args: InitArgs) -> CommandResult {
         }
         None => {
             let founded = init(&repo, &shell::context(), &request)?;
-            reply(founded.notes(advice), text_for_members, never)
+            Ok(reply(founded.notes(advice), text_for_members, never)?.with_notes(man::advice()))
         }
     }
 }

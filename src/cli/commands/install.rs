@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::man;
 use super::prime::AGENTS_LINE;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -90,7 +91,8 @@ pub fn run(args: InstallArgs) -> CommandResult {
         let remote = args.remote;
         install(&repo, &Install::Clone { program, remote })?
     };
-    reply(answer, render, never)
+    let advice = if args.server { None } else { man::advice() };
+    Ok(reply(answer, render, never)?.with_notes(advice))
 }
 
 fn parse_forge(name: &str) -> Result<Forge, String> {
@@ -104,7 +106,7 @@ fn parse_forge(name: &str) -> Result<Forge, String> {
 }
 
 /// The path of the running program, without symbolic links.
-fn this_program() -> Result<PathBuf, Failure> {
+pub(super) fn this_program() -> Result<PathBuf, Failure> {
     let program = std::env::current_exe().and_then(|path| path.canonicalize());
     program.map_err(|error| {
         let message = format!("The path of this program is not known: {error}.");

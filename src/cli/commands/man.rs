@@ -1,7 +1,6 @@
 //! `git quorum man`: prints or installs the man pages, which come from the same definitions as
 //! `--help`. Git turns `git quorum --help` into `man git-quorum`.
 
-use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command as Process, Stdio};
 
@@ -10,6 +9,7 @@ use clap_mangen::Man;
 use roff::{Roff, bold, roman};
 use serde_json::json;
 
+use crate::cli::output::Printer;
 use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply, help, shell};
 use crate::client::Code;
@@ -158,13 +158,13 @@ fn write_failed(path: &Path, e: std::io::Error) -> Failure {
 }
 
 /// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none,
-/// and Git answers that option itself. Returns `None` if standard error is not a terminal.
+/// and Git answers that option itself. Returns `None` if a program asks, with `--json`.
 pub fn advice() -> Option<String> {
-    if !std::io::stderr().is_terminal() || installed_page().is_some() {
+    if matches!(shell::printer(), Printer::Silent) || installed_page().is_some() {
         return None;
     }
     Some(
-        "`git quorum --help` needs man pages, which are not installed. `git quorum help` works without \
+        "`git quorum --help` needs man pages, which are not installed. `git quorum -h` works without \
          them, and `git quorum man --install` installs them."
             .to_owned(),
     )

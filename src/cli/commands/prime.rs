@@ -8,9 +8,10 @@ use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, Failure, shell};
 use crate::client::changes::next::{TASKS_SHOWN, next};
-use crate::client::{Answer, Bounded, NextStep};
+use crate::client::{Answer, Bounded, NextStep, Session, usual_remote};
+use crate::quote;
 
 const GUIDE: &str = include_str!("prime.txt");
 
@@ -35,7 +36,7 @@ pub struct PrimeArgs {
 #[derive(Debug, Serialize, JsonSchema)]
 struct Primer {
     /// How to propose, review, answer and land.
-    guide: &'static str,
+    guide: String,
     /// The member. `None` if this clone has none.
     member: Option<MemberName>,
     /// The patterns of the protected refs.
@@ -61,7 +62,7 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     };
     let protected = charter.protected().iter().map(ToString::to_string);
     let primer = Primer {
-        guide: GUIDE,
+        guide: GUIDE.replace("origin/main", &start_point(&session)?),
         member: agenda.as_ref().map(|agenda| agenda.member.clone()),
         protected: Bounded::first(protected.collect(), REFS_SHOWN),
         quorum: charter.threshold().q,
@@ -69,6 +70,26 @@ pub fn run(args: PrimeArgs) -> CommandResult {
     };
     let notes = session.daily_notes(primer.member.as_ref());
     reply(Answer::yes(primer).next(step).notes(notes), text, never)
+}
+
+/// The remote-tracking branch at which a topic starts, as a word of a command.
+fn start_point(session: &Session) -> Result<String, Failure> {
+    let (_, charter) = session.charter()?;
+    let patterns = charter.protected().iter();
+    let branches: Vec<_> = patterns
+        .filter_map(|pattern| pattern.as_str().strip_prefix("refs/heads/"))
+        .filter(|branch| !branch.ends_with('*'))
+        .collect();
+    let branch = match branches.as_slice() {
+        [one] => one,
+        _ if branches.contains(&"main") => "main",
+        _ => "BRANCH",
+    };
+    let remote = match usual_remote(&session.repo)? {
+        Some(name) if session.repo.remote_exists(&name)? => name,
+        _ => "origin".to_owned(),
+    };
+    Ok(quote::shell_word(&format!("{remote}/{branch}")))
 }
 
 fn text(primer: &Primer) -> Text {
@@ -82,7 +103,8 @@ fn text(primer: &Primer) -> Text {
         ""
     };
     let head = format!(
-        "{GUIDE}\n{who}. Quorum: {}. Protected: {}{more}",
+        "{}\n{who}. Quorum: {}. Protected: {}{more}",
+        primer.guide,
         primer.quorum,
         primer.protected.shown.join(", ")
     );

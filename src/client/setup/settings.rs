@@ -43,6 +43,8 @@ pub(crate) fn remember(
         (None, Some(key)) if repo.is_linked_worktree() => settings.push(("quorum.key", key)),
         (None, _) => {}
     }
+    // Otherwise a working tree that an agent adds from here would sign as the clone's member.
+    repo.pass_settings_to_new_worktrees()?;
     Ok(repo.set_config_of_worktree(&settings)?)
 }
 

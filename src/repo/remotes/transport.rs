@@ -51,6 +51,23 @@ impl Repo {
         Ok(refs)
     }
 
+    /// Asks a remote for the full name of its default branch. Returns `None` if its HEAD leads to no
+    /// branch.
+    pub(crate) fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
+        let command = self
+            .git("ls-remote")
+            .limited(self.time_limit(remote)?)
+            .args(["--quiet", "--symref", "--", checked(remote)?, "HEAD"]);
+        let output = command.output()?;
+        if !output.status.success() {
+            return Err(self.failure("ls-remote", remote, &output));
+        }
+        let listed = String::from_utf8_lossy(&output.stdout);
+        let mut lines = listed.lines();
+        let target = lines.find_map(|line| line.strip_prefix("ref: ")?.strip_suffix("\tHEAD"));
+        Ok(target.map(str::to_owned))
+    }
+
     /// Fetches the given refspecs, and moves no other ref.
     ///
     /// A ref that cannot be moved does not stop the others.

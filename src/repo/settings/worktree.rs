@@ -1,9 +1,9 @@
 //! Settings that only one working tree of a repository has.
 //!
-//! Git reads the file `config.worktree` only with `extensions.worktreeConfig`. Some programs refuse
-//! a repository with that extension, and `core.bare` has to move before it is turned on. So without
-//! the extension, a linked working tree has a file of its own, which the repository's settings
-//! include.
+//! Git reads the file `config.worktree` only with `extensions.worktreeConfig`. It then copies the
+//! file to each working tree that is added from this one. Some programs refuse a repository with
+//! that extension, and `core.bare` has to move before it is turned on. So without the extension, a
+//! linked working tree has a file of its own, which the repository's settings include.
 
 use std::path::PathBuf;
 
@@ -12,6 +12,8 @@ use crate::repo::{Repo, RepoError};
 /// The file with a working tree's own settings, in the git directory of that working tree. It goes
 /// away with the working tree.
 const FILE: &str = "quorum.config";
+
+const EXTENSION: &str = "extensions.worktreeConfig";
 
 /// The start of each inclusion. Git replaces the dot by the folder of the settings file.
 const HEADER: &str = "[includeIf \"gitdir:./worktrees/";
@@ -22,12 +24,25 @@ impl Repo {
         self.own_dir != self.common_dir
     }
 
+    /// Turns the extension on in a linked working tree, so that `git worktree add` passes its
+    /// settings on. Respects a user who has turned it off.
+    pub(crate) fn pass_settings_to_new_worktrees(&self) -> Result<(), RepoError> {
+        if !self.is_linked_worktree() || self.config(EXTENSION)?.is_some() {
+            return Ok(());
+        }
+        // With the extension, these two would count for every working tree.
+        if self.is_on("core.bare")? || self.config("core.worktree")?.is_some() {
+            return Ok(());
+        }
+        self.set_config(EXTENSION, "true")
+    }
+
     /// Sets settings for this working tree.
     ///
     /// Those of the main working tree and of a bare repository are in the repository's own file. So
     /// they also count in each linked working tree that has none of its own.
     pub fn set_config_of_worktree(&self, settings: &[(&str, &str)]) -> Result<(), RepoError> {
-        let has_extension = self.is_on("extensions.worktreeConfig")?;
+        let has_extension = self.is_on(EXTENSION)?;
         if !self.is_linked_worktree() {
             // Git takes the last value. So the inclusions come after the section that changes here.
             self.put_inclusions_last()?;

@@ -2,19 +2,22 @@
 
 use std::path::PathBuf;
 
-use crate::cli::commands::init;
+use crate::cli::commands::{init, install, man};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::workflow::{parse_names, parse_paths};
-use crate::client::setup::team::{NewTeam, Team, new_team};
+use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
 use crate::quote;
 
 /// Make keys, a ledger, and a worktree for each member.
 ///
-/// Run it in a clone. The keys go to the folder of the sign state, and have no passphrase. After a
-/// failure, run the same command again: it keeps what is made.
+/// Run it in a clone. The keys go to the folder of the sign state, and have no passphrase. The
+/// hooks of `git quorum install` are installed too.
+///
+/// After a failure, run the same command again: it keeps what is made. To make a deleted worktree
+/// again, name only its member.
 #[derive(Debug, clap::Args)]
 pub struct NewArgs {
     /// The members. With four, one may be faulty.
@@ -26,7 +29,7 @@ pub struct NewArgs {
     /// Put each member into DIR/NAME [default: CLONE-NAME, beside this clone].
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// The branch to protect [default: the remote's default branch, or the current one].
+    /// The branch to protect [default: the remote's default branch].
     #[arg(long, value_name = "BRANCH")]
     protect: Option<String>,
     /// Ask for a check `tests` with this shell command. Members run it for each other.
@@ -61,8 +64,9 @@ pub fn run(args: NewArgs) -> CommandResult {
         clones: args.clones,
         nonce: shell::new_nonce()?,
     };
-    let team = new_team(&shell::open_repo()?, &shell::context(), &request)?;
-    reply(team, text, never)
+    let (repo, program) = (shell::open_repo()?, install::this_program()?);
+    let team = new_team_with_hooks(&repo, &shell::context(), &request, Some(&program))?;
+    Ok(reply(team, text, never)?.with_notes(man::advice()))
 }
 
 fn text(team: &Team) -> Text {
@@ -70,8 +74,11 @@ fn text(team: &Team) -> Text {
     let mut lines = vec![
         init::text(&team.founded),
         format!("keys in {}", quote::path(&team.keys)).into(),
-        "keep one command running for each member:".into(),
     ];
+    if team.hooks {
+        lines.push("the hooks are installed".into());
+    }
+    lines.push("keep one command running for each member:".into());
     for member in &team.members {
         let folder = quote::shell_path(&member.folder);
         lines.push(format!("  git -C {folder} quorum watch --land{checks}").into());

@@ -1,8 +1,10 @@
 //! A team on one machine: a key and a folder for each member.
 
+mod branch;
 mod new;
 mod places;
 mod remove;
 
+pub(crate) use new::new_team_with_hooks;
 pub use new::{NewTeam, Team, TeamMember, new_team};
 pub use remove::{Departure, RemoveFromTeam, remove_from_team};

@@ -6,12 +6,15 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::branch::{default_branch, no_remote, pushed_value};
 use super::places;
 use crate::charter::{Charter, Member, MemberKind, MemberName, PathPattern, RefPattern, Version};
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{note_on_lines, with_tests};
-use crate::client::session::MEMBER_KEY;
+use crate::client::charter::warnings::all_charter_warnings;
+use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::setup::init::{Founded, Init, init_as, refuse_second_ledger};
+use crate::client::setup::install::{Install, install};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::keygen::keygen;
 use crate::client::{
@@ -37,7 +40,7 @@ const COPIED: &[&str] = &[
 pub struct NewTeam {
     /// The members. Each is an agent with a vote.
     pub names: Vec<MemberName>,
-    /// The branch to protect. `None` means the remote's default branch, or else the current one.
+    /// The branch to protect. `None` means the remote's default branch.
     pub protect: Option<String>,
     /// The shell command of the check `tests`. `None` asks for no check.
     pub check: Option<String>,
@@ -60,7 +63,9 @@ pub struct Team {
     pub keys: PathBuf,
     /// Whether members run a check for each other.
     pub checks: bool,
-    /// All members. The charter limits their number.
+    /// Whether the hooks of a clone were installed.
+    pub hooks: bool,
+    /// The members that were named. The charter limits their number.
     pub members: Vec<TeamMember>,
 }
 
@@ -78,6 +83,16 @@ pub struct TeamMember {
 /// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
 /// does not sign in a member's name. The same request again continues an interrupted run.
 pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
+    new_team_with_hooks(repo, context, request, None)
+}
+
+/// The same as [`new_team`], and installs hooks that call `program` in this clone and in new ones.
+pub(crate) fn new_team_with_hooks(
+    repo: &Repo,
+    context: &Context,
+    request: &NewTeam,
+    program: Option<&Path>,
+) -> Result<Answer<Team>> {
     let plan = Plan::make(repo, context, request)?;
     plan.check_address()?;
     plan.check_ledger()?;
@@ -87,46 +102,96 @@ pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Ans
             waiting.push(member);
         }
     }
-    // Recorded first, so that the next run finds every key that the charter may list.
-    places::record_keys(repo, &plan.keys)?;
-    let charter = plan.make_keys_and_charter()?;
-    let advice = note_on_lines(repo, &charter)?;
     // The order of the names may differ between runs, and the founder must not.
     let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
         return Err(Error::internal("The charter has no member."));
     };
-    let init = Init {
-        charter,
-        founder: founder.name.clone(),
-        key: founder.key.clone(),
-        agent: false,
-        remote: None,
-        local: false,
-        nonce: request.nonce,
+    let founded = match &plan.repaired {
+        Some(session) => Answer::yes(plan.existing_ledger(session)?),
+        None => plan.found(founder)?,
     };
-    let founded = init_as(repo, context, &init, None).map_err(unfinished)?;
+    let mut hook_notes = Vec::new();
     for member in waiting {
         plan.make_folder(member, founded.view.ledger)
             .map_err(unfinished)?;
+        // Only now, because hooks name the place of their clone.
+        if request.clones
+            && let Some(program) = program
+            && let Some(clone) = repo.working_tree_at(&member.folder)?
+        {
+            hook_notes.extend(install_hooks(&clone, program));
+        }
     }
+    if let Some(program) = program {
+        hook_notes.extend(install_hooks(repo, program));
+    }
+    let hooks = program.is_some() && hook_notes.is_empty();
+    if hooks && request.clones {
+        let advice = "The hooks of a clone name its path and that of this program. Where a \
+                      container has other paths, run this in it first: git quorum install";
+        hook_notes.push(Note::Install(advice.to_owned()));
+    }
+    let checks = match &plan.repaired {
+        Some(session) => !session.charter()?.1.rules().checks.is_empty(),
+        None => request.check.is_some(),
+    };
     let next = NextStep::Prime(founder.folder.clone());
     let team = Team {
         founded: founded.view,
         keys: plan.keys,
-        checks: request.check.is_some(),
+        checks,
+        hooks,
         members: plan.members,
     };
     Ok(Answer::yes(team)
         .next(next)
         .notes([Note::OneUser])
-        .notes(advice)
-        .notes(founded.notes))
+        .notes(founded.notes)
+        .notes(hook_notes))
+}
+
+/// Installs the hooks of a clone. A team also works without them, so a failure is only a note.
+fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
+    let request = Install::Clone {
+        program: program.to_owned(),
+        remote: None,
+    };
+    let error = install(clone, &request).err()?;
+    Some(Note::Install(format!(
+        "The hooks were not installed. {} Remove the cause, then: git -C {} quorum install",
+        quote::line(&error.message),
+        quote::shell_path(clone.work_dir())
+    )))
+}
+
+/// Opens the ledger if the request only asks to make deleted folders again. The charter may have
+/// changed since the team was made, so such a request need not repeat the first one.
+fn team_to_repair(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Session>> {
+    if request.protect.is_some() || request.check.is_some() || !request.lines.is_empty() {
+        return Ok(None);
+    }
+    let mut is_any_deleted = false;
+    for name in &request.names {
+        let Some(folder) = places::recorded_folder(repo, name)? else {
+            return Ok(None);
+        };
+        is_any_deleted |= is_absent_or_empty(&folder);
+    }
+    if !is_any_deleted || find_ledgers(repo)?.is_empty() {
+        return Ok(None);
+    }
+    Session::open(repo.clone(), context).map(Some)
+}
+
+fn is_absent_or_empty(folder: &Path) -> bool {
+    !folder.exists() || fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none())
 }
 
 /// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
 fn unfinished(error: Error) -> Error {
     let advice = if error.code == Code::LedgerExists {
-        "to finish a team, repeat its names and options; `git quorum charter -h` lists how to change one"
+        "to finish a team, repeat its names and options; to make a deleted folder again, name only \
+         its member; `git quorum charter -h` lists how to change one"
     } else if error.remedy.is_some() {
         return error;
     } else {
@@ -146,6 +211,8 @@ struct Plan<'a> {
     start: Oid,
     keys: PathBuf,
     members: Vec<TeamMember>,
+    /// The team's ledger, if only deleted folders are to be made again.
+    repaired: Option<Session>,
 }
 
 impl<'a> Plan<'a> {
@@ -157,11 +224,20 @@ impl<'a> Plan<'a> {
         }
         check_whole(repo)?;
         let Some(remote) = choose_remote(repo, None)? else {
-            let message = "A team needs a remote for its gate, and this repository has none.";
-            let remedy = "run it in a clone, or make a remote with `git init --bare PATH` and add it: git remote add origin PATH";
-            return Err(Error::new(Code::NoRemote, message).remedied(Some(remedy.to_owned())));
+            return Err(no_remote(repo, request.protect.as_deref())?);
         };
-        let branch = branch_to_protect(repo, &remote, request.protect.as_deref())?;
+        let repaired = team_to_repair(repo, context, request)?;
+        let mut branch = request.protect.as_deref().map(parse_pattern).transpose()?;
+        if let Some(session) = &repaired {
+            let mut protected = session.charter()?.1.protected().iter();
+            let is_branch =
+                |it: &&RefPattern| it.exact().is_some() && it.as_str().starts_with("refs/heads/");
+            branch = protected.find(is_branch).cloned();
+        }
+        let branch = match branch {
+            Some(branch) => branch,
+            None => default_branch(repo, &remote)?,
+        };
         let start = pushed_value(repo, &remote, &branch)?;
         let keys = match (places::keys(repo)?, &context.sign_state) {
             (Some(recorded), _) => recorded,
@@ -188,6 +264,52 @@ impl<'a> Plan<'a> {
             start,
             keys,
             members,
+            repaired,
+        })
+    }
+
+    /// Makes the keys and the ledger, unless an earlier run has made them, and pushes the ledger.
+    fn found(&self, founder: &TeamMember) -> Result<Answer<Founded>> {
+        // Recorded first, so that the next run finds every key that the charter may list.
+        places::record_keys(self.repo, &self.keys)?;
+        let charter = self.make_keys_and_charter()?;
+        let advice = note_on_lines(self.repo, &charter)?;
+        let init = Init {
+            charter,
+            founder: founder.name.clone(),
+            key: founder.key.clone(),
+            agent: false,
+            remote: None,
+            local: false,
+            nonce: self.request.nonce,
+        };
+        let mut founded = init_as(self.repo, self.context, &init, None).map_err(unfinished)?;
+        founded.notes.splice(..0, advice);
+        Ok(founded)
+    }
+
+    /// Describes the ledger of a team that exists, under its charter in force.
+    fn existing_ledger(&self, session: &Session) -> Result<Founded> {
+        let (dag, (_, charter)) = (session.loaded.tally.dag(), session.charter()?);
+        let (Some(genesis), Some(first)) = (dag.find(dag.ledger()), dag.charter(dag.ledger()))
+        else {
+            return Err(Error::internal("The genesis is not here."));
+        };
+        let Some(founder) = first.charter.member(&dag.entry(genesis).member) else {
+            return Err(Error::internal("The first charter lacks its founder."));
+        };
+        let threshold = charter.threshold();
+        Ok(Founded {
+            ledger: dag.ledger(),
+            existing: true,
+            n: threshold.n,
+            f: threshold.f,
+            q: threshold.q,
+            protect: charter.protected().to_vec(),
+            key: founder.key,
+            // A folder is recorded only after the push.
+            pushed_to: Some(self.remote.clone()),
+            warnings: all_charter_warnings(charter),
         })
     }
 
@@ -229,7 +351,7 @@ impl<'a> Plan<'a> {
     /// Returns whether a member's folder needs no further work. Fails if something else is there.
     fn is_ready(&self, member: &TeamMember) -> Result<bool> {
         let folder = &member.folder;
-        if !folder.exists() || fs::read_dir(folder).is_ok_and(|mut files| files.next().is_none()) {
+        if is_absent_or_empty(folder) {
             return Ok(false);
         }
         if places::folder(self.repo, &member.name)?.is_some()
@@ -293,9 +415,12 @@ impl<'a> Plan<'a> {
         if self.request.clones {
             return self.make_clone(member, ledger);
         }
-        let tree = match self.repo.working_tree_at(&member.folder)? {
-            Some(tree) => tree,
-            None => self.repo.add_worktree(&member.folder, self.start)?,
+        let tree = if let Some(tree) = self.repo.working_tree_at(&member.folder)? {
+            tree
+        } else if let Some(tree) = self.repo.restore_worktree(&member.folder)? {
+            tree
+        } else {
+            self.repo.add_worktree(&member.folder, self.start)?
         };
         self.join(&tree, member, ledger)
     }
@@ -315,7 +440,11 @@ impl<'a> Plan<'a> {
     }
 
     fn join(&self, tree: &Repo, member: &TeamMember, ledger: EntryId) -> Result<()> {
-        if tree.own_file_with(MEMBER_KEY).is_none() {
+        // A new worktree has the settings of the one in which this command runs.
+        if configured_member(tree)?.as_deref() != Some(member.name.as_str())
+            || tree.own_file_with(MEMBER_KEY).is_none()
+        {
+            tree.pass_settings_to_new_worktrees()?;
             tree.set_config_of_worktree(&[("user.name", member.name.as_str())])?;
         }
         let request = Join {
@@ -339,44 +468,11 @@ impl<'a> Plan<'a> {
     }
 }
 
-fn branch_to_protect(repo: &Repo, remote: &str, asked: Option<&str>) -> Result<RefPattern> {
-    if let Some(branch) = asked {
-        return parse_pattern(branch);
-    }
-    let Some(branch) = repo.default_branch(remote)?.or(repo.head()?) else {
-        let message = "No branch is checked out, and the remote's default branch is not known.";
-        let remedy = "name the branch with --protect";
-        return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
-    };
-    parse_pattern(&branch)
-}
-
-/// Returns the value that a branch had on the remote at the last fetch or push.
-fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Result<Oid> {
-    if branch.exact().is_none() {
-        let message = format!("A team starts from one branch, and {branch} is a pattern.");
-        let remedy = "name one branch now, and add others later: git quorum charter protect REF";
-        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
-    }
-    for tracking in repo.tracking_refs(remote, branch.as_str())? {
-        if let Some(value) = repo.read(&tracking.name)? {
-            return Ok(value);
-        }
-    }
-    let message = format!(
-        "This clone has not seen {branch} on {}, so the members have nothing to start from.",
-        quote::line(remote)
-    );
-    let remedy = format!(
-        "name another branch with --protect, or commit and push this one: git push {} {}",
-        quote::shell_word(remote),
-        quote::shell_word(branch.as_str())
-    );
-    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
-}
-
 fn folder_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Result<PathBuf> {
-    if let Some(recorded) = places::folder(repo, name)? {
+    // A deleted folder comes back in its place, unless the request names another one.
+    if let Some(recorded) = places::recorded_folder(repo, name)?
+        && (recorded.exists() || (parent.is_none() && recorded.parent().is_some_and(Path::exists)))
+    {
         return Ok(recorded);
     }
     if let Some(parent) = parent {

@@ -23,8 +23,14 @@ pub(super) fn record_keys(repo: &Repo, keys: &Path) -> Result<()> {
 
 /// Returns the folder that was made for a member, if it still exists.
 pub(super) fn folder(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
-    let recorded = repo.local_config(&folder_setting(member))?;
-    Ok(recorded.map(PathBuf::from).filter(|path| path.exists()))
+    Ok(recorded_folder(repo, member)?.filter(|path| path.exists()))
+}
+
+/// Returns the folder that was made for a member, even if somebody has deleted it.
+pub(super) fn recorded_folder(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
+    Ok(repo
+        .local_config(&folder_setting(member))?
+        .map(PathBuf::from))
 }
 
 pub(super) fn record_folder(repo: &Repo, member: &MemberName, folder: &Path) -> Result<()> {

@@ -1,0 +1,103 @@
+//! The branch that a new team protects, and the commit that its members start from.
+
+use crate::charter::RefPattern;
+use crate::client::charter::file::parse_pattern;
+use crate::client::{Code, Error, Result};
+use crate::id::{ObjectFormat, Oid};
+use crate::quote;
+use crate::repo::Repo;
+
+/// Returns the remote's default branch. The branch that is checked out may be a topic, so it counts
+/// only while the remote has no branch.
+pub(super) fn default_branch(repo: &Repo, remote: &str) -> Result<RefPattern> {
+    // This clone's `origin/HEAD` can be absent or out of date.
+    if let Some(branch) = repo.remote_head(remote)? {
+        return parse_pattern(&branch);
+    }
+    let branches = repo.ls_remote(remote, &["refs/heads/*"])?;
+    let known = match branches.len() {
+        0 => repo.head()?,
+        1 => branches.into_keys().next(),
+        _ => repo.default_branch(remote)?,
+    };
+    let Some(branch) = known else {
+        let message = format!(
+            "{} has no default branch, so it is not clear which one to protect.",
+            quote::line(remote)
+        );
+        let remedy = "name the branch with --protect";
+        return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
+    };
+    parse_pattern(&branch)
+}
+
+/// Returns the value that a branch had on the remote at the last fetch or push.
+pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Result<Oid> {
+    if branch.exact().is_none() {
+        let message = format!("A team starts from one branch, and {branch} is a pattern.");
+        let remedy = "name one branch now, and add others later: git quorum charter protect REF";
+        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
+    }
+    let name = branch.as_str();
+    let tracking_refs = repo.tracking_refs(remote, name)?;
+    for tracking in &tracking_refs {
+        if let Some(value) = repo.read(&tracking.name)? {
+            return Ok(value);
+        }
+    }
+    let message = format!(
+        "This clone has not seen {branch} on {}, so the members have nothing to start from.",
+        quote::line(remote)
+    );
+    let listing = repo.ls_remote(remote, &[name]).unwrap_or_default();
+    let remote = quote::shell_word(remote);
+    let remedy = if !listing.contains_key(name) {
+        format!(
+            "name another branch with --protect, or commit and push this one: git push {remote} {}",
+            quote::shell_word(name)
+        )
+    } else if tracking_refs.is_empty() {
+        let short = quote::shell_word(name.strip_prefix("refs/heads/").unwrap_or(name));
+        format!("fetch it: git remote set-branches --add {remote} {short} && git fetch {remote}")
+    } else {
+        format!("fetch it: git fetch {remote}")
+    };
+    Err(Error::new(Code::NotFound, message).remedied(Some(remedy)))
+}
+
+/// Returns the error for a repository without a remote, with the commands that make one beside it.
+pub(super) fn no_remote(repo: &Repo, asked: Option<&str>) -> Result<Error> {
+    let mut branch = "BRANCH".to_owned();
+    let asked = asked.map(parse_pattern).transpose()?;
+    let candidates = match asked {
+        Some(asked) => vec![asked.to_string()],
+        None => {
+            let usual = ["refs/heads/main", "refs/heads/master"].map(str::to_owned);
+            usual.into_iter().chain(repo.head()?).collect()
+        }
+    };
+    for name in &candidates {
+        if let Some(short) = name.strip_prefix("refs/heads/")
+            && repo.read(name).is_ok_and(|value| value.is_some())
+        {
+            branch = quote::shell_word(short);
+            break;
+        }
+    }
+    let mut beside = repo.work_dir().as_os_str().to_owned();
+    beside.push(".git");
+    let path = match std::path::Path::new(&beside) {
+        taken if taken.exists() => "PATH".to_owned(),
+        free => quote::shell_path(free),
+    };
+    let format = match repo.object_format() {
+        ObjectFormat::Sha1 => String::new(),
+        other => format!(" --object-format={}", other.name()),
+    };
+    let message = "A team needs a remote for its gate, and this repository has none.";
+    let remedy = format!(
+        "a directory will do; make one, then run this command again: git init --bare{format} -b \
+         {branch} {path} && git remote add origin {path} && git push origin {branch}"
+    );
+    Ok(Error::new(Code::NoRemote, message).remedied(Some(remedy)))
+}
