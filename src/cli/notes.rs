@@ -1,7 +1,7 @@
 //! Notes of the client as sentences.
 
 use super::texts::bypass;
-use crate::charter::Holders;
+use crate::charter::{Holders, Threshold};
 use crate::client::{
     CharterWarning, Note, describe_lane_event, describe_refused_proposal, replace_refused,
 };
@@ -201,6 +201,16 @@ fn sentences(note: &Note) -> String {
              set quorum.runner: git quorum try --help"
                 .to_owned()
         }
+        Note::ReasonNotRecorded => {
+            "The reason was not recorded, because this ledger has no comments. To get them: \
+             git quorum charter upgrade"
+                .to_owned()
+        }
+        Note::MergedForFirstParent(commit) => format!(
+            "A merge of {} was proposed, with the same files. It keeps the branch's history in \
+             `git log --first-parent`.",
+            commit.short()
+        ),
         Note::OneUser => {
             "One user of the operating system is one fault domain: each of its programs can sign \
              with all of these keys. docs/agents.md says how to separate the members."
@@ -269,9 +279,14 @@ pub fn describe_warning(warning: &CharterWarning) -> String {
     match warning {
         CharterWarning::ToleratesNone { n } => {
             let members = if *n == 1 { "member" } else { "members" };
+            let away = if Threshold::of(*n).q < *n {
+                "With the smallest quorum, one may be away."
+            } else {
+                "None may be away."
+            };
             format!(
-                "With {n} voting {members}, not one lying or failing member is tolerated. Four is \
-                 the smallest number that tolerates one."
+                "With {n} voting {members}, no lying member is tolerated. {away} Four is the \
+                 smallest number that tolerates one that lies."
             )
         }
         CharterWarning::QuorumNeedsFaulty { n, f, q } => format!(

@@ -142,6 +142,22 @@ pub enum NextStep {
         /// The value that the ref will have.
         onto: Oid,
     },
+    /// Like [`NextStep::MergeByHand`], where the charter protects several branches.
+    MergeByHandFor {
+        /// The commit that was to be proposed.
+        commit: Oid,
+        /// The value that the ref will have.
+        onto: Oid,
+        /// The ref.
+        name: RefName,
+    },
+    /// Go back to the branch or the commit that was checked out before a proposal.
+    SwitchBack {
+        /// The short name of the branch, or the id of the commit.
+        to: String,
+        /// Whether it is a commit.
+        detach: bool,
+    },
     /// Update the checked-out branch with git.
     FastForward(Option<Oid>),
     /// Update a branch that another working tree has checked out, in that working tree. Without a

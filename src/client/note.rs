@@ -162,6 +162,10 @@ pub enum Note {
     NothingProtectedYet,
     /// A protected ref does not exist yet, so its name may be wrong.
     ProtectsMissingRef(RefName),
+    /// The ledger has no comments, so a withdrawal was recorded without its reason.
+    ReasonNotRecorded,
+    /// A merge of this commit was proposed in its place, to keep the branch's first-parent line.
+    MergedForFirstParent(Oid),
     /// One user of the operating system can read the keys of all members.
     OneUser,
     /// A ledger alone refuses no push. The server also needs the gate.

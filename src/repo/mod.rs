@@ -21,6 +21,7 @@ mod sharing;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text;
+mod way_back;
 mod working_trees;
 
 pub use error::RepoError;

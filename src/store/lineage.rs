@@ -9,6 +9,7 @@ use super::loaded::Loaded;
 use crate::charter::RefName;
 use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
+use crate::ledger::RefProposal;
 use crate::repo::Ancestry;
 use crate::repo::objects::stacks::Stacks;
 
@@ -28,10 +29,16 @@ pub struct NamedCommit {
 }
 
 impl Loaded {
+    /// Returns the commit that the author made, and builds on. A tool may have proposed a merge of
+    /// it, to keep the first-parent line.
+    pub(crate) fn authors_commit(&self, change: &RefProposal) -> Option<Oid> {
+        Some(self.objects().behind_plain_merge(change.from, change.to?))
+    }
+
     /// Finds the proposals among these that are built on each other.
     pub(crate) fn stacks(&self, ids: impl Iterator<Item = EntryId>) -> Stacks<EntryId> {
         let changes = ids.filter_map(|id| Some((id, self.tally.ref_change(id)?)));
-        let values = changes.map(|(id, change)| (id, change.from, change.to));
+        let values = changes.map(|(id, change)| (id, change.from, self.authors_commit(change)));
         Stacks::among(self.objects(), values)
     }
 
@@ -48,7 +55,7 @@ impl Loaded {
             .flat_map(|it| tally.rivals(&it.slot));
         let commits: BTreeMap<_, _> = recent
             .chain(tally.unsettled())
-            .filter_map(|it| Some((it.id, tally.ref_change(it.id)?.to?)))
+            .filter_map(|it| Some((it.id, self.authors_commit(tally.ref_change(it.id)?)?)))
             .collect();
         let inside = Ancestry::new(self.objects())
             .new_among(&commits.values().copied().collect(), to, base)

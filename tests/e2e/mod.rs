@@ -3,6 +3,7 @@
 
 mod audit;
 mod batches;
+mod branches;
 mod bypass;
 mod causes;
 mod charter;
@@ -26,6 +27,7 @@ mod lost;
 mod mcp;
 mod merged_lines;
 mod names;
+mod own_work;
 mod patch;
 mod polls;
 mod questions;

@@ -76,6 +76,7 @@ const ROWS: &[&[&str]] = &[
     &["approve", NAME],
     &["reject", NAME],
     &["withdraw", NAME],
+    &["withdraw", NAME, "-m", TEXT],
     &["diff", ID],
     &["diff", ID, NAME],
     &["checkout", NAME],

@@ -169,7 +169,7 @@ pub const TOOLS: &[Tool] = &[
         name: "withdraw",
         description: "Withdraw a proposal or a question of yours.",
         effect: Effect::Appends,
-        parameters: &[ID],
+        parameters: &[ID, optional("message", Text, "Why")],
     },
     Tool {
         name: "questions",

@@ -9,7 +9,8 @@ use crate::client::runtime::jobs::{Switched, checkout};
 /// Check a proposal out in your working tree.
 ///
 /// HEAD becomes detached. Your own changes and ignored files are never overwritten. Hook files do
-/// not run, because the proposal could have changed them.
+/// not run, because the proposal could have changed them. Commits that would be left on no branch
+/// get a ref under refs/saved/.
 #[derive(Debug, clap::Args)]
 pub struct CheckoutArgs {
     /// The proposal's id; the first digits are enough.
@@ -33,8 +34,12 @@ pub fn run(args: CheckoutArgs) -> CommandResult {
 }
 
 fn text_of(view: &Switched) -> Text {
+    let saved = match &view.saved {
+        Some(name) => format!("\nyour commits were on no branch, and are kept as {name}"),
+        None => String::new(),
+    };
     Text::from(format!(
-        "HEAD is at {}, the commit of {}",
+        "HEAD is at {}, the commit of {}{saved}",
         view.commit,
         view.change_id.short()
     ))

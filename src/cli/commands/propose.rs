@@ -17,8 +17,8 @@ const FILES_NAMED: usize = 3;
 /// Propose that a protected ref move to a commit, approve it, and push.
 ///
 /// The commit must contain the value that the ref was decided to have last. With --merge a merge
-/// commit is built if it does not; the working tree stays as it is. The same proposal again adds
-/// nothing.
+/// commit is built if it does not; the working tree stays as it is. A merge is also built if the value
+/// is not on the commit's first-parent line. The same proposal again adds nothing.
 ///
 /// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
 /// overtaken. One entry withdraws the old proposal and makes the new one.
@@ -27,7 +27,8 @@ pub struct ProposeArgs {
     /// The commit to propose.
     #[arg(default_value = "HEAD")]
     commit: String,
-    /// The protected ref [default: that of the replaced proposal, or the only protected branch].
+    /// The protected ref [default: that of the replaced proposal, the protected branch that the
+    /// commit was made on, or the only one].
     #[arg(long, value_name = "REF")]
     onto: Option<String>,
     /// Withdraw this proposal of yours and propose the commit in its place; the first digits of

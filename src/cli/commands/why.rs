@@ -27,7 +27,8 @@ pub struct WhyArgs {
     /// A file, lines of it, a commit, or the id of a proposal.
     #[arg(value_name = "PATH[:LINE[,LINE]]|COMMIT|ID")]
     asked: String,
-    /// The protected ref [default: the first one in the charter that exists].
+    /// The protected ref [default: the protected branch that you work on, or the first one in the
+    /// charter that exists].
     #[arg(long = "ref", value_name = "REF")]
     name: Option<String>,
 }

@@ -6,10 +6,11 @@ use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::text_input::parse_text;
 use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::withdraw;
-use crate::client::questions::ask::withdraw_question;
+use crate::client::changes::review::withdraw_because;
+use crate::client::questions::ask::withdraw_question_because;
 
 /// Withdraw a proposal or a question of yours.
 ///
@@ -20,13 +21,16 @@ pub struct WithdrawArgs {
     /// The id of the proposal or question; the first digits are enough. Or the short name of the
     /// question.
     id: String,
+    /// Why you withdraw it. A proposal gets it as a comment, which needs format version 2.
+    #[arg(short = 'm', long = "message", value_name = "TEXT", value_parser = parse_text)]
+    reason: Option<String>,
     #[command(flatten)]
     write: WriteArgs,
 }
 
 pub const EXAMPLES: Examples = &[
     (
-        "git quorum withdraw 1f3a",
+        "git quorum withdraw 1f3a -m 'No longer needed.'",
         "Take back a proposal of your own.",
     ),
     (
@@ -38,6 +42,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: WithdrawArgs) -> CommandResult {
+    let reason = args.reason.unwrap_or_default();
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
@@ -48,11 +53,11 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
             let Ok(question) = writer.session().find_question(&args.id) else {
                 return Err(error.into());
             };
-            let answer = withdraw_question(&mut writer, question)?;
+            let answer = withdraw_question_because(&mut writer, question, &reason)?;
             return reply(answer, withdrawn_question_text, never);
         }
     };
-    reply(withdraw(&mut writer, id)?, text_of, never)
+    reply(withdraw_because(&mut writer, id, &reason)?, text_of, never)
 }
 
 fn withdrawn_question_text(answer: &ProposalAnswer) -> Text {

@@ -143,14 +143,15 @@ pub fn step(next: &NextStep) -> Hint {
             "--merge builds the merge; or rebase; or --rewrite if history is to be replaced",
         ),
         NextStep::ResolveConflict => Hint::words("merge or rebase by hand, then propose again"),
-        NextStep::MergeByHand { commit, onto } => {
-            let command = merge_command(*commit, *onto);
-            Hint::both(
-                format!(
-                    "{command}\nresolve the conflicts, commit, then: git quorum propose -m TITLE"
-                ),
-                command,
-            )
+        NextStep::MergeByHand { commit, onto } => merge_by_hand(*commit, *onto, ""),
+        NextStep::MergeByHandFor { commit, onto, name } => {
+            let option = format!(" --onto {}", shell_word(name.as_str()));
+            merge_by_hand(*commit, *onto, &option)
+        }
+        NextStep::SwitchBack { to, detach } => {
+            let option = if *detach { "--detach " } else { "" };
+            let command = format!("git switch {option}{}", shell_word(to));
+            Hint::both(format!("to go back: {command}"), command)
         }
         NextStep::FastForward(Some(to)) => {
             // Git would take a short id for a tag of that name.
@@ -446,6 +447,13 @@ pub fn repeat_advice(repeat: Repeat) -> String {
         ),
         _ => command,
     }
+}
+
+/// What an author does after a conflict. `option` is empty, or names the ref for `propose`.
+fn merge_by_hand(commit: Oid, onto: Oid, option: &str) -> Hint {
+    let command = merge_command(commit, onto);
+    let then = "resolve the conflicts, commit, then: git quorum propose -m TITLE";
+    Hint::both(format!("{command}\n{then}{option}"), command)
 }
 
 /// Merges a commit with the value that a ref will have, in the working tree.

@@ -58,7 +58,16 @@ fn steps() -> Vec<NextStep> {
         N::ProposeAgain(_) => Some(N::NameRef("refs/heads/main".to_owned())),
         N::NameRef(_) => Some(N::MergeOrRebase),
         N::MergeOrRebase => Some(N::ResolveConflict),
-        N::ResolveConflict => Some(N::FastForward(Some(oid))),
+        N::ResolveConflict => Some(N::MergeByHandFor {
+            commit: oid,
+            onto: oid,
+            name: "refs/heads/main".parse().unwrap(),
+        }),
+        N::MergeByHandFor { .. } => Some(N::SwitchBack {
+            to: "main".to_owned(),
+            detach: false,
+        }),
+        N::SwitchBack { .. } => Some(N::FastForward(Some(oid))),
         N::FastForward(Some(_)) => Some(N::FastForward(None)),
         N::FastForward(None) => Some(N::FastForwardIn(path(), Some(oid))),
         N::FastForwardIn(_, Some(_)) => Some(N::FastForwardIn(path(), None)),

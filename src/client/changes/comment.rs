@@ -27,13 +27,17 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
         let next = NextStep::Do("give the text with -m".to_owned());
         return Err(Error::new(Code::BadInput, "The comment is blank.").next(next));
     }
-    let earlier = session.loaded.tally.comments(id);
-    let is_repeat = earlier
-        .last()
-        .is_some_and(|(entry, last)| entry.member == *writer.member() && last.text == comment.text);
-    if !is_repeat {
+    if !repeats_last_comment(writer, &comment) {
         writer.append(vec![Statement::Comment(comment)], None)?;
     }
     writer.finish(&[])?;
     ProposalAnswer::of(writer, id)
+}
+
+/// Whether the last comment on the proposal is this one, by this member.
+pub(super) fn repeats_last_comment(writer: &Writer, comment: &Comment) -> bool {
+    let earlier = writer.session().loaded.tally.comments(comment.proposal);
+    earlier
+        .last()
+        .is_some_and(|(entry, last)| entry.member == *writer.member() && last.text == comment.text)
 }

@@ -18,6 +18,7 @@ pub(crate) mod no_result;
 pub mod objection;
 pub mod open_steps;
 pub mod overview;
+mod own_merge;
 pub mod pending;
 pub mod proposal;
 pub(crate) mod proposal_step;

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
+use super::own_merge::Merger;
 use super::proposal::{ProposalState, ProposalView};
 use super::show::files;
 use crate::charter::RefName;
@@ -14,19 +15,19 @@ use crate::client::error::{Error, Result};
 use crate::client::runtime::renew::vote_and_renew;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Bounded, Code, Context, NextStep, Repeat, Replacement, SHOWN};
+use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, SHOWN};
 use crate::consensus::{State, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Statement, Withdraw};
-use crate::quote::{self, shell_word};
-use crate::repo::{Ident, MergeOutcome, ObjectKind};
+use crate::quote::shell_word;
 
 pub use crate::client::session::ref_choice::choose_ref;
 
 /// What to propose.
 #[derive(Debug, Clone)]
 pub struct Propose {
-    /// The protected ref, as a full name or as a branch. `None` means the only protected one.
+    /// The protected ref, as a full name or as a branch. `None` means the protected branch that the
+    /// commit belongs to, or the only protected ref.
     pub onto: Option<String>,
     /// What becomes of the ref.
     pub target: Target,
@@ -50,7 +51,8 @@ pub struct Propose {
 /// What becomes of a ref.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Target {
-    /// It moves to this commit, which must contain the value that the ref will have.
+    /// It moves to this commit, which must contain the value that the ref will have. If that value
+    /// is not on the commit's first-parent line, a branch moves to a merge with the same files.
     Commit(String),
     /// It moves to this commit, after merging the value that the ref will have. A conflict is an
     /// error.
@@ -121,7 +123,8 @@ pub fn propose(
     }
     let name = match (&request.onto, &replaced) {
         (None, Some(replaced)) => replaced.change.name.clone(),
-        (onto, _) => choose_ref(writer.session(), onto.as_deref())?,
+        (None, None) => implied_ref(writer.session(), &request.target)?,
+        (Some(onto), _) => choose_ref(writer.session(), Some(onto))?,
     };
     let (base, from) = expected_value(writer, &name)?;
     let is_branch = name.as_str().starts_with("refs/heads/");
@@ -132,14 +135,29 @@ pub fn propose(
         }
         (target, _) => target.clone(),
     };
-    let to = proposed_value(writer, context, &target, &name, from);
+    let merger = Merger {
+        writer,
+        context,
+        name: &name,
+        title: &title,
+    };
+    let to = proposed_value(&merger, &target, from);
     let moved = writer.session().forced_move(&name, base, from)?;
     // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
     let is_undone = moved.is_some_and(|decided| matches!(to, Ok(to) if to == decided));
     if !is_undone {
         check_forced_move(&name, moved, from, request.ratify)?;
     }
-    let to = to.map_err(|error| keep_replacing(error, writer.session(), replaced.as_ref()))?;
+    let mut to = to.map_err(|error| keep_replacing(error, writer.session(), replaced.as_ref()))?;
+    let mut note = None;
+    let is_exact = is_undone || !is_branch || matches!(target, Target::Rewrite(_));
+    if !is_exact
+        && let (Some(from), Some(commit)) = (from, to)
+        && let Some(merged) = merger.keep_first_parent_line(from, commit)?
+    {
+        to = Some(merged);
+        note = Some(Note::MergedForFirstParent(commit));
+    }
     let because = answers_to_cite(writer.session(), &request.because, replaced.as_ref())?;
     if from == to {
         let message = format!("{name} {} already.", describe_value(to));
@@ -185,18 +203,54 @@ pub fn propose(
     writer.finish(&[])?;
     let mut answer = Proposed::answer(writer, id, existing.is_some())?;
     answer.view.replaces = replaced.map(|replaced| replaced.id);
-    Ok(answer)
+    Ok(answer.notes(note))
+}
+
+/// The ref of a request that names none.
+fn implied_ref(session: &Session, target: &Target) -> Result<RefName> {
+    let mut own = None;
+    if let Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) = target
+        && revision != "HEAD"
+        && let Some(name) = session.branch_of(revision)?
+        // A commit that its branch has already is meant for another one.
+        && !has_commit(session, &name, revision)?
+    {
+        own = Some(name);
+    }
+    if own.is_none() {
+        own = session.branch_of("HEAD")?;
+    }
+    let Some(own) = own else {
+        return choose_ref(session, None);
+    };
+    // What happens to be checked out does not choose the branch to delete.
+    if *target == Target::Delete && choose_ref(session, None)?.as_str() != own {
+        let message = "The charter protects several branches, so a deletion must name its own.";
+        return Err(Error::new(Code::WhichRef, message).next(NextStep::NameRef(own)));
+    }
+    choose_ref(session, Some(&own))
+}
+
+fn has_commit(session: &Session, branch: &str, revision: &str) -> Result<bool> {
+    match (session.repo.resolve(revision)?, session.ref_value(branch)?) {
+        (Some(commit), Some(value)) => Ok(session.loaded.objects().is_ancestor(commit, value)?),
+        _ => Ok(false),
+    }
 }
 
 /// Keeps `--replaces` in the hint after a conflict. Otherwise the old proposal would stay.
 fn keep_replacing(error: Error, session: &Session, replaced: Option<&Replaced>) -> Error {
     match (error.next.as_deref(), replaced) {
-        (Some(&NextStep::MergeByHand { commit, onto }), Some(replaced)) => {
-            error.next(NextStep::Repeat(Repeat {
-                proposal: session.change_id(replaced.id),
-                with: Replacement::MergedByHand { commit, onto },
-            }))
-        }
+        (
+            Some(
+                &NextStep::MergeByHand { commit, onto }
+                | &NextStep::MergeByHandFor { commit, onto, .. },
+            ),
+            Some(replaced),
+        ) => error.next(NextStep::Repeat(Repeat {
+            proposal: session.change_id(replaced.id),
+            with: Replacement::MergedByHand { commit, onto },
+        })),
         _ => error,
     }
 }
@@ -304,10 +358,14 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
         return Ok(false);
     }
     let tally = &session.loaded.tally;
-    let commit = session.repo.resolve(revision)?;
+    let Some(commit) = session.repo.resolve(revision)? else {
+        return Ok(false);
+    };
+    let is_of_commit = |known: &RefProposal| {
+        known.to == Some(commit) || session.loaded.authors_commit(known) == Some(commit)
+    };
     let mut versions = tally.versions(replaced.id);
-    Ok(commit.is_some()
-        && versions.any(|id| tally.ref_change(id).is_some_and(|known| known.to == commit)))
+    Ok(versions.any(|id| tally.ref_change(id).is_some_and(is_of_commit)))
 }
 
 /// The title and the description of a new proposal.
@@ -403,18 +461,12 @@ fn describe_value(value: Option<Oid>) -> String {
     value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
 }
 
-fn proposed_value(
-    writer: &Writer,
-    context: &Context,
-    target: &Target,
-    name: &RefName,
-    from: Option<Oid>,
-) -> Result<Option<Oid>> {
+fn proposed_value(merger: &Merger<'_>, target: &Target, from: Option<Oid>) -> Result<Option<Oid>> {
+    let (session, name) = (merger.writer.session(), merger.name);
     let revision = match target {
         Target::Delete => return Ok(None),
         Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) => revision,
     };
-    let session = writer.session();
     // A ref among the tags may hold an annotated tag itself.
     let is_tag = name.as_str().starts_with("refs/tags/");
     let found = if is_tag {
@@ -442,7 +494,7 @@ fn proposed_value(
             if objects.is_ancestor(commit, from)? {
                 return Err(contained(name, commit));
             }
-            let merged = merge(writer, context, from, commit)?;
+            let merged = merger.merge(from, commit)?;
             if objects.tree_of(merged)? == objects.tree_of(objects.peel(from)?)? {
                 return Err(contained(name, commit));
             }
@@ -452,9 +504,19 @@ fn proposed_value(
         Target::Commit(_) | Target::Delete => {
             let message =
                 format!("{commit} is not a descendant of {from}, the value that {name} will have.");
-            Err(Error::new(Code::NotDescendant, message).next(NextStep::MergeOrRebase))
+            Err(Error::new(Code::NotDescendant, message).next(not_descendant_step(session)?))
         }
     }
+}
+
+/// What helps if a commit lacks the value of the ref. The commit may be meant for another branch.
+fn not_descendant_step(session: &Session) -> Result<NextStep> {
+    if !session.protects_several_branches()? {
+        return Ok(NextStep::MergeOrRebase);
+    }
+    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
+                  merge; or rebase; or --rewrite if history is to be replaced";
+    Ok(NextStep::Do(advice.to_owned()))
 }
 
 /// A merge of the commit would change no file, so reviewers would see nothing.
@@ -463,56 +525,6 @@ fn contained(name: &RefName, commit: Oid) -> Error {
     let advice = "nothing is left to do, unless somebody took your change back: then make a new commit \
                   with it";
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
-}
-
-fn merge(writer: &Writer, context: &Context, ours: Oid, theirs: Oid) -> Result<Oid> {
-    if let Some(merged) = merged_before(writer, ours, theirs)? {
-        return Ok(merged);
-    }
-    let member = writer.member();
-    let ident = Ident {
-        name: member.to_string(),
-        email: format!("{member}@git-quorum.invalid"),
-        seconds: context.clock.entry_time(),
-    };
-    let message = format!("Merge {theirs}\n");
-    let repo = &writer.session().repo;
-    match repo.merge(ours, theirs, &message, &ident)? {
-        MergeOutcome::Commit(merged) => Ok(merged),
-        MergeOutcome::Conflict(paths) => {
-            let listed = quote::paths(&paths);
-            let message = format!("Merging {theirs} into {ours} conflicts in {listed}.");
-            Err(Error::new(Code::MergeConflict, message)
-                .next(NextStep::MergeByHand {
-                    commit: theirs,
-                    onto: ours,
-                })
-                .details(serde_json::json!({"paths": paths})))
-        }
-    }
-}
-
-/// Returns the merge of the same two commits if the member has proposed it before. A second merge
-/// would have another time, and so another id.
-fn merged_before(writer: &Writer, ours: Oid, theirs: Oid) -> Result<Option<Oid>> {
-    let loaded = &writer.session().loaded;
-    let mine = loaded
-        .tally
-        .proposals()
-        .filter(|p| p.proposer == *writer.member());
-    for proposal in mine {
-        let change = loaded.tally.ref_change(proposal.id);
-        let Some(to) = change.and_then(|change| change.to) else {
-            continue;
-        };
-        let objects = loaded.objects();
-        // The member may have proposed an annotated tag, which has no parents.
-        let is_commit = matches!(objects.read_header(to)?, Some((ObjectKind::Commit, _)));
-        if is_commit && objects.parents(to)? == [ours, theirs] {
-            return Ok(Some(to));
-        }
-    }
-    Ok(None)
 }
 
 /// The member's own open proposal that asks for the same.

@@ -181,7 +181,8 @@ impl Session {
             return Ok(false);
         }
         let brought = objects.changed_paths(Some(from), Some(to))?;
-        let missing = if objects.is_ancestor(to, value)? {
+        let authors_commit = objects.behind_plain_merge(Some(from), to);
+        let missing = if objects.is_ancestor(authors_commit, value)? {
             let since = objects.changed_paths(Some(from), Some(value))?;
             // The lists are sorted.
             brought

@@ -1,5 +1,6 @@
 //! Judging a proposal, and withdrawing one's own.
 
+use super::comment::repeats_last_comment;
 use super::last_word::check_may_still_count;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
@@ -13,7 +14,7 @@ use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, State};
 use crate::id::EntryId;
-use crate::ledger::{Review, Statement, Verdict, Withdraw};
+use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 
 /// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
 /// nothing.
@@ -119,12 +120,37 @@ fn check_seen(writer: &Writer, id: EntryId, seen: Option<&str>) -> Result<()> {
 /// Withdraws a proposal of the member, and pushes. Other members may still decide it. A proposal
 /// that lost can be withdrawn too: then its author has given it up.
 pub fn withdraw(writer: &mut Writer, id: EntryId) -> Result<Answer<ProposalAnswer>> {
-    if !writer.session().loaded.tally.is_withdrawn(id) {
-        let statement = Statement::Withdraw(Withdraw { proposal: id });
-        writer.append(vec![statement], None)?;
+    withdraw_because(writer, id, "")
+}
+
+/// The same as [`withdraw`], with a reason unless it is blank. The reason becomes a comment in the
+/// same entry. A ledger without comments gets the withdrawal alone.
+pub(crate) fn withdraw_because(
+    writer: &mut Writer,
+    id: EntryId,
+    reason: &str,
+) -> Result<Answer<ProposalAnswer>> {
+    let session = writer.session();
+    let (mut statements, mut note) = (Vec::new(), None);
+    if !session.loaded.tally.is_withdrawn(id) {
+        statements.push(Statement::Withdraw(Withdraw { proposal: id }));
+    }
+    let comment = Comment {
+        proposal: id,
+        text: reason.to_owned(),
+    };
+    if !reason.trim().is_empty() {
+        if !session.charter()?.1.version().has_comments {
+            note = Some(Note::ReasonNotRecorded);
+        } else if !repeats_last_comment(writer, &comment) {
+            statements.push(Statement::Comment(comment));
+        }
+    }
+    if !statements.is_empty() {
+        writer.append(statements, None)?;
     }
     writer.finish(&[])?;
-    ProposalAnswer::of(writer, id)
+    Ok(ProposalAnswer::of(writer, id)?.notes(note))
 }
 
 /// Whether the member's latest review, under the charter in force, is this one.

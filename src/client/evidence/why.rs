@@ -28,7 +28,8 @@ pub struct Why {
     pub asked: String,
     /// The folder of the working tree that paths are relative to. Empty for the top folder.
     pub folder: String,
-    /// The protected ref, as a full name or as a branch. `None` means the first one that exists.
+    /// The protected ref, as a full name or as a branch. `None` means the protected branch that
+    /// HEAD belongs to, or the first ref that exists.
     pub name: Option<String>,
 }
 
@@ -114,7 +115,7 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
             let value = existing_value(session, &name)?;
             (name, value)
         }
-        None => first_ref(session)?,
+        None => implied_ref(session)?,
     };
     let mut history = History::new(&session.loaded.tally, session.loaded.objects(), &name);
     let (path, origins) = match parse_asked(session, request, value)? {
@@ -124,7 +125,35 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
             (Some(path), origins)
         }
     };
-    explain(session, (name, value), path, origins, history)
+    let answer = explain(session, (name, value), path, origins, history)?;
+    match look_elsewhere(session, request, &answer.view)? {
+        Some(next) => Ok(answer.next(next)),
+        None => Ok(answer),
+    }
+}
+
+/// Suggests another protected branch if this one lacks what was asked about.
+fn look_elsewhere(session: &Session, request: &Why, view: &WhyView) -> Result<Option<NextStep>> {
+    let mut origins = view.origins.shown.iter();
+    let Some(missing) = origins.find(|origin| origin.state == OriginState::NotInRef) else {
+        return Ok(None);
+    };
+    if !session.protects_several_branches()? {
+        return Ok(None);
+    }
+    let mut other = "BRANCH".to_owned();
+    if let Some(commit) = missing.commit {
+        for (name, value) in session.protected_branches()? {
+            if session.loaded.objects().is_ancestor(commit, value)? {
+                other = quote::shell_word(name.as_str());
+                break;
+            }
+        }
+    }
+    let asked = quote::shell_word(&request.asked);
+    Ok(Some(NextStep::Do(format!(
+        "for another protected branch: git quorum why {asked} --ref {other}"
+    ))))
 }
 
 /// Finds the decisions behind the origins.
@@ -271,6 +300,17 @@ fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
         let message = format!("{name} is absent, so it has no lines and no commits.");
         Error::new(Code::NotFound, message).next(NextStep::Sync)
     })
+}
+
+/// The ref of a request that names none, and its value.
+fn implied_ref(session: &Session) -> Result<(RefName, Oid)> {
+    let own = match session.branch_of("HEAD")? {
+        Some(own) if session.is_shared(&own)? => own,
+        _ => return first_ref(session),
+    };
+    let name = choose_ref(session, Some(&own))?;
+    let value = existing_value(session, &name)?;
+    Ok((name, value))
 }
 
 /// The first protected ref that exists, in the order of the charter, and its value.

@@ -157,6 +157,15 @@ fn find_question(writer: &Writer, question: &Ask) -> Option<EntryId> {
 /// Withdraws a question of the member, and pushes. Nobody is asked to answer it any more, but others
 /// may still do so. Withdrawing it again adds nothing.
 pub fn withdraw_question(writer: &mut Writer, question: EntryId) -> Result<Answer<ProposalAnswer>> {
+    withdraw_question_because(writer, question, "")
+}
+
+/// The same as [`withdraw_question`], with a reason unless it is blank.
+pub(crate) fn withdraw_question_because(
+    writer: &mut Writer,
+    question: EntryId,
+    reason: &str,
+) -> Result<Answer<ProposalAnswer>> {
     let session = writer.session();
     let short = question.short();
     if let Some(asker) = session.asker(question)
@@ -172,11 +181,12 @@ pub fn withdraw_question(writer: &mut Writer, question: EntryId) -> Result<Answe
     let id = match session.question_withdrawal(question) {
         Some(id) => id,
         None => {
+            // Older programs take the withdrawal for an answer, and ask for approvals.
+            let text = format!("The question is withdrawn. Do not approve this.\n\n{reason}");
             let proposal = AnswerProposal {
                 base: question,
                 question,
-                // Older programs take the withdrawal for an answer, and ask for approvals.
-                text: "The question is withdrawn. Do not approve this.".to_owned(),
+                text: text.trim_end().to_owned(),
                 title: WITHDRAWN.to_owned(),
             };
             let appended = writer.append(vec![Statement::ProposeAnswer(proposal)], None)?;

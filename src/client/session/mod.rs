@@ -4,6 +4,7 @@ pub(crate) mod binding;
 pub(crate) mod close_lane;
 pub(crate) mod identity;
 pub(crate) mod missing_refs;
+pub(crate) mod own_branch;
 pub(crate) mod participant;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;

@@ -1,5 +1,6 @@
 //! Which protected ref a caller means.
 
+use crate::charter::limits::REF_BYTES;
 use crate::charter::{RefName, RefPattern};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -33,11 +34,33 @@ pub fn choose_ref(session: &Session, asked: Option<&str>) -> Result<RefName> {
     let mut names = candidates
         .iter()
         .filter_map(|text| text.parse::<RefName>().ok());
-    names.find(|name| charter.protects(name)).ok_or_else(|| {
-        let message = format!(
-            "The charter does not protect {}. It needs no decision: push it as usual.",
-            quote::line(asked)
-        );
-        Error::new(Code::NotProtected, message).next(NextStep::ShowCharter)
-    })
+    if let Some(name) = names.find(|name| charter.protects(name)) {
+        return Ok(name);
+    }
+    for name in &candidates {
+        if session.covers(name)? {
+            return Err(unusable_name(name));
+        }
+    }
+    let message = format!(
+        "The charter does not protect {}. It needs no decision: push it as usual.",
+        quote::line(asked)
+    );
+    Err(Error::new(Code::NotProtected, message).next(NextStep::ShowCharter))
+}
+
+/// The error for a name that a pattern covers, and that no proposal can have.
+fn unusable_name(name: &str) -> Error {
+    let (why, advice) = if name.len() > REF_BYTES {
+        let why = format!("has {} bytes, and the limit is {REF_BYTES}", name.len());
+        (why, "choose a shorter name")
+    } else {
+        let why = "is not one that Git accepts".to_owned();
+        (why, "choose another name")
+    };
+    let message = format!(
+        "The charter protects {}, but no decision can be about it: its name {why}.",
+        quote::line(name)
+    );
+    Error::new(Code::BadRef, message).next(NextStep::Do(advice.to_owned()))
 }

@@ -45,6 +45,37 @@ impl Objects {
         Ancestry::new(self).contains(commit, ancestor)
     }
 
+    /// Returns whether first parents alone lead from `commit` to `ancestor`, which it must contain.
+    pub(crate) fn is_on_first_parent_line(
+        &self,
+        ancestor: Oid,
+        mut commit: Oid,
+    ) -> Result<bool, RepoError> {
+        let mut ancestry = Ancestry::new(self);
+        while commit != ancestor {
+            commit = match *self.parents(commit)?.as_slice() {
+                [only] => only,
+                [first, ..] if ancestry.contains(first, ancestor)? => first,
+                _ => return Ok(false),
+            };
+        }
+        Ok(true)
+    }
+
+    /// Returns the second parent of `to` if `to` only merges it into `from`, and has its files.
+    /// Returns `to` otherwise, also if the commits are not here.
+    pub(crate) fn behind_plain_merge(&self, from: Option<Oid>, to: Oid) -> Oid {
+        if let Ok(merge) = self.links(to)
+            && let [first, second] = *merge.parents.as_slice()
+            && Some(first) == from
+            && self.tree_of(second).is_ok_and(|tree| tree == merge.tree)
+            && self.is_ancestor(first, second).unwrap_or(false)
+        {
+            return second;
+        }
+        to
+    }
+
     /// Returns the parents of a commit, from its raw bytes.
     pub fn parents(&self, commit: Oid) -> Result<Vec<Oid>, RepoError> {
         Ok(self.links(commit)?.parents)

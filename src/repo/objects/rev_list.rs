@@ -5,6 +5,29 @@ use crate::repo::process::git::parse_oid;
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
+    /// Returns the latest commit on the first-parent line of `commit` that one of `others` contains.
+    /// Returns `None` if they contain no commit of that line.
+    pub(crate) fn fork_point(
+        &self,
+        commit: Oid,
+        others: impl Iterator<Item = Oid>,
+    ) -> Result<Option<Oid>, RepoError> {
+        let excluded: String = others.map(|oid| format!("^{oid}\n")).collect();
+        let output = self
+            .git("rev-list")
+            .args(["--first-parent", "--topo-order", "--parents", "--stdin"])
+            .input(format!("{commit}\n{excluded}").into_bytes())
+            .run()?;
+        let listed = String::from_utf8_lossy(&output.stdout);
+        let Some(oldest) = listed.lines().last() else {
+            return Ok(Some(commit));
+        };
+        match oldest.split(' ').nth(1) {
+            Some(parent) => Ok(Some(parse_oid("rev-list", parent.as_bytes())?)),
+            None => Ok(None),
+        }
+    }
+
     /// Returns these commits and all their ancestors, parents before their children.
     ///
     /// Check the parents of each commit: git believes its commit graph, which is a cache.

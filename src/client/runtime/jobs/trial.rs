@@ -90,21 +90,33 @@ pub struct Switched {
     pub change_id: EntryId,
     /// The commit that HEAD is at now.
     pub commit: Oid,
+    /// The ref that keeps the commits which HEAD had, and no branch has. Absent if there were none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub saved: Option<String>,
 }
 
 /// Checks the proposed commit out in the working tree of the session, with a detached HEAD.
 pub fn checkout(session: &Session, id: EntryId) -> Result<Answer<Switched>> {
     let commit = fetched_commit(session, id)?;
     let change_id = session.change_id(id);
+    let way = session.repo.keep_way_back(commit)?;
     session.repo.switch_to(commit).map_err(|error| {
 let next = format!("commit or move your own files first, or leave them alone: git quorum try {} -- COMMAND", change_id.short());
 Error::from(error).next(NextStep::Do(next))
 })?;
-    let next = NextStep::Do("to go back: git checkout -".to_owned());
+    session.repo.record_look(commit, &way);
+    let next = way.place.map(|place| {
+        let branch = place.strip_prefix("refs/heads/");
+        NextStep::SwitchBack {
+            to: branch.unwrap_or(&place).to_owned(),
+            detach: branch.is_none(),
+        }
+    });
     Ok(Answer::yes(Switched {
         id,
         change_id,
         commit,
+        saved: way.saved,
     })
     .next(next)
     .notes(session.notes.clone()))

@@ -1,0 +1,83 @@
+//! The merge commits that `propose` makes for an author.
+
+use crate::charter::RefName;
+use crate::client::error::{Error, Result};
+use crate::client::session::writer::Writer;
+use crate::client::{Code, Context, NextStep};
+use crate::id::Oid;
+use crate::quote;
+use crate::repo::{Ident, MergeOutcome, ObjectKind};
+
+/// Makes the merge for one proposal.
+pub(super) struct Merger<'a> {
+    pub writer: &'a Writer,
+    pub context: &'a Context,
+    /// The protected ref.
+    pub name: &'a RefName,
+    /// The title of the proposal.
+    pub title: &'a str,
+}
+
+impl Merger<'_> {
+    /// Merges a commit that contains `from`, unless `from` is on its first-parent line.
+    ///
+    /// Why: an author who merges the branch into a topic makes the branch a second parent. Without
+    /// this merge, `git log --first-parent` would lose everything that was decided meanwhile.
+    pub(super) fn keep_first_parent_line(&self, from: Oid, commit: Oid) -> Result<Option<Oid>> {
+        let objects = self.writer.session().loaded.objects();
+        if objects.is_on_first_parent_line(from, commit)? {
+            return Ok(None);
+        }
+        self.merge(from, commit).map(Some)
+    }
+
+    /// Merges `theirs` into the value of the ref. A conflict is an error.
+    pub(super) fn merge(&self, ours: Oid, theirs: Oid) -> Result<Oid> {
+        if let Some(merged) = self.merged_before(ours, theirs)? {
+            return Ok(merged);
+        }
+        let (session, member) = (self.writer.session(), self.writer.member());
+        let ident = Ident {
+            name: member.to_string(),
+            email: format!("{member}@git-quorum.invalid"),
+            seconds: self.context.clock.entry_time(),
+        };
+        let message = format!("Merge: {}\n", self.title);
+        let paths = match session.repo.merge(ours, theirs, &message, &ident)? {
+            MergeOutcome::Commit(merged) => return Ok(merged),
+            MergeOutcome::Conflict(paths) => paths,
+        };
+        let (commit, onto) = (theirs, ours);
+        let next = if session.protects_several_branches()? {
+            let name = self.name.clone();
+            NextStep::MergeByHandFor { commit, onto, name }
+        } else {
+            NextStep::MergeByHand { commit, onto }
+        };
+        let listed = quote::paths(&paths);
+        let message = format!("Merging {theirs} into {ours} conflicts in {listed}.");
+        Err(Error::new(Code::MergeConflict, message)
+            .next(next)
+            .details(serde_json::json!({"paths": paths})))
+    }
+
+    /// Returns the merge of the same two commits if the member has proposed it under this title. A
+    /// second merge would have another time, and so another id.
+    fn merged_before(&self, ours: Oid, theirs: Oid) -> Result<Option<Oid>> {
+        let loaded = &self.writer.session().loaded;
+        let objects = loaded.objects();
+        for proposal in loaded.tally.proposals() {
+            if proposal.proposer == *self.writer.member()
+                && let Some(change) = loaded.tally.ref_change(proposal.id)
+                && change.title == self.title
+                && let Some(to) = change.to
+                // The member may have proposed an annotated tag, which has no parents.
+                && matches!(objects.read_header(to)?, Some((ObjectKind::Commit, _)))
+                && objects.parents(to)? == [ours, theirs]
+            {
+                return Ok(Some(to));
+            }
+        }
+        Ok(None)
+    }
+}
