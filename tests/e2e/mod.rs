@@ -27,6 +27,7 @@ mod lost;
 mod mcp;
 mod merged_lines;
 mod names;
+mod next_commands;
 mod own_work;
 mod patch;
 mod polls;

@@ -166,8 +166,10 @@ pub(crate) fn step_after_look(session: &Session, id: EntryId) -> Result<Option<N
     }
     let usual = session.next_step(&session.view(id)?, member.as_ref());
     if matches!(usual, Some(NextStep::Review(_))) {
+        let charter = session.loaded.tally.dag().charter(id);
+        let seen = charter.map_or(String::new(), |it| format!(" --seen {}", it.digest.short()));
         return Ok(Some(NextStep::Do(format!(
-            "judge it: git quorum approve {name} -m WHY, or git quorum reject {name} -m WHY"
+            "judge it: git quorum approve {name}{seen} -m WHY, or git quorum reject {name} -m WHY"
         ))));
     }
     Ok(usual)

@@ -1,11 +1,11 @@
 //! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
-use super::file::{RulesInput, assemble, with_workflow};
+use super::file::{RulesInput, assemble, broken_rule};
 use super::workflow::{drop_step, edit_step, normalized};
 use crate::charter::{
-    Charter, Condition, Holders, Member, MemberName, PathPattern, PublicKey, RefPattern, Removal,
-    Threshold, Workflow,
+    Charter, CharterError, Condition, Holders, Member, MemberName, PathPattern, PublicKey,
+    RefPattern, Removal, Threshold, Workflow, WorkflowError,
 };
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -109,7 +109,32 @@ impl CharterEdit {
         draft.rules.quorum = quorum.or(draft.rules.quorum);
         let removed = removed(&draft.members);
         let next = assemble(draft.members, draft.protect, removed, draft.rules)?;
-        with_workflow(next, charter.version(), normalized(draft.workflow))
+        let carries_over = next.rules().carry_over;
+        let changed = next.with_workflow(charter.version(), normalized(draft.workflow));
+        changed.map_err(|error| match error {
+            CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
+                let remedy = self.remedy_for_lines(charter, carries_over, count);
+                broken_rule(&error).remedied(Some(remedy))
+            }
+            _ => broken_rule(&error),
+        })
+    }
+
+    /// What helps if this change leaves `lines` without `carry_over`, or without its check.
+    fn remedy_for_lines(&self, before: &Charter, carries_over: bool, count: usize) -> String {
+        let had_lines = !before.workflow().lines.is_empty();
+        if !carries_over && had_lines {
+            "end both at once: git quorum charter set --carry-over false --lines".to_owned()
+        } else if !carries_over {
+            "give --lines only together with --carry-over true".to_owned()
+        } else if matches!(self, Self::Drop(_)) {
+            "end `lines` first: git quorum charter set --lines".to_owned()
+        } else {
+            format!(
+                "ask for such a check first: git quorum charter require-check tests --kind KIND \
+                 --not-author --count {count} --run COMMAND"
+            )
+        }
     }
 }
 

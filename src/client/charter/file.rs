@@ -202,7 +202,7 @@ pub fn in_version(charter: Charter, version: Version) -> Result<Charter> {
     with_workflow(charter, version, workflow)
 }
 
-fn broken_rule(error: &CharterError) -> Error {
+pub(super) fn broken_rule(error: &CharterError) -> Error {
     let message = format!("The charter breaks a rule: {error}.");
     let failure = Error::new(Code::BadCharter, message);
     if matches!(error, CharterError::Concentrated { .. }) {
@@ -227,10 +227,9 @@ fn remedy(error: &CharterError) -> Option<String> {
             format!("name a quorum from {least} to {n}, or none: the smallest one is {least}")
         }
         CharterError::Limit { what, .. } => format!("list fewer {what}"),
-        CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => format!(
-            "ask for such a check first: git quorum charter require-check tests --role ROLE \
-             --not-author --count {count} --run COMMAND"
-        ),
+        CharterError::Workflow(WorkflowError::NoMergeCheck(_)) => {
+            "leave out `lines`, or keep `carry_over` on and list such a check".to_owned()
+        }
         CharterError::NameReturns(_)
         | CharterError::Version(_)
         | CharterError::Order(_)
