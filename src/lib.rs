@@ -103,6 +103,7 @@ mod backoff;
 pub mod cli;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod client;
+mod confine;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod doctor;
 #[cfg_attr(not(clippy), doc(hidden))]

@@ -25,14 +25,15 @@ mod usage;
 
 use std::cell::Cell;
 use std::ffi::OsString;
+use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{Args as _, FromArgMatches as _, Parser as _};
 
 use crate::client::Code;
 pub use crate::client::Exit;
-use crate::interrupt;
 use crate::store::despite_damage;
+use crate::{confine, interrupt};
 pub use clean::clean;
 pub use commands::html_page;
 use commands::{Cli, Command, Global, HookArgs, command_line};
@@ -88,6 +89,13 @@ fn prepare_terminal(cli: &Cli) {
 /// Runs the command that the arguments name, and returns the exit status.
 pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     let args: Vec<_> = args.into_iter().collect();
+    // This comes first: the helper must have one thread, and each job waits for it.
+    if let Some(result) = confine::run_as_helper(&args) {
+        return ExitCode::from(result.unwrap_or_else(|error| {
+            let _ = writeln!(std::io::stderr(), "error: {}", clean(&error.to_string()));
+            confine::NOT_STARTED
+        }));
+    }
     style::choose(style::asked_for(&args));
     match parse(&args) {
         Ok(cli) => {

@@ -1,0 +1,146 @@
+//! Keeps the commands of checks and reviewers away from keys and clones, with Linux's Landlock.
+//!
+//! [`Confinement::prefix`] returns words to put before a command. They start this program as a
+//! *helper*, which restricts itself and then executes the command. So no code runs between `fork`
+//! and `exec`. `docs/confinement.md` lists the rules.
+
+#[cfg(target_os = "linux")]
+mod decoy;
+mod error;
+#[cfg(target_os = "linux")]
+mod helper;
+mod holds;
+#[cfg(target_os = "linux")]
+mod mounts;
+mod paths;
+mod policy;
+mod readable;
+#[cfg(target_os = "linux")]
+mod rules;
+#[cfg(target_os = "linux")]
+mod variables;
+
+use std::ffi::OsString;
+use std::io;
+use std::path::{Path, PathBuf};
+
+pub(crate) use error::ConfineError;
+pub(crate) use holds::Holds;
+use paths::{Secrets, absolute, resolve};
+use policy::Policy;
+use readable::Defaults;
+
+/// The exit status of a helper that fails. Docker and `env` use it for their own errors too.
+pub(crate) const NOT_STARTED: u8 = 125;
+
+/// What this machine can enforce, and what confined commands must never read.
+#[derive(Debug, Clone)]
+pub(crate) struct Confinement {
+    helper: PathBuf,
+    environment: Vec<(OsString, OsString)>,
+    secrets: Vec<PathBuf>,
+    scratch: PathBuf,
+    holds: Holds,
+    has_namespaces: bool,
+}
+
+impl Confinement {
+    /// Finds out what holds on this machine, by letting a confined process try decoys.
+    ///
+    /// `helper` is this program, and `environment` is the user's. `secrets` must never be readable,
+    /// and need not exist yet. The decoys are made in the directory `scratch`.
+    ///
+    /// # Errors
+    /// If the decoys cannot be made, or the helper cannot be started. A machine without Landlock is
+    /// no error: nothing holds there.
+    pub fn probe(
+        helper: PathBuf,
+        environment: &[(OsString, OsString)],
+        secrets: Vec<PathBuf>,
+        scratch: &Path,
+    ) -> io::Result<Self> {
+        let untried = Self {
+            helper,
+            environment: environment.to_vec(),
+            secrets: secrets.iter().map(|path| absolute(path)).collect(),
+            scratch: resolve(scratch),
+            holds: Holds::default(),
+            has_namespaces: false,
+        };
+        #[cfg(target_os = "linux")]
+        {
+            let policy = untried.policy(&[], &[]).map_err(io::Error::other)?;
+            let (holds, has_namespaces) = decoy::probe(&untried.helper, policy, &untried.scratch)?;
+            Ok(Self {
+                holds,
+                has_namespaces,
+                ..untried
+            })
+        }
+        #[cfg(not(target_os = "linux"))]
+        Ok(untried)
+    }
+
+    pub fn holds(&self) -> Holds {
+        self.holds
+    }
+
+    /// Returns the words to put before a command.
+    ///
+    /// The command may read the system, the toolchains and `read`. It may write `write`, its working
+    /// directory, and the `HOME`, `TMPDIR` and `XDG_CACHE_HOME` that it is started with. Its standard
+    /// streams must not be terminals.
+    ///
+    /// If the command cannot be confined or started, the status is [`NOT_STARTED`], and standard
+    /// error has the reason.
+    ///
+    /// # Errors
+    /// If a path in `read` or `write` is or contains a secret.
+    pub fn prefix(
+        &self,
+        read: &[PathBuf],
+        write: &[PathBuf],
+    ) -> Result<Vec<OsString>, ConfineError> {
+        Ok(self.policy(read, write)?.words(&self.helper))
+    }
+
+    /// Whether this path is or contains a secret.
+    pub fn exposes(&self, path: &Path) -> bool {
+        let secrets = Secrets::resolve(&self.secrets);
+        secrets.inside(&resolve(path)).is_some()
+    }
+
+    /// Reads the file system anew for each job, because links and toolchains change.
+    fn policy(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Policy, ConfineError> {
+        let secrets = Secrets::resolve(&self.secrets);
+        let defaults = Defaults::find(&self.environment, &secrets, &self.scratch);
+        secrets.admit_all(&[read, write].concat())?;
+        // The helper resolves the links again. It must see which ones a job could have made.
+        let absolute = |paths: &[PathBuf]| paths.iter().map(|path| absolute(path)).collect();
+        Ok(Policy {
+            read: [defaults.read, absolute(read)].concat(),
+            write: absolute(write),
+            secrets: self.secrets.clone(),
+            variables: defaults.variables,
+            has_namespaces: self.has_namespaces,
+        })
+    }
+}
+
+/// Acts as the helper if the program's arguments ask for it, and returns `None` otherwise.
+///
+/// Returns the exit status, unless a command has replaced this process. Call it before any thread
+/// starts: Landlock restricts one thread, and only a process with one thread gets namespaces.
+pub(crate) fn run_as_helper(args: &[OsString]) -> Option<Result<u8, ConfineError>> {
+    match args.get(1..)?.split_first()? {
+        #[cfg(target_os = "linux")]
+        (mode, words) if mode == policy::MODE => {
+            Some(helper::run(words).map(|never| match never {}))
+        }
+        #[cfg(target_os = "linux")]
+        (mode, words) if mode == decoy::MODE => Some(decoy::attempt(words)),
+        #[cfg(not(target_os = "linux"))]
+        (mode, _) if mode == policy::MODE => Some(Err(ConfineError::NoLandlock)),
+        _ => None,
+    }
+}

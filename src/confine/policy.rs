@@ -1,0 +1,63 @@
+//! What one job may reach, and how that is written as arguments of the helper.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+/// The first argument, which makes this program the helper.
+pub(super) const MODE: &str = "--confined-job";
+
+#[derive(Debug, Clone, Default)]
+pub(super) struct Policy {
+    pub read: Vec<PathBuf>,
+    pub write: Vec<PathBuf>,
+    pub secrets: Vec<PathBuf>,
+    /// Variables that lead to the user's toolchains. The job's own values come first.
+    pub variables: Vec<(OsString, OsString)>,
+    /// Whether the job gets its own mounts and shared memory.
+    pub has_namespaces: bool,
+}
+
+impl Policy {
+    /// Returns the words to put before a command.
+    pub fn words(&self, helper: &Path) -> Vec<OsString> {
+        let mut words = vec![helper.into(), MODE.into()];
+        if self.has_namespaces {
+            words.push("--namespaces".into());
+        }
+        for (option, paths) in [
+            ("--read", &self.read),
+            ("--write", &self.write),
+            ("--secret", &self.secrets),
+        ] {
+            for path in paths {
+                words.extend([option.into(), path.into()]);
+            }
+        }
+        for (name, value) in &self.variables {
+            words.extend(["--default".into(), name.clone(), value.clone()]);
+        }
+        words.push("--".into());
+        words
+    }
+
+    /// Parses the words after [`MODE`] into a policy and a command. `None` if they are malformed.
+    #[cfg(target_os = "linux")]
+    pub fn parse(words: &[OsString]) -> Option<(Self, &[OsString])> {
+        let mut policy = Self::default();
+        let mut words = words.iter();
+        loop {
+            match words.next()?.to_str()? {
+                "--namespaces" => policy.has_namespaces = true,
+                "--read" => policy.read.push(words.next()?.into()),
+                "--write" => policy.write.push(words.next()?.into()),
+                "--secret" => policy.secrets.push(words.next()?.into()),
+                "--default" => {
+                    let variable = (words.next()?.clone(), words.next()?.clone());
+                    policy.variables.push(variable);
+                }
+                "--" => return Some((policy, words.as_slice())),
+                _ => return None,
+            }
+        }
+    }
+}

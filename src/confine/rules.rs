@@ -1,0 +1,60 @@
+//! Applies Landlock to this process, and gives up its capabilities.
+
+use std::io;
+use std::path::PathBuf;
+
+use landlock::{
+    ABI, Access as _, AccessFs, PathBeneath, PathFd, Ruleset, RulesetAttr as _,
+    RulesetCreatedAttr as _, RulesetStatus, Scope, path_beneath_rules,
+};
+use rustix::thread::{CapabilitySet, CapabilitySets, set_capabilities};
+
+use super::ConfineError;
+
+/// The newest rights that were tested. An older kernel enforces those that it knows.
+const NEWEST: ABI = ABI::V9;
+
+/// The devices that a job may open. `/dev/tty` is not among them: it is the user's terminal.
+const DEVICES: &[&str] = &[
+    "/dev/null",
+    "/dev/zero",
+    "/dev/full",
+    "/dev/random",
+    "/dev/urandom",
+];
+
+/// Restricts this thread and all that it starts to these paths, which must exist.
+pub(super) fn enforce(read: &[PathBuf], write: &[PathBuf]) -> Result<(), ConfineError> {
+    let status = restrict(read, write)
+        .map_err(io::Error::other)
+        .map_err(ConfineError::system("apply Landlock"))?;
+    if status == RulesetStatus::NotEnforced {
+        return Err(ConfineError::NoLandlock);
+    }
+    // Root could load a kernel module. Landlock has set `no_new_privs`, so `exec` restores nothing.
+    let none = CapabilitySets {
+        effective: CapabilitySet::empty(),
+        permitted: CapabilitySet::empty(),
+        inheritable: CapabilitySet::empty(),
+    };
+    set_capabilities(None, none).map_err(ConfineError::system("give up capabilities"))
+}
+
+fn restrict(
+    read: &[PathBuf],
+    write: &[PathBuf],
+) -> Result<RulesetStatus, Box<dyn std::error::Error + Send + Sync>> {
+    let all = AccessFs::from_all(NEWEST);
+    let mut ruleset = Ruleset::default()
+        .handle_access(all)?
+        .scope(Scope::from_all(NEWEST))?
+        .create()?
+        .add_rules(path_beneath_rules(DEVICES, all))?;
+    for (paths, access) in [(read, AccessFs::from_read(NEWEST)), (write, all)] {
+        for path in paths {
+            // For a file, the crate leaves out the rights that only directories have.
+            ruleset = ruleset.add_rule(PathBeneath::new(PathFd::new(path)?, access))?;
+        }
+    }
+    Ok(ruleset.restrict_self()?.ruleset)
+}
