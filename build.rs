@@ -35,6 +35,17 @@ const NEEDS: &[Need] = &[
     need("has_mandoc", "comfort", || program("mandoc")),
     need("has_script", "comfort", || program("script")),
     need("has_zsh", "comfort", || program("zsh")),
+    need("has_landlock", "landlock", || landlock_version() >= 3),
+    need("has_landlock_sockets", "landlock", || {
+        landlock_version() >= 9
+    }),
+    need("has_namespaces", "landlock", || {
+        let mut mount = Command::new("unshare");
+        mount.args(["-Urmi", "mount", "-t", "tmpfs", "tmpfs", "/dev/shm"]);
+        landlock_version() >= 3 && mount.output().is_ok_and(|output| output.status.success())
+    }),
+    need("has_go", "toolchains", || program("go")),
+    need("has_npm", "toolchains", || program("npm")),
     need("has_managers", "managers", || set("GIT_QUORUM_MANAGERS")),
     need("has_mount", "mount", may_mount),
     need("has_exact_names", "names", keeps_names_exact),
@@ -157,6 +168,21 @@ fn keeps_names_exact() -> bool {
         .all(|name| File::create_new(folder.join(name)).is_ok());
     let _ = std::fs::remove_dir_all(&folder);
     is_exact
+}
+
+/// Returns the version of Linux's Landlock. 0 without it, or without the Python that its tests use.
+fn landlock_version() -> u32 {
+    if !cfg!(target_os = "linux") {
+        return 0;
+    }
+    // This is `landlock_create_ruleset`, with the flag that asks for the version.
+    let code = "import ctypes; print(ctypes.CDLL(None).syscall(444, None, ctypes.c_size_t(0), 1))";
+    let output = Command::new("/usr/bin/python3").args(["-c", code]).output();
+    let printed = output.map(|output| output.stdout).unwrap_or_default();
+    String::from_utf8_lossy(&printed)
+        .trim()
+        .parse()
+        .unwrap_or(0)
 }
 
 /// Whether this process has the capability that mounting needs, CAP_SYS_ADMIN (bit 21).

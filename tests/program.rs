@@ -36,6 +36,7 @@ mod answers;
 mod browser;
 mod clone;
 mod comfort;
+mod confine;
 mod crash;
 mod demo;
 mod doctor;

@@ -42,7 +42,7 @@ pub(super) fn run(words: &[OsString]) -> Result<Infallible, ConfineError> {
         write.extend(private);
         env::set_current_dir(&directory).map_err(ConfineError::system("enter its directory"))?;
     }
-    rules::enforce(&read, &write)?;
+    rules::enforce(&read, &write, policy.landlock)?;
     create_missing(&writable)?;
     Err(ConfineError::Start {
         program: program.into(),

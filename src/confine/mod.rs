@@ -12,6 +12,7 @@ mod helper;
 mod holds;
 #[cfg(target_os = "linux")]
 mod mounts;
+mod older_kernel;
 mod paths;
 mod policy;
 mod readable;
@@ -123,6 +124,7 @@ impl Confinement {
             secrets: self.secrets.clone(),
             variables: defaults.variables,
             has_namespaces: self.has_namespaces,
+            landlock: older_kernel::version(&self.environment),
         })
     }
 }
@@ -142,5 +144,50 @@ pub(crate) fn run_as_helper(args: &[OsString]) -> Option<Result<u8, ConfineError
         #[cfg(not(target_os = "linux"))]
         (mode, _) if mode == policy::MODE => Some(Err(ConfineError::NoLandlock)),
         _ => None,
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_that_is_or_contains_a_secret_is_refused() {
+        let top = tempfile::tempdir().unwrap();
+        let path = |name: &str| top.path().join(name);
+        for directory in ["panel/home", "links", "vault"] {
+            std::fs::create_dir_all(path(directory)).unwrap();
+        }
+        std::fs::write(path("vault/key"), "").unwrap();
+        std::os::unix::fs::symlink("../vault/key", path("links/key")).unwrap();
+        std::os::unix::fs::symlink("panel", path("alias")).unwrap();
+        let confinement = Confinement {
+            helper: "git-quorum".into(),
+            environment: Vec::new(),
+            secrets: vec![path("panel"), path("links/key"), path("later/state")],
+            scratch: path("scratch"),
+            holds: Holds::default(),
+            has_namespaces: false,
+        };
+        for name in [
+            "",
+            "panel",
+            "alias",
+            "panel/missing/..",
+            "links",
+            "vault",
+            "later",
+        ] {
+            let paths = [path(name)];
+            assert!(confinement.exposes(&paths[0]), "{name}");
+            assert!(confinement.prefix(&paths, &[]).is_err(), "{name}");
+            assert!(confinement.prefix(&[], &paths).is_err(), "{name}");
+        }
+        assert!(
+            confinement
+                .prefix(&[path("panel-2")], &[path("panel/home")])
+                .is_ok()
+        );
     }
 }

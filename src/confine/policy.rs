@@ -15,6 +15,8 @@ pub(super) struct Policy {
     pub variables: Vec<(OsString, OsString)>,
     /// Whether the job gets its own mounts and shared memory.
     pub has_namespaces: bool,
+    /// The newest version of Landlock to use. Only tests set it.
+    pub landlock: Option<i32>,
 }
 
 impl Policy {
@@ -23,6 +25,9 @@ impl Policy {
         let mut words = vec![helper.into(), MODE.into()];
         if self.has_namespaces {
             words.push("--namespaces".into());
+        }
+        if let Some(version) = self.landlock {
+            words.extend(["--landlock".into(), version.to_string().into()]);
         }
         for (option, paths) in [
             ("--read", &self.read),
@@ -48,6 +53,7 @@ impl Policy {
         loop {
             match words.next()?.to_str()? {
                 "--namespaces" => policy.has_namespaces = true,
+                "--landlock" => policy.landlock = Some(words.next()?.to_str()?.parse().ok()?),
                 "--read" => policy.read.push(words.next()?.into()),
                 "--write" => policy.write.push(words.next()?.into()),
                 "--secret" => policy.secrets.push(words.next()?.into()),

@@ -212,3 +212,144 @@ impl Readable<'_> {
         }
     }
 }
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use super::*;
+
+    /// A machine in a directory. Its system is `usr` and `etc/resolv.conf`.
+    struct Machine(tempfile::TempDir);
+
+    impl Machine {
+        fn with(directories: &[&str]) -> Self {
+            let machine = Self(tempfile::tempdir().unwrap());
+            for directory in directories {
+                fs::create_dir_all(machine.path(directory)).unwrap();
+            }
+            machine
+        }
+
+        fn path(&self, name: &str) -> PathBuf {
+            resolve(self.0.path()).join(name)
+        }
+
+        fn defaults(&self, search_path: &[&str], secrets: &[&str]) -> Defaults {
+            let paths = |names: &[&str]| Vec::from_iter(names.iter().map(|name| self.path(name)));
+            let search_path = std::env::join_paths(paths(search_path)).unwrap();
+            let environment = [
+                ("HOME".into(), self.path("home").into()),
+                ("PATH".into(), search_path),
+            ];
+            let system = paths(&["usr", "etc/resolv.conf"]);
+            let secrets = Secrets::resolve(&paths(secrets));
+            Defaults::with_system(&system, &environment, &secrets, &self.path("usr/jobs"))
+        }
+
+        fn readable(&self, search_path: &[&str], secrets: &[&str]) -> String {
+            let mut read = self.defaults(search_path, secrets).read;
+            read.sort();
+            let names = read.iter().map(|path| path.strip_prefix(self.path("")));
+            Vec::from_iter(names.map(|name| name.unwrap().to_str().unwrap())).join(" ")
+        }
+    }
+
+    #[test]
+    fn the_system_is_split_around_a_clone_and_the_directories_of_jobs() {
+        let machine = Machine::with(&[
+            "usr/lib",
+            "usr/jobs",
+            "usr/src/clone",
+            "usr/src/linux",
+            "home",
+        ]);
+        symlink("clone", machine.path("usr/src/link")).unwrap();
+        symlink("../../home", machine.path("usr/src/home")).unwrap();
+        assert_eq!(
+            machine.readable(&[], &["usr/src/clone"]),
+            "usr/lib usr/src/linux"
+        );
+    }
+
+    #[test]
+    fn a_home_inside_the_system_is_left_out() {
+        let machine = Machine::with(&["usr/lib", "usr/alice"]);
+        symlink("usr/alice", machine.path("home")).unwrap();
+        assert_eq!(machine.readable(&[], &[]), "usr/lib");
+    }
+
+    #[test]
+    fn a_linked_file_of_the_system_is_readable_where_it_lies() {
+        let machine = Machine::with(&["etc", "run"]);
+        fs::write(machine.path("run/stub"), "").unwrap();
+        symlink("../run/stub", machine.path("etc/resolv.conf")).unwrap();
+        assert_eq!(machine.readable(&[], &[]), "run/stub");
+    }
+
+    #[test]
+    fn no_directory_of_path_exposes_a_secret_or_the_home() {
+        let machine = Machine::with(&["clone/.venv/bin", "home/tools", "mixed/keys", "later"]);
+        symlink("clone/.venv/bin", machine.path("link")).unwrap();
+        let search_path = [
+            "clone/.venv/bin",
+            "link",
+            "home",
+            "",
+            "mixed",
+            "later",
+            "home/tools",
+        ];
+        let secrets = ["clone", "mixed/keys", "later/state"];
+        assert_eq!(machine.readable(&search_path, &secrets), "home/tools");
+    }
+
+    #[test]
+    fn a_relative_directory_of_path_is_left_out() {
+        let environment = [("PATH".into(), ".:src:".into())];
+        let (system, secrets): ([&str; 0], _) = ([], Secrets::resolve(&[]));
+        let found = Defaults::with_system(&system, &environment, &secrets, Path::new("/nowhere"));
+        assert!(found.read.is_empty(), "{found:?}");
+    }
+
+    #[test]
+    fn the_parent_of_bin_is_readable_only_if_it_is_an_installation() {
+        let machine = Machine::with(&[
+            "node/bin",
+            "node/lib",
+            "node/share",
+            "go/bin",
+            "go/pkg/tool",
+        ]);
+        assert_eq!(
+            machine.readable(&["node/bin", "go/bin"], &[]),
+            "go go/bin node/bin node/lib"
+        );
+    }
+
+    #[test]
+    fn a_version_manager_in_the_home_is_readable_and_gets_its_variable() {
+        let machine = Machine::with(&["home/.nvm", "home/.pyenv/keys"]);
+        let found = machine.defaults(&[], &["home/.pyenv/keys"]);
+        assert_eq!(found.read, [machine.path("home/.nvm")]);
+        assert_eq!(
+            found.variables,
+            [("NVM_DIR".into(), machine.path("home/.nvm").into())]
+        );
+    }
+
+    #[test]
+    fn the_settings_of_cargo_are_readable_unless_they_hold_a_login() {
+        let machine = Machine::with(&["home/.cargo"]);
+        let name = "home/.cargo/config.toml";
+        for (text, readable) in [
+            ("jobs = 2", name),
+            ("token = 'a'", ""),
+            ("proxy = 'a:b@c'", ""),
+        ] {
+            fs::write(machine.path(name), text).unwrap();
+            assert_eq!(machine.readable(&[], &[]), readable);
+        }
+    }
+}

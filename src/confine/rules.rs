@@ -24,8 +24,12 @@ const DEVICES: &[&str] = &[
 ];
 
 /// Restricts this thread and all that it starts to these paths, which must exist.
-pub(super) fn enforce(read: &[PathBuf], write: &[PathBuf]) -> Result<(), ConfineError> {
-    let status = restrict(read, write)
+pub(super) fn enforce(
+    read: &[PathBuf],
+    write: &[PathBuf],
+    version: Option<i32>,
+) -> Result<(), ConfineError> {
+    let status = restrict(read, write, version.map_or(NEWEST, ABI::from))
         .map_err(io::Error::other)
         .map_err(ConfineError::system("apply Landlock"))?;
     if status == RulesetStatus::NotEnforced {
@@ -43,14 +47,17 @@ pub(super) fn enforce(read: &[PathBuf], write: &[PathBuf]) -> Result<(), Confine
 fn restrict(
     read: &[PathBuf],
     write: &[PathBuf],
+    abi: ABI,
 ) -> Result<RulesetStatus, Box<dyn std::error::Error + Send + Sync>> {
-    let all = AccessFs::from_all(NEWEST);
-    let mut ruleset = Ruleset::default()
-        .handle_access(all)?
-        .scope(Scope::from_all(NEWEST))?
+    let (all, scopes) = (AccessFs::from_all(abi), Scope::from_all(abi));
+    let mut handled = Ruleset::default().handle_access(all)?;
+    if !scopes.is_empty() {
+        handled = handled.scope(scopes)?;
+    }
+    let mut ruleset = handled
         .create()?
         .add_rules(path_beneath_rules(DEVICES, all))?;
-    for (paths, access) in [(read, AccessFs::from_read(NEWEST)), (write, all)] {
+    for (paths, access) in [(read, AccessFs::from_read(abi)), (write, all)] {
         for path in paths {
             // For a file, the crate leaves out the rights that only directories have.
             ruleset = ruleset.add_rule(PathBeneath::new(PathFd::new(path)?, access))?;

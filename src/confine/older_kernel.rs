@@ -1,0 +1,13 @@
+//! A switch for tests, in debug builds only: imitates a kernel with an older Landlock.
+
+use std::ffi::OsString;
+
+/// Returns the version of Landlock that `GIT_QUORUM_TEST_LANDLOCK` names. 0 means no Landlock.
+pub(super) fn version(environment: &[(OsString, OsString)]) -> Option<i32> {
+    if !cfg!(debug_assertions) {
+        return None;
+    }
+    let mut variables = environment.iter();
+    let (_, value) = variables.find(|(name, _)| name == "GIT_QUORUM_TEST_LANDLOCK")?;
+    value.to_str()?.parse().ok()
+}
