@@ -23,10 +23,15 @@ pub fn passphrases() -> PassphraseSource {
         let secret = text.into_encoded_bytes().into();
         source = source.with_text(secret, PASSPHRASE);
     }
-    if let Some(file) = variable(PASSPHRASE_FILE) {
-        source = source.with_file(Path::new(&file));
+    if let Some(file) = passphrase_file() {
+        source = source.with_file(&file);
     }
     source
+}
+
+/// Returns the file that `GIT_QUORUM_PASSPHRASE_FILE` names.
+pub fn passphrase_file() -> Option<PathBuf> {
+    path_variable(PASSPHRASE_FILE)
 }
 
 /// The socket of the ssh-agent, if `SSH_AUTH_SOCK` names one.

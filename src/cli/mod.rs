@@ -5,6 +5,7 @@ mod clean;
 #[cfg(test)]
 mod command_lines;
 mod commands;
+mod confining;
 mod environment;
 mod help;
 mod hints;

@@ -58,6 +58,8 @@ fn the_doctor_finds_missing_hooks_and_names_the_command_that_installs_them(git: 
         .as_array()
         .unwrap()
         .iter()
+        // That one depends on the kernel.
+        .filter(|f| f["check"] != "confinement")
         .map(|f| f["standing"].as_str().unwrap());
     assert!(
         standings.clone().all(|standing| standing == "proven"),

@@ -11,6 +11,7 @@ mod charter_workflow;
 mod check_reports;
 mod checks;
 mod conditions;
+mod confinement;
 mod daily;
 mod earlier_authors;
 mod flow;

@@ -3,7 +3,7 @@
 use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, confining, shell};
 use crate::client::setup::doctor::doctor;
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
@@ -33,7 +33,12 @@ pub const DATA: Data = Data::of::<Diagnosis>();
 
 pub fn run(_: DoctorArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    reply(doctor(&repo)?, text, refusal)
+    let mut answer = doctor(&repo)?;
+    // The library cannot try this: the helper is this program.
+    if answer.view.kind == RepositoryKind::Clone {
+        answer.view.findings.push(confining::finding(&repo)?);
+    }
+    reply(answer, text, refusal)
 }
 
 fn refusal(diagnosis: &Diagnosis) -> String {
