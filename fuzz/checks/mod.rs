@@ -2,6 +2,7 @@
 //! the fuzz targets and `tests/fuzz_corpus.rs` share this module.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
+pub mod answer;
 pub mod charter;
 pub mod dsse;
 pub mod entry;
@@ -20,7 +21,7 @@ pub mod told;
 pub type Check = fn(&[u8]);
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 9] = [
+pub const TARGETS: [(&str, Check); 10] = [
     ("entry", entry::check),
     ("charter", charter::check),
     ("sshsig", sshsig::check),
@@ -30,4 +31,5 @@ pub const TARGETS: [(&str, Check); 9] = [
     ("hook_input", hook_input::check),
     ("proof", proof::check),
     ("snapshot", snapshot::check),
+    ("answer", answer::check),
 ];

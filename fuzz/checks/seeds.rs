@@ -13,7 +13,7 @@ use git_quorum::id::Oid;
 use git_quorum::ledger::Round;
 use serde_json::{Value, json};
 
-use super::{dsse, known, proof};
+use super::{answer, dsse, known, proof};
 
 /// The largest vector to use, in bytes. A search needs many small inputs, and other tests cover the
 /// limits.
@@ -31,6 +31,7 @@ pub fn of(target: &str, spec: &Path) -> Vec<Vec<u8>> {
         "hook_input" => lines(),
         "proof" => proofs(),
         "snapshot" => damage(),
+        "answer" => answer::seeds(),
         _ => panic!("{target} is no target"),
     }
 }

@@ -4,6 +4,8 @@ use std::ffi::{OsStr, OsString};
 use std::io::Write as _;
 use std::time::Duration;
 
+use crate::client::Error;
+use crate::client::reviewer::isolation::Host;
 use crate::client::runtime::jobs::RunOptions;
 use crate::quote;
 
@@ -35,6 +37,17 @@ pub fn trial_options(seconds: u64) -> RunOptions {
         time_limit: Duration::from_secs(seconds),
         scratch: std::env::temp_dir(),
     }
+}
+
+/// What this process provides to reviewer programs and to the checks of a panel.
+pub fn host(is_unconfined: bool) -> Result<Host, Error> {
+    let program = std::env::current_exe();
+    Ok(Host {
+        program: program.map_err(|error| Error::file("git-quorum".as_ref(), error))?,
+        environment: std::env::vars_os().collect(),
+        options: check_options(&[], TIMEOUT),
+        is_unconfined,
+    })
 }
 
 /// The variables that the command gets.

@@ -96,6 +96,11 @@ pub fn printer() -> Printer {
     PRINTER.get().copied().unwrap_or(Printer::Lines)
 }
 
+/// Whether the command prints JSON.
+pub fn is_json() -> bool {
+    printer() == Printer::Silent
+}
+
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working
 /// directory, which `-C` has set already.
 pub fn open_repo() -> Result<Repo, Failure> {

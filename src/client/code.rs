@@ -194,6 +194,7 @@ codes! {
     NoRemote "NO_REMOTE" NotFound Never "The given remote does not exist, or there are several remotes and none is chosen.";
     NoRemoteRepository "NO_REMOTE_REPOSITORY" NotFound Never "The remote's address leads to no repository, or this user has no access to it.";
     NoRepository "NO_REPOSITORY" NotFound Never "The folder is not in a Git repository.";
+    NoResult "NO_RESULT" Failed Never "The reviewer program gave no well-formed answer, or may not judge the proposal. Nothing was signed.";
     NoSuchMember "NO_SUCH_MEMBER" NotFound Never "No charter of this ledger lists the member.";
     NoWorkTree "NO_WORK_TREE" Usage Never "The repository is bare, so it is not a clone to work in.";
     ObjectFormat "OBJECT_FORMAT" Failed Never "The repository uses an object format that git-quorum cannot read.";

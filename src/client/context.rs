@@ -1,10 +1,12 @@
 //! What a caller provides: the clock, key material, the place of the sign state, and a progress
 //! listener. The client reads none of it from the process.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::clock::{Clock, SystemClock};
+use super::code::Code;
+use super::error::Error;
 use crate::repo::Watcher;
 use crate::signer::PassphraseSource;
 
@@ -35,6 +37,13 @@ impl Context {
             agent_socket: None,
             progress: Watcher::default(),
         }
+    }
+
+    pub(crate) fn sign_state_root(&self) -> Result<&Path, Error> {
+        self.sign_state.as_deref().map_err(|why| {
+            let message = format!("There is no folder for the sign state: {why}.");
+            Error::new(Code::SignState, message)
+        })
     }
 }
 

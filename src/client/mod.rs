@@ -24,6 +24,8 @@ mod next_step;
 mod note;
 pub mod questions;
 mod released_paths;
+#[doc(hidden)]
+pub mod reviewer;
 pub mod runtime;
 mod schema;
 mod session;

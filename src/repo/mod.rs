@@ -44,10 +44,12 @@ pub use process::cause::{
     BadSetting, RemoteFeature, is_lasting_obstacle, remedy_of_failed_write, reports_failed_write,
 };
 pub use process::environment::{Environment, is_executable};
+pub(crate) use process::filter::Filtered;
 pub use process::git;
 pub use process::git::GitError;
 pub use process::isolated::Prepared;
 pub use process::launch::{Ending, IsolatedCommand, Ran};
+pub(crate) use process::removal::{Scratch, remove as remove_all};
 pub use process::reused::ReusedFolder;
 pub(crate) use process::runner::{RUNNER, runner_prefix};
 pub use process::server_hooks::ServerHook;

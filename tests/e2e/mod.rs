@@ -30,6 +30,7 @@ mod merged_lines;
 mod names;
 mod next_commands;
 mod own_work;
+mod panel;
 mod patch;
 mod polls;
 mod questions;

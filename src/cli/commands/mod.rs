@@ -39,6 +39,7 @@ mod queue;
 mod reject;
 mod review;
 mod schema;
+mod serve;
 mod show;
 mod spot_checks;
 mod status;
@@ -80,6 +81,7 @@ command_table! {
     Withdraw(withdraw::WithdrawArgs) "withdraw" in Work;
     Wait(wait::WaitArgs) "wait" in Work;
     Watch(watch::WatchArgs) "watch" in Work;
+    Serve(serve::ServeArgs) "serve" in Work;
     Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;

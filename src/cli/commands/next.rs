@@ -17,7 +17,7 @@ use crate::client::{Answer, Bounded, NextStep, WriteOptions};
 use crate::quote;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole answer has
-/// at most 500.
+/// at most 500, beside the findings of its first task.
 pub const ROOM: usize = 400;
 
 /// The longest title in a line, in characters.
@@ -282,7 +282,12 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
         _ => command.clone(),
     };
-    format!("{what}{reason}: {advice}")
+    let findings: Vec<_> = task
+        .findings
+        .iter()
+        .map(|signed| format!("{}, {}", signed.member, signed.finding))
+        .collect();
+    format!("{what}{reason}: {advice}") + &quote::indented(&findings.join("\n"))
 }
 
 #[cfg(test)]
@@ -298,6 +303,7 @@ mod tests {
             title: "A title that is as long as a title may be ".repeat(4),
             proposer: "a-member-with-a-name-of-32-bytes".parse().unwrap(),
             reason: "a reason that goes on and on ".repeat(9),
+            findings: Vec::new(),
             comment: None,
             step: NextStep::Review(EntryId::new([number; 32])),
         };

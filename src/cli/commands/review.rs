@@ -1,20 +1,25 @@
 //! `git quorum review`: signs a judgement on a proposal.
 
+use schemars::JsonSchema;
+use serde::Serialize;
+
 use super::trial::TrialArgs;
 use crate::charter::limits::COMMAND_BYTES;
 use crate::cli::notes::describe;
 use crate::cli::reply::{never, reply};
-use crate::cli::running::QuotedOutput;
+use crate::cli::running::{QuotedOutput, host};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
+use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, texts};
+use crate::cli::{CommandResult, Failure, Reply, texts};
 use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{note_on_renewal, review, review_anyway};
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
+use crate::client::runtime::panel::{ByHand, review_by_program};
 use crate::ledger::{Review, Verdict};
+use crate::quote;
 
 /// Approve or reject a proposal, or abstain, and push.
 ///
@@ -24,7 +29,7 @@ use crate::ledger::{Review, Verdict};
 /// proposal conflicts with a decision, the output says so. The same review again adds nothing.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("verdict").args(["approve", "reject", "abstain"]))]
-#[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run"]))]
+#[command(group = clap::ArgGroup::new("word").required(true).multiple(true).args(["approve", "reject", "abstain", "run", "with"]))]
 pub struct ReviewArgs {
     /// The change is good.
     #[arg(long)]
@@ -39,7 +44,34 @@ pub struct ReviewArgs {
     #[arg(long)]
     anyway: bool,
     #[command(flatten)]
+    program: ProgramArgs,
+    #[command(flatten)]
     judgement: JudgementArgs,
+}
+
+/// The program that judges in the member's place.
+#[derive(Debug, clap::Args)]
+#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "run", "text", "file", "evidence", "seen"])]
+struct ProgramArgs {
+    /// Let a reviewer program judge, and sign its verdict: claude, codex, or NAME=COMMAND.
+    #[arg(long, value_name = "REVIEWER")]
+    with: Option<String>,
+    /// Take the reviewer, its key and its login from the settings file of this panel.
+    #[arg(long, value_name = "FILE")]
+    panel: Option<std::path::PathBuf>,
+    /// Print the prompt. Run and sign nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Run the program with all your rights. It can then read the keys.
+    #[arg(long)]
+    unconfined: bool,
+}
+
+/// The output of --dry-run.
+#[derive(Debug, Serialize, JsonSchema)]
+struct DryRun {
+    /// What the program would get on standard input. Its check words are new each time.
+    prompt: String,
 }
 
 /// The proposal, the reasons, and who judges.
@@ -84,11 +116,18 @@ pub const EXAMPLES: Examples = &[
         "git quorum review 1f3a --reject -m 'It panics without arguments.'",
         "Reject it, and say why.",
     ),
+    (
+        "git quorum review 1f3a --with claude --dry-run",
+        "See what a reviewer program would read.",
+    ),
 ];
 
-pub const DATA: Data = Data::of::<ProposalAnswer>();
+pub const DATA: Data = Data::either::<ProposalAnswer, DryRun>();
 
 pub fn run(args: ReviewArgs) -> CommandResult {
+    if let Some(reviewer) = &args.program.with {
+        return judge_by_program(reviewer, &args.program, args.judgement);
+    }
     let verdict = if args.abstain {
         Verdict::Abstain
     } else if args.reject {
@@ -97,6 +136,23 @@ pub fn run(args: ReviewArgs) -> CommandResult {
         Verdict::Approve
     };
     judge(args.judgement, verdict, args.anyway)
+}
+
+fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) -> CommandResult {
+    let (context, host) = (shell::context(), host(program.unconfined)?);
+    let panel = program.panel.as_deref().map(shell::absolute).transpose()?;
+    let paths = (shell::absolute(".".as_ref())?, panel.as_deref());
+    let request = ByHand::new(reviewer, paths, (&context, args.write.into()), &host)?;
+    let session = shell::open_session(&context)?;
+    if program.dry_run {
+        let prompt = request.prompt(&session, &context, &args.id)?;
+        let document = prompt.clone();
+        return Ok(Reply::new(DryRun { prompt }, Text::default())?.with_document(document));
+    }
+    let (answer, signed) = review_by_program(session, &context, (&request, &host), &args.id)?;
+    let text =
+        |answer: &ProposalAnswer| text_of(answer).with(Role::Plain, quote::indented(&signed));
+    reply(answer, text, never)
 }
 
 /// Signs a review. With `anyway`, also an approval of a withdrawn proposal.

@@ -2,20 +2,20 @@
 //! each thing that happens.
 
 use std::ffi::OsString;
-use std::io::ErrorKind::{QuotaExceeded, StorageFull};
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use crate::cli::output::{Printer, note, print_one};
+use crate::cli::output::{note, print_one};
 use crate::cli::reply::{never, reply};
 use crate::cli::running::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::event::{event_text, goes_on};
 use crate::cli::{CommandResult, Reply, notes};
 use crate::client::runtime::jobs::Checker;
-use crate::client::runtime::watch::{Event, EventKind, News, Watch, Watched, watch_and_check};
-use crate::{interrupt, quote};
+use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_and_check};
+use crate::interrupt;
 
 /// Exchange entries and vote again and again, and print what happens.
 ///
@@ -101,59 +101,13 @@ pub fn run(args: WatchArgs) -> CommandResult {
 fn print_news(news: News) -> ControlFlow<()> {
     // A signal also makes git fail. Exit before that failure is printed as an event.
     interrupt::end_if_asked();
-    let as_json = shell::printer() == Printer::Silent;
-    let printed = match news {
+    goes_on(match news {
         News::Note(found) => note(notes::describe(&found)),
         News::Event(event) => match Reply::new(&event, event_text(&event)) {
-            Ok(reply) => print_one("watch", &reply, as_json),
+            Ok(reply) => print_one("watch", &reply, shell::is_json()),
             Err(_) => Ok(()),
         },
-    };
-    match printed {
-        // A log on a full disk loses a line. The member must go on voting.
-        Err(error) if !matches!(error.kind(), StorageFull | QuotaExceeded) => {
-            ControlFlow::Break(())
-        }
-        _ => ControlFlow::Continue(()),
-    }
-}
-
-fn event_text(event: &Event) -> String {
-    let id = event.change_id.map_or(String::new(), |id| id.short());
-    let title = format!("{id} \"{}\"", event.title);
-    let by = match &event.member {
-        Some(member) => format!(" by {member}"),
-        None => String::new(),
-    };
-    let reason = &event.reason;
-    match event.kind {
-        EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
-        EventKind::Proposed => format!("proposed{by}: {title}"),
-        EventKind::Approved => format!("approved{by}: {title}"),
-        EventKind::Checking => format!("checking {title}: {}", quote::continued(reason)),
-        EventKind::Checked => format!("checked {title}: {}", quote::continued(reason)),
-        EventKind::Unchecked => format!("could not check {title}: {}", quote::continued(reason)),
-        EventKind::Rejected if reason.is_empty() => format!("rejected{by}: {title}"),
-        EventKind::Rejected => format!("rejected{by}: {title} ({})", quote::line(reason)),
-        EventKind::Commented => format!("comment{by}: {title} ({})", quote::line(reason)),
-        EventKind::Asked => format!("asked{by}: {title}"),
-        EventKind::Decided => format!("decided: {title}"),
-        EventKind::Landed => format!("landed: {title}"),
-        EventKind::Contained => format!("contained in its ref already: {title}"),
-        EventKind::Lost => {
-            let what = event
-                .obstacle
-                .clone()
-                .unwrap_or_else(|| format!("is {reason}"));
-            format!("your proposal {what}: {title}; `git quorum next` says more")
-        }
-        EventKind::Failing => format!(
-            "your proposal fails a check: {title} ({}); `git quorum next` says more",
-            quote::line(reason)
-        ),
-        EventKind::Failed => format!("failed, and is tried again: {}", quote::continued(reason)),
-        EventKind::Recovered => "works again".to_owned(),
-    }
+    })
 }
 
 fn watched_text(watched: &Watched) -> Text {

@@ -3,6 +3,7 @@
 pub mod bypass;
 pub mod dossier;
 pub mod entry;
+pub mod event;
 pub mod fault;
 pub mod flow;
 pub mod patch;

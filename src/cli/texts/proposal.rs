@@ -88,6 +88,9 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     if let Some(new) = status.replaced_by {
         return Some(format!("replaced by {}", new.short()));
     }
+    if let Some(why) = &status.needs_person {
+        return Some(format!("needs the person ({})", quote::line(why)));
+    }
     if status.waits_for_author() {
         let why = match status.blocker? {
             Blocker::Conflict => "conflicts with a later decision, and ",

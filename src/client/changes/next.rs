@@ -3,8 +3,10 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
 use super::proposal::ProposalView;
+use super::proposal_step::ask_person;
 use super::status::{Blocker, Duty, ProposalState};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -12,7 +14,7 @@ use crate::client::error::{Error, Result};
 use crate::client::evidence::log::known_author;
 use crate::client::excerpt::REASON;
 pub use crate::client::excerpt::start_of;
-use crate::client::list::Bounded;
+use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
@@ -50,6 +52,10 @@ pub struct Task {
     pub proposer: MemberName,
     /// Why it is due, in a few words. Empty if the kind says everything.
     pub reason: String,
+    /// What reviewers found, if the task is to revise.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub findings: Vec<SignedFinding>,
     /// The next step.
     #[serde(skip)]
     pub step: NextStep,
@@ -136,8 +142,7 @@ impl Session {
                         tasks.push(Task::of(TaskKind::Check, proposal, String::new(), step));
                     }
                     Duty::Revise | Duty::ProposeAgain => {
-                        let reason = self.objection(proposal.id);
-                        tasks.push(Task::of(TaskKind::Revise, proposal, reason, step));
+                        tasks.push(self.revise_task(proposal, step));
                         // Whatever else is due is about a version that she is to replace.
                         break;
                     }
@@ -176,6 +181,7 @@ impl Session {
                 title: drawn.title.clone(),
                 proposer: drawn.proposer.clone(),
                 reason: String::new(),
+                findings: Vec::new(),
                 step: NextStep::ReadPatch(drawn.change_id),
                 comment: None,
             });
@@ -278,9 +284,26 @@ impl Session {
             title: tally.question(id)?.title.clone(),
             proposer: dag.entry(dag.find(id)?).member.clone(),
             reason: String::new(),
+            findings: Vec::new(),
             step: NextStep::Answer(id),
             comment: None,
         })
+    }
+
+    fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
+        let (reason, step) = match &proposal.status.needs_person {
+            Some(why) => (
+                format!("needs the person; {why}"),
+                ask_person(proposal.change_id),
+            ),
+            None => (self.objection(proposal.id), step),
+        };
+        let mut findings = self.findings(proposal.id);
+        findings.truncate(SHOWN);
+        Task {
+            findings,
+            ..Task::of(TaskKind::Revise, proposal, reason, step)
+        }
     }
 
     fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
@@ -288,7 +311,7 @@ impl Session {
         let obstacle = lost.obstacle().unwrap_or_default();
         let (kind, reason) = match &lost.winner {
             // An objection comes before a conflict: members would object to the same commit again.
-            _ if !lost.reason.is_empty() => (TaskKind::Revise, lost.reason.clone()),
+            _ if !lost.reason.is_empty() => return self.revise_task(proposal, lost.next()),
             _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
             Some(winner) if lost.state != ProposalState::Stale => {
                 let (id, proposer) = (winner.change_id.short(), &winner.proposer);
@@ -315,6 +338,7 @@ impl Task {
             title: proposal.title.clone(),
             proposer: proposal.proposer.clone(),
             reason,
+            findings: Vec::new(),
             step,
             comment: None,
         }

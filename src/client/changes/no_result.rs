@@ -27,9 +27,24 @@ pub fn announce_no_result(
     check: &MemberName,
     error: &Error,
 ) -> Result<()> {
-    let tally = &writer.session().loaded.tally;
+    let notices = no_result_notices(writer.session(), writer.member(), tested, check, error);
+    if !notices.is_empty() {
+        writer.append(notices, None)?;
+    }
+    writer.finish(&[])
+}
+
+/// Returns the comments of [`announce_no_result`] that the member has not signed yet.
+pub(crate) fn no_result_notices(
+    session: &Session,
+    member: &MemberName,
+    tested: EntryId,
+    check: &MemberName,
+    error: &Error,
+) -> Vec<Statement> {
+    let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(tested) else {
-        return Ok(());
+        return Vec::new();
     };
     // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
     let branch = change.name.as_str().trim_start_matches("refs/heads/");
@@ -47,15 +62,12 @@ pub fn announce_no_result(
     };
     for proposal in changes {
         let mut earlier = tally.comments(*proposal).into_iter();
-        if !earlier.any(|(entry, old)| entry.member == *writer.member() && old.text == text) {
+        if !earlier.any(|(entry, old)| entry.member == *member && old.text == text) {
             let (proposal, text) = (*proposal, text.clone());
             notices.push(Statement::Comment(Comment { proposal, text }));
         }
     }
-    if !notices.is_empty() {
-        writer.append(notices, None)?;
-    }
-    writer.finish(&[])
+    notices
 }
 
 impl Session {

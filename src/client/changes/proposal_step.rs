@@ -6,9 +6,18 @@ use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement};
+use crate::id::EntryId;
 
 /// The setting that says that a landing account moves protected refs.
 const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
+
+/// The step of an author whose change no program takes further.
+pub(super) fn ask_person(id: EntryId) -> NextStep {
+    let id = id.short();
+    NextStep::Do(format!(
+        "ask the person who runs the panel to judge it: git quorum show {id}"
+    ))
+}
 
 impl Session {
     /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
@@ -18,6 +27,9 @@ impl Session {
         member: Option<&MemberName>,
     ) -> Option<NextStep> {
         let (id, status) = (proposal.change_id, &proposal.status);
+        if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
+            return Some(ask_person(id));
+        }
         let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
         if let Some(member) = member {
             for duty in status.duties_of(member) {
@@ -72,6 +84,7 @@ impl Session {
         // The charter's command runs on the latest version. A report by hand must name the version.
         let id = proposal.change_id;
         Some(match duty.clone() {
+            Duty::Revise if proposal.status.needs_person.is_some() => ask_person(id),
             Duty::Revise | Duty::ProposeAgain if proposal.state.is_lost() => {
                 self.lost_proposal(proposal, true).next()
             }

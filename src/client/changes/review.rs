@@ -154,7 +154,7 @@ pub(crate) fn withdraw_because(
 }
 
 /// Whether the member's latest review, under the charter in force, is this one.
-fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
+pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<bool> {
     let session = writer.session();
     let tally = &session.loaded.tally;
     let (charter, _) = session.charter()?;

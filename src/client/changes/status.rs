@@ -112,6 +112,8 @@ pub enum Blocker {
     MissingAnswer,
     /// Its ref has moved on, and the rules permit no renewal.
     Outdated,
+    /// No program takes it further: a person must judge it.
+    Person,
 }
 
 /// What a member does when it is its turn.
@@ -166,9 +168,12 @@ pub struct Status {
     /// The change id of the proposal that its author made in its place.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<EntryId>,
-    /// Who could not run a check that is due, and why.
+    /// Who could not run a check or a review that is due, and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub no_result: Option<String>,
+    /// Who leaves it to the person, and why.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub needs_person: Option<String>,
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
     pub(super) lacks: (Need, BTreeSet<MemberName>),
@@ -222,6 +227,7 @@ impl Session {
             open_batch: None,
             replaced_by: None,
             no_result: None,
+            needs_person: None,
             lacks: (Need::Nothing, BTreeSet::new()),
             lands_directly: false,
         };
@@ -257,6 +263,14 @@ impl Session {
                         status.ask([proposal.proposer.clone()], &Duty::ProposeAgain);
                     }
                 }
+            }
+        }
+        if let Some(Blocker::Reviews | Blocker::Objection) = status.blocker {
+            status.needs_person = self.needs_person(id);
+            if status.needs_person.is_some() {
+                status.blocker = Some(Blocker::Person);
+            } else if status.blocker == Some(Blocker::Reviews) && status.no_result.is_none() {
+                status.no_result = self.could_not_review(id);
             }
         }
         status

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
 use crate::charter::MemberName;
+use crate::client::changes::notices::NEEDS_PERSON;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::error::Result;
@@ -68,6 +69,19 @@ pub enum EventKind {
     Asked,
     /// A member commented on a proposal. The reason is the start of the comment.
     Commented,
+    /// A panel has started. The reason says what confines its jobs.
+    Started,
+    /// A panel has ended after a failure.
+    Stopped,
+    /// A reviewer program has started.
+    Reviewing,
+    /// A reviewer program has answered. The reason is its verdict, which may not be signed yet.
+    Reviewed,
+    /// A reviewer program had no result.
+    Unreviewed,
+    /// No program takes a change further. The reason says why.
+    #[serde(rename = "needs-person")]
+    NeedsPerson,
 }
 
 impl Event {
@@ -84,7 +98,12 @@ impl Event {
         }
     }
 
-    fn of_proposal(session: &Session, id: EntryId, kind: EventKind, reason: String) -> Self {
+    pub(super) fn of_proposal(
+        session: &Session,
+        id: EntryId,
+        kind: EventKind,
+        reason: String,
+    ) -> Self {
         let content = session.loaded.tally.content_of(id);
         Self {
             proposal: Some(id),
@@ -103,7 +122,7 @@ impl Event {
         Self::of_proposal(session, news.proposal, kind, news.text)
     }
 
-    fn by(self, member: Option<&MemberName>) -> Self {
+    pub(super) fn by(self, member: Option<&MemberName>) -> Self {
         let member = member.cloned();
         Self { member, ..self }
     }
@@ -177,7 +196,12 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
     {
         let latest = session.latest_version(proposal.id);
         for comment in session.comments_on(proposal.id) {
-            let event = Event::of_proposal(session, latest, EventKind::Commented, comment.start);
+            let event = match comment.start.strip_prefix(NEEDS_PERSON) {
+                Some(why) if comment.entry.member != proposal.proposer => {
+                    Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
+                }
+                _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),
+            };
             events.insert(comment.entry.id, event.by(Some(&comment.entry.member)));
         }
     }

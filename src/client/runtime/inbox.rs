@@ -91,7 +91,7 @@ pub fn await_tasks(
 
 /// Reads the tasks of a member, and leaves out those that it was shown before.
 fn new_tasks(
-    step: Step<'_>,
+    step: Step<'_, '_>,
     context: &Context,
     member: &MemberName,
     request: &AwaitTasks,

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -10,6 +12,7 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::Checker;
 use super::landing::Lander;
+use super::outbox::Outbox;
 use super::tick::{Node, Tick, Ticker};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
@@ -20,6 +23,7 @@ use crate::client::session::{Session, choose_remote};
 use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer, rfc3339};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::Oid;
+use crate::ledger::Statement;
 use crate::repo::Repo;
 use crate::store::{LedgerStamps, shown_refs};
 
@@ -54,13 +58,21 @@ pub(super) struct Plan {
     pub checker: Option<Checker>,
     /// The loop only reads while a `watch` of this member runs in the clone.
     pub yields_to_watch_of: Option<MemberName>,
+    /// Whether the loop signs nothing, even in the clone of a member.
+    pub is_observer: bool,
+    /// What the member of the current tick signs.
+    pub outbox: Outbox,
+    /// Setting this ends a sleep.
+    pub alarm: Arc<AtomicBool>,
+    /// Limits the next sleep.
+    pub longest_pause: Option<Duration>,
 }
 
 /// A member or an observer in a clone, as a [`Node`].
 pub(super) struct Member<'a> {
     repo: Repo,
     context: &'a Context,
-    options: &'a WriteOptions,
+    options: WriteOptions,
     remote: Option<String>,
     pub plan: Plan,
     /// The ledger after the last tick.
@@ -76,8 +88,8 @@ pub(super) struct Member<'a> {
 }
 
 /// What a command sees after each tick.
-pub(super) struct Step<'a> {
-    pub member: &'a Member<'a>,
+pub(super) struct Step<'s, 'a> {
+    pub member: &'s mut Member<'a>,
     pub tick: Tick,
     pub outage: Option<Outage>,
     /// Why the last landing failed.
@@ -90,14 +102,14 @@ impl<'a> Member<'a> {
     pub fn open(
         repo: &Repo,
         context: &'a Context,
-        options: &'a WriteOptions,
+        options: &WriteOptions,
         plan: Plan,
     ) -> Result<Self> {
         let session = Session::open(repo.clone(), context)?;
         Ok(Self {
             repo: repo.polling(),
             context,
-            options,
+            options: options.clone(),
             remote: if options.local {
                 None
             } else {
@@ -112,47 +124,70 @@ impl<'a> Member<'a> {
         })
     }
 
-    /// Ticks until `after_tick` breaks.
+    /// Ticks until `after_tick` breaks. It is also called without a tick: when the time is over, and
+    /// after the alarm or the longest pause of the plan.
     pub fn run<T>(
         mut self,
-        mut after_tick: impl FnMut(Step<'_>) -> Result<ControlFlow<T>>,
+        mut after_tick: impl FnMut(Step<'_, 'a>) -> Result<ControlFlow<T>>,
     ) -> Result<T> {
-        let (clock, timeout) = (&self.context.clock, self.plan.timeout);
+        let (clock, timeout) = (self.context.clock.clone(), self.plan.timeout);
         let started = clock.now();
         let time_left =
             || timeout.map(|all| all.saturating_sub(time_between(started, clock.now())));
         let (mut ticker, polling) = (Ticker::new(self.plan.interval), self.repo.clone());
+        let (mut until_tick, mut stamps) = (Duration::ZERO, self.stamps());
         loop {
-            if let Some(end) =
-                time_left().and_then(|left| Instant::now().checked_add(left.max(SHORTEST_DEADLINE)))
-            {
-                self.repo = polling.with_deadline(end);
+            let mut tick = Tick {
+                is_skipped: true,
+                ..Tick::default()
+            };
+            if until_tick.is_zero() {
+                let limit = time_left().map(|left| left.max(SHORTEST_DEADLINE));
+                if let Some(end) = limit.and_then(|limit| Instant::now().checked_add(limit)) {
+                    self.repo = polling.with_deadline(end);
+                }
+                stamps = self.stamps();
+                tick = ticker.tick(&mut self, clock.now())?;
+                self.close(tick.failure.is_some());
+                tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
+                until_tick = tick.pause.max(SHORTEST);
             }
-            let stamps = self.stamps();
-            let tick = ticker.tick(&mut self, clock.now())?;
-            self.close(tick.failure.is_some());
-            tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
-            let pause = tick
-                .pause
-                .max(SHORTEST)
-                .min(time_left().unwrap_or(Duration::MAX));
             let is_last = time_left().is_some_and(|left| left.is_zero());
             if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
                 return Ok(result);
             }
-            let is_woken = self.sleep(pause, &stamps, ticker.outage.is_none());
-            if is_woken {
-                ticker.wake();
-            } else if time_left().is_some_and(|left| left.is_zero())
-                && let ControlFlow::Break(result) =
-                    after_tick(self.step(&ticker, Tick::default(), true))?
-            {
-                return Ok(result);
+            let own_timer = self.plan.longest_pause.take().map(|it| it.max(SHORTEST));
+            let limits = time_left().into_iter().chain(own_timer);
+            let pause = limits.fold(until_tick, Duration::min);
+            match self.sleep(pause, &stamps, ticker.outage.is_none()) {
+                Some(slept) => until_tick -= slept,
+                None => {
+                    ticker.wake();
+                    until_tick = Duration::ZERO;
+                }
             }
         }
     }
 
-    fn step(&self, ticker: &Ticker, tick: Tick, is_last: bool) -> Step<'_> {
+    /// Runs one tick as another member of this clone, which signs `statements` first. Only the
+    /// loop's own ticks land, so that a refused landing has one backoff.
+    pub fn tick_as(
+        &mut self,
+        options: &WriteOptions,
+        statements: Vec<Statement>,
+        ticker: &mut Ticker,
+    ) -> Result<Tick> {
+        let own = std::mem::replace(&mut self.options, options.clone());
+        let lander = self.plan.lander.take();
+        self.plan.outbox.statements = statements;
+        ticker.wake();
+        let tick = ticker.tick(self, self.context.clock.now());
+        self.close(!tick.as_ref().is_ok_and(|tick| tick.failure.is_none()));
+        (self.options, self.plan.lander) = (own, lander);
+        tick
+    }
+
+    fn step(&mut self, ticker: &Ticker, tick: Tick, is_last: bool) -> Step<'_, 'a> {
         Step {
             member: self,
             tick,
@@ -183,19 +218,29 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Sleeps. With `may_wake`, returns `true` as soon as a job ends or a lane on this machine moves.
-    fn sleep(&mut self, pause: Duration, before: &LedgerStamps, may_wake: bool) -> bool {
-        let mut left = pause;
-        while !left.is_zero() {
+    /// Sleeps, and returns for how long. The alarm ends the sleep. With `may_wake` so does news,
+    /// for which it returns `None`: a check has ended, or a lane on this machine has moved.
+    fn sleep(
+        &mut self,
+        pause: Duration,
+        before: &LedgerStamps,
+        may_wake: bool,
+    ) -> Option<Duration> {
+        let mut slept = Duration::ZERO;
+        while slept < pause {
+            let left = pause - slept;
             let nap = if may_wake { left.min(GLANCE) } else { left };
             self.context.clock.sleep(nap);
-            left -= nap;
+            slept += nap;
             let has_result = self.plan.checker.as_mut().is_some_and(Checker::has_ended);
             if may_wake && (has_result || before.have_changed()) {
-                return true;
+                return None;
+            }
+            if self.plan.alarm.swap(false, Ordering::Relaxed) {
+                break;
             }
         }
-        false
+        Some(slept)
     }
 
     fn stamps(&self) -> LedgerStamps {
@@ -240,7 +285,11 @@ impl Node for Member<'_> {
             return Ok(false);
         }
         let session = Session::open(self.repo.clone(), self.context)?;
-        self.participant = Some(Participant::open(session, self.context, self.options)?);
+        self.participant = Some(if self.plan.is_observer && self.options.member.is_none() {
+            Participant::observe(session, &self.options)?
+        } else {
+            Participant::open(session, self.context, &self.options)?
+        });
         Ok(true)
     }
 
@@ -254,6 +303,10 @@ impl Node for Member<'_> {
     }
 
     fn collect_jobs(&mut self) -> Result<Vec<Event>> {
+        if self.plan.is_observer {
+            let writer = self.participant.as_mut().and_then(Participant::writer);
+            return writer.map_or(Ok(Vec::new()), |it| self.plan.outbox.sign(it));
+        }
         let now = self.context.clock.now();
         let Some((checker, writer)) = self.checker_and_writer() else {
             return Ok(Vec::new());

@@ -78,6 +78,8 @@ pub struct Tick {
     pub is_skipped: bool,
     /// When the next tick is due, from now.
     pub pause: Duration,
+    /// When it is due even if no news arrives. `None` if nothing waits for a timer.
+    pub(super) timer: Option<Duration>,
 }
 
 /// Something that fails, and is tried again.
@@ -126,6 +128,7 @@ impl Ticker {
             Ok(timer) => timer,
             Err(error) if node.may_pass(&error) => {
                 tick.pause = record_failure(&mut self.outage, error, now, &mut tick);
+                tick.timer = Some(tick.pause);
                 return Ok(tick);
             }
             Err(error) => return Err(error),
@@ -145,6 +148,7 @@ impl Ticker {
         let timer = timer.into_iter().chain(retry).min();
         self.is_idle = !has_news && timer.is_none() && !node.has_jobs();
         tick.pause = self.usual_pause(now).min(timer.unwrap_or(Duration::MAX));
+        tick.timer = timer;
         Ok(tick)
     }
 

@@ -43,6 +43,11 @@ impl Participant {
         if options.key.is_some() || options.agent {
             session.notes.push(Note::KeyWithoutMember);
         }
+        Self::observe(session, options)
+    }
+
+    /// Opens an observer, also in the clone of a member. Fetches.
+    pub(crate) fn observe(mut session: Session, options: &WriteOptions) -> Result<Participant> {
         let remote = session.exchange_remote(options)?.map(GitRemote::new);
         let mut observer = Observer { session, remote };
         observer.refresh()?;

@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use super::identity::Identity;
 use super::timer_file::TimerFile;
 use crate::charter::MemberName;
-use crate::client::Code;
 use crate::client::context::Context;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
@@ -107,10 +106,7 @@ impl MemberClone {
         check_whole(&session.repo)?;
         let (key, signer) = identity.signer(&session, context)?;
         let ledger = session.ledger();
-        let root = context.sign_state.as_ref().map_err(|why| {
-            let message = format!("There is no folder for the sign state: {why}.");
-            Error::new(Code::SignState, message)
-        })?;
+        let root = context.sign_state_root()?;
         let wait = session.repo.capped_wait(LOCK_WAIT);
         let state = SignState::open(root, ledger, *key.bytes(), wait)?;
         // Another process of this clone may have written while this one waited for the lock.

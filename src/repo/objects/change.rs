@@ -38,6 +38,10 @@ impl TreeFile {
     pub fn is_regular(self) -> bool {
         matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
     }
+
+    pub(crate) fn is_submodule(self) -> bool {
+        self.mode == tree::GITLINK
+    }
 }
 
 /// A path that differs between two commits.

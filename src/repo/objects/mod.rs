@@ -13,6 +13,7 @@ mod commits;
 pub(super) mod compare;
 mod database;
 pub(super) mod export;
+mod generated;
 pub(super) mod graph;
 pub(super) mod history;
 mod history_bundle;

@@ -2,7 +2,8 @@
 //! in [`Launch::start`], and differ only in their [`Site`].
 
 use std::ffi::{OsStr, OsString};
-use std::io::{self, Read as _};
+use std::fs::File;
+use std::io::{self, PipeWriter, Read as _};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -77,6 +78,13 @@ pub(super) struct Site<'a> {
     pub is_passed_on: fn(&OsStr) -> bool,
 }
 
+/// The other streams of a command. By default it has no input, and its errors go with its output.
+#[derive(Default)]
+pub(super) struct Streams {
+    pub input: Option<File>,
+    pub errors: Option<PipeWriter>,
+}
+
 /// One run of a request.
 pub(super) struct Launch<'a> {
     pub request: &'a IsolatedCommand,
@@ -91,7 +99,8 @@ impl Launch<'_> {
     /// # Errors
     /// If the command cannot be started, by this process or by its runner.
     pub fn run(&self, output: &mut dyn FnMut(&[u8])) -> Result<Ran, StartError> {
-        let ran = self.start(&self.request.command, self.request.time_limit, output)?;
+        let (words, limit) = (&self.request.command, self.request.time_limit);
+        let ran = self.start(words, limit, Streams::default(), output)?;
         if let Some((prefix, words)) = runner::split(&self.request.command)
             && ran.ending != Ending::Status(0)
             && !self.stop.load(Ordering::Relaxed)
@@ -102,10 +111,11 @@ impl Launch<'_> {
     }
 
     /// Starts a program with its arguments, and waits for its end.
-    fn start(
+    pub fn start(
         &self,
         words: &[OsString],
         limit: Duration,
+        streams: Streams,
         output: &mut dyn FnMut(&[u8]),
     ) -> Result<Ran, StartError> {
         let site = &self.site;
@@ -132,7 +142,7 @@ impl Launch<'_> {
                 .env("QUORUM_ENV", options)
                 .env("QUORUM_CACHE", site.cache);
         }
-        run_to_end(command, limit, self.stop, output)
+        run_to_end(command, streams, limit, self.stop, output)
             .map_err(|source| StartError::new(&program, site.files, source))
     }
 
@@ -161,9 +171,14 @@ impl Launch<'_> {
         ];
         let mut printed = Vec::new();
         let limit = PROBE_TIME.min(self.request.time_limit);
-        let probed = self.start(&[prefix, &probe].concat(), limit, &mut |piece| {
-            printed.extend(piece.iter().take(PROBE_BYTES - printed.len()));
-        })?;
+        let probed = self.start(
+            &[prefix, &probe].concat(),
+            limit,
+            Streams::default(),
+            &mut |piece| {
+                printed.extend(piece.iter().take(PROBE_BYTES - printed.len()));
+            },
+        )?;
         let mut why = if probed.ending != Ending::Status(0) {
             format!("{} {claim}does not work", runner::RUNNER)
         } else if ending == Ending::Status(runner::OWN_ERROR) {
@@ -186,20 +201,20 @@ fn leads_to_key(name: &OsStr) -> bool {
     name == "SSH_AUTH_SOCK" || name.as_encoded_bytes().starts_with(b"GIT_QUORUM_")
 }
 
-/// Runs a command without input. `output` receives what the command prints, standard output and
-/// errors together. When the command ends or its time runs out, the processes that it started are
-/// killed.
+/// Runs a command. `output` receives what it prints. When the command ends or its time runs out, the
+/// processes that it started are killed.
 fn run_to_end(
     mut command: Command,
+    streams: Streams,
     limit: Duration,
     stop: &AtomicBool,
     output: &mut dyn FnMut(&[u8]),
 ) -> io::Result<Ran> {
     let (mut reader, writer) = io::pipe()?;
     command
-        .stdin(Stdio::null())
+        .stdin(streams.input.map_or_else(Stdio::null, Stdio::from))
         .stdout(writer.try_clone()?)
-        .stderr(writer);
+        .stderr(streams.errors.unwrap_or(writer));
     let start = Instant::now();
     let (mut child, mut tether) = Tether::spawn(&mut command)?;
     // The command holds the other end of the pipe. It must be the only one to do so.
@@ -288,9 +303,13 @@ mod tests {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", script]);
         let mut printed = Vec::new();
-        let ran = run_to_end(command, limit, &AtomicBool::new(false), &mut |piece| {
-            printed.extend_from_slice(piece)
-        });
+        let ran = run_to_end(
+            command,
+            Streams::default(),
+            limit,
+            &AtomicBool::new(false),
+            &mut |piece| printed.extend_from_slice(piece),
+        );
         let Ran { ending, output } = ran.unwrap();
         (ending, printed, output)
     }

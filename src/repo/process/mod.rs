@@ -4,10 +4,11 @@
 
 pub(super) mod cause;
 pub(super) mod environment;
+pub(super) mod filter;
 pub mod git;
 pub(super) mod isolated;
 pub(super) mod launch;
-mod removal;
+pub(super) mod removal;
 pub(super) mod reused;
 pub(super) mod runner;
 pub(super) mod server_hooks;

@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 /// A temporary directory in which commands run. Dropping the value removes it.
 #[derive(Debug)]
-pub(super) struct Scratch(pub TempDir);
+pub(crate) struct Scratch(pub TempDir);
 
 impl Drop for Scratch {
     fn drop(&mut self) {
@@ -18,7 +18,7 @@ impl Drop for Scratch {
 }
 
 /// Removes a file, link or directory, if it exists.
-pub(super) fn remove(path: &Path) -> io::Result<()> {
+pub(crate) fn remove(path: &Path) -> io::Result<()> {
     match path.symlink_metadata() {
         Ok(found) if found.is_dir() => match fs::remove_dir_all(path) {
             Err(error) if error.kind() == ErrorKind::PermissionDenied => {

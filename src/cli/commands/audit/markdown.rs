@@ -1,7 +1,7 @@
 //! Writes the audit report as Markdown, for issues, wikis and pull requests.
 
 use super::reviewers;
-use super::text::{approved_by, count_words, delay_words};
+use super::text::{approved_by, count_words, delay_words, programs};
 use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
@@ -129,7 +129,7 @@ fn decision(row: &DecisionRow) -> [String; 7] {
         dossier.subject.to_string(),
         dossier.title.clone(),
         dossier.proposer.name.to_string(),
-        approved_by(row),
+        [vec![approved_by(row)], programs(row)].concat().join("; "),
     ]
 }
 

@@ -1,5 +1,7 @@
 //! The report for a terminal. Long lists are cut, and say how to see the rest.
 
+use std::collections::BTreeSet;
+
 use crate::audit::RefAudit;
 use crate::cli::commands::verify;
 use crate::cli::style::{Role, Text};
@@ -226,7 +228,34 @@ fn decision(row: &DecisionRow) -> Text {
     for fact in row.merges() {
         text.push_str(&format!("\n        {}", texts::dossier::merge_words(fact)));
     }
+    for words in programs(row) {
+        text.push_str(&format!("\n        {words}"));
+    }
     text
+}
+
+/// The programs that reviewed a decision, what they did not read, and who gave no result.
+pub fn programs(row: &DecisionRow) -> Vec<String> {
+    let (mut lines, mut gaps) = (Vec::new(), BTreeSet::new());
+    for review in &row.dossier.reviews {
+        let Some(made_by) = &review.provenance else {
+            continue;
+        };
+        let (member, program) = (&review.member.name, &made_by.program);
+        lines.push(match &made_by.model {
+            Some(model) => format!("{member} ran {program} with the model {model}"),
+            None => format!("{member} ran {program}"),
+        });
+        gaps.extend(made_by.not_read.iter().map(|it| format!("not read: {it}")));
+        gaps.extend(
+            made_by
+                .not_read_by
+                .iter()
+                .map(|it| format!("not read by {it}")),
+        );
+    }
+    let all = lines.iter().chain(&gaps);
+    all.map(|line| quote::line(line)).collect()
 }
 
 /// The members whose approvals counted, and those that took theirs back.

@@ -2,16 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::command::{RunOptions, SecondOpinion, charter_command, runner};
+use super::check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
+use super::command::{RunOptions, charter_command, runner};
 use super::job::Job;
-use super::log::{RunLog, failure_path};
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::Retry;
-use crate::client::changes::check::{CheckOutcome, check, check_whole, outcome_of, prepare_check};
+use crate::client::changes::check::{CheckOutcome, check};
 use crate::client::changes::no_result::announce_no_result;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
@@ -20,12 +19,6 @@ use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::writer::Writer;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
-use crate::ledger::CheckReport;
-use crate::quote;
-use crate::store::{Soundness, check_binding};
-
-/// The first and the longest pause before a check without a result runs again.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(30), Duration::from_secs(600));
 
 /// The file with the timers of turns.
 const TURNS: &str = "turns.json";
@@ -73,8 +66,7 @@ struct Run {
     /// Another charter may name another command.
     charter: EntryId,
     job: Job<CheckOutcome>,
-    /// The file with its output. `None` if the cache cannot be written.
-    log: Option<PathBuf>,
+    description: String,
 }
 
 impl Checker {
@@ -196,7 +188,7 @@ impl Checker {
         now: i64,
     ) -> Result<CheckNews> {
         let backoff = self.given_up.entry(check.clone()).or_default();
-        backoff.fail(now, BACKOFF.0, BACKOFF.1);
+        backoff.fail(now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
         let (proposal, name) = (check.0, &check.1);
         announce_no_result(writer, proposal, name, error)?;
         let (why, id) = (&error.message, writer.session().change_id(proposal).short());
@@ -267,32 +259,11 @@ impl Checker {
             }))
     }
 
-    /// Verifies that the files of a proposal are those of its ref with the change that members
-    /// judged. Nobody reads a renewal or batch, so its maker could put any code there.
     fn verify(&mut self, session: &Session, id: EntryId) -> Result<bool> {
-        if self.bound.contains(&id) {
-            return Ok(true);
-        }
-        let tally = &session.loaded.tally;
-        let Some(change) = tally.ref_change(id) else {
-            return Ok(false);
-        };
-        let builds_on_ref = tally
-            .ref_change(change.base)
-            .is_some_and(|base| base.to == change.from)
-            || session.ref_value(change.name.as_str())? == change.from;
-        if !builds_on_ref {
-            return Ok(false);
-        }
-        let is_bound = if change.is_renewal_or_batch() {
-            session.loaded.soundness(id) == Soundness::Sound
-        } else {
-            check_binding(tally, session.loaded.objects(), id).is_ok()
-        };
-        if is_bound {
+        if !self.bound.contains(&id) && is_safe_to_check(session, id)? {
             self.bound.insert(id);
         }
-        Ok(is_bound)
+        Ok(self.bound.contains(&id))
     }
 }
 
@@ -309,42 +280,20 @@ impl Run {
     fn start(session: &Session, check: &CheckOf, options: &RunOptions) -> Result<Self> {
         let (proposal, name) = (check.0, &check.1);
         let request = charter_command(session, proposal, name, options)?;
-        let prepared = prepare_check(session, proposal, &request.scratch)?;
-        check_whole(session, proposal, &prepared)?;
-        let second_opinion = SecondOpinion::on(session, proposal, name)?;
-        let log_name = format!("{}.{name}", proposal.short());
-        let mut log = RunLog::create(&session.repo, &log_name, &request.environment)?;
-        let path = log.path().map(PathBuf::from);
-        let job = Job::start(move |stop| {
-            let ran = prepared.run_until(&request, stop, &mut |piece| log.write(piece));
-            drop(prepared);
-            let first = outcome_of(&request, ran)?;
-            let mut outcome = second_opinion.settle(first.clone(), &request, stop)?;
-            if !first.passed && !stop.load(Ordering::Relaxed) {
-                log.keep(first.log);
-            }
-            if !outcome.passed {
-                log.append_end(&mut outcome.text);
-            }
-            Ok(outcome)
-        });
+        let run = CheckRun::new(session, proposal, name, request)?;
         Ok(Self {
             check: check.clone(),
             charter: session.loaded.tally.charter_in_force(),
-            job,
-            log: path,
+            description: run.description(),
+            job: Job::start(move |stop| run.run(stop)),
         })
     }
 
     fn news_of_start(&self) -> CheckNews {
-        let (proposal, name) = &self.check;
         CheckNews {
-            proposal: *proposal,
+            proposal: self.check.0,
             stage: CheckStage::Started,
-            text: match &self.log {
-                Some(log) => format!("{name}, with its output in {}", quote::path(log)),
-                None => name.to_string(),
-            },
+            text: self.description.clone(),
         }
     }
 
@@ -367,34 +316,17 @@ fn sign(
     outcome: &CheckOutcome,
     took: Duration,
 ) -> Result<CheckNews> {
-    let report = CheckReport {
-        evidence: Vec::new(),
-        log: Some(outcome.log),
-        name: name.clone(),
-        passed: outcome.passed,
-        proposal: *proposal,
-        text: outcome.text.clone(),
-    };
-    check(writer, report)?;
-    let text = if outcome.passed {
+    check(writer, check_report(*proposal, name, outcome))?;
+    if outcome.passed {
         let file = cache_file(writer, TURNS)?;
         let mut turns = Turns::read(&file);
         turns.record_run(name, took);
         turns.save(&file)?;
-        format!("{name} passed")
-    } else {
-        let ending = outcome.text.lines().next().unwrap_or_default();
-        match failure_path(&writer.session().repo, outcome.log) {
-            Some(log) if log.exists() => {
-                format!("{name} FAILED. {ending} Its log is {}", quote::path(log))
-            }
-            _ => format!("{name} FAILED. {ending}"),
-        }
-    };
+    }
     Ok(CheckNews {
         proposal: *proposal,
         stage: CheckStage::Reported,
-        text,
+        text: outcome_text(&writer.session().repo, name, outcome),
     })
 }
 

@@ -42,7 +42,7 @@ impl RunOptions {
 }
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
-pub(super) fn runner(repo: &Repo) -> Result<Option<String>> {
+pub(crate) fn runner(repo: &Repo) -> Result<Option<String>> {
     // After a final line break, the shell would run the arguments without the runner.
     let setting = repo.config(RUNNER)?.map(|text| text.trim().to_owned());
     Ok(setting.filter(|text| !text.is_empty()))
@@ -144,7 +144,13 @@ impl SecondOpinion {
     }
 }
 
-fn passes(repo: &Repo, commit: Oid, request: &IsolatedCommand, stop: &AtomicBool) -> Result<bool> {
+/// Runs a command on the files of a commit, and returns whether it passes.
+pub(crate) fn passes(
+    repo: &Repo,
+    commit: Oid,
+    request: &IsolatedCommand,
+    stop: &AtomicBool,
+) -> Result<bool> {
     let prepared = repo.objects()?.prepare(commit, &request.scratch)?;
     Ok(outcome_of(request, prepared.run_until(request, stop, &mut |_| {}))?.passed)
 }

@@ -9,7 +9,7 @@ use crate::client::error::{Error, Result};
 
 /// Work that was started. It ends with a verdict `V`, or with an error: no result, and its cause.
 /// Dropping the job ends the work.
-pub(super) struct Job<V> {
+pub(crate) struct Job<V> {
     pub started: Instant,
     result: Option<Result<V>>,
     stop: Arc<AtomicBool>,
@@ -19,10 +19,21 @@ pub(super) struct Job<V> {
 impl<V: Send + 'static> Job<V> {
     /// Starts the work. It must end soon after its argument is set.
     pub fn start(work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static) -> Self {
+        Self::start_with_alarm(Arc::default(), work)
+    }
+
+    /// The same, and sets `alarm` when the result is there.
+    pub fn start_with_alarm(
+        alarm: Arc<AtomicBool>,
+        work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static,
+    ) -> Self {
         let (sender, ended) = channel();
         let stop = Arc::new(AtomicBool::new(false));
         let shared = stop.clone();
-        std::thread::spawn(move || sender.send(work(&shared)).is_ok());
+        std::thread::spawn(move || {
+            let _ = sender.send(work(&shared));
+            alarm.store(true, Ordering::Relaxed);
+        });
         Self {
             started: Instant::now(),
             result: None,
@@ -43,6 +54,12 @@ impl<V: Send + 'static> Job<V> {
             };
         }
         self.result.as_ref()
+    }
+
+    /// Takes the result. Returns `None` while the work runs.
+    pub fn take(&mut self) -> Option<Result<V>> {
+        self.wait(Duration::ZERO)?;
+        self.result.take()
     }
 }
 

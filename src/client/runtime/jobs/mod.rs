@@ -1,5 +1,6 @@
 //! Commands that run on proposed files: checks beside the loop, and trials by a reviewer.
 
+mod check_run;
 mod checker;
 mod command;
 mod job;
@@ -8,9 +9,11 @@ mod trial;
 mod tried_review;
 mod turns;
 
+pub(crate) use check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
 pub use checker::{CheckNews, CheckStage, Checker};
-pub(crate) use command::SecondOpinion;
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
+pub(crate) use command::{SecondOpinion, passes, runner};
+pub(crate) use job::Job;
 pub(crate) use log::RunLog;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

@@ -16,7 +16,7 @@ const TYPE_BITS: u32 = 0o170_000;
 
 /// A file that differs between two trees. A side is `None` if the file does not exist there.
 #[derive(Debug, Clone)]
-pub(super) struct FileChange {
+pub(crate) struct FileChange {
     pub path: Vec<u8>,
     pub rename: Option<Rename>,
     pub old: Option<TreeFile>,
@@ -25,7 +25,7 @@ pub(super) struct FileChange {
 
 /// Where a renamed file was.
 #[derive(Debug, Clone)]
-pub(super) struct Rename {
+pub(crate) struct Rename {
     pub from: Vec<u8>,
     /// How similar Git finds the two sides, in percent.
     pub similarity: u8,
@@ -53,11 +53,52 @@ impl FileChange {
         self.rename.as_ref().map_or(&self.path, |it| &it.from)
     }
 
+    /// Returns the path, or both paths of a rename, quoted.
+    pub fn label(&self) -> String {
+        let path = quoted_path("", &self.path);
+        match &self.rename {
+            Some(rename) => format!("{} => {path}", quoted_path("", &rename.from)),
+            None => path,
+        }
+    }
+
+    /// Returns whether the file is binary, or too large to compare. That is its new content, unless
+    /// the change removes it.
+    pub fn is_binary(&self, objects: &Objects) -> Result<bool, RepoError> {
+        Ok(text_of(objects, self.new.or(self.old), false)?.is_none())
+    }
+
+    /// Returns the patch of the file line by line, also if it is binary.
+    pub fn as_lines(&self, objects: &Objects) -> Result<String, RepoError> {
+        let sections = self.sections(objects, true)?;
+        sections.iter().map(|it| it.text(objects)).collect()
+    }
+
+    /// Returns the names, modes, sizes and digests of both sides, in place of any line.
+    pub fn as_digests(&self, objects: &Objects) -> Result<String, RepoError> {
+        Ok(self.section(Body::Binary).header() + &self.sizes_and_digests(objects)?)
+    }
+
+    fn sizes_and_digests(&self, objects: &Objects) -> Result<String, RepoError> {
+        let mut text = String::new();
+        for (side, file) in [("old", self.old), ("new", self.new)] {
+            if let Some(file) = file.filter(|file| !file.is_submodule()) {
+                let (size, digest) = (size_of(objects, file)?, objects.blob_digest(file.oid)?);
+                text += &format!("{side}: {size} bytes, SHA-256 {digest}\n");
+            }
+        }
+        Ok(text)
+    }
+
     /// Compares the two sides. `as_text` compares binary files line by line too.
     ///
     /// Returns a removal and an addition if the type changes, as Git does. The same holds if only
     /// one side is binary, because that side must not hide the lines of the other one.
-    pub fn sections(&self, objects: &Objects, as_text: bool) -> Result<Vec<Section>, RepoError> {
+    pub(super) fn sections(
+        &self,
+        objects: &Objects,
+        as_text: bool,
+    ) -> Result<Vec<Section>, RepoError> {
         let keeps_type = match (self.old, self.new) {
             (Some(old), Some(new)) => old.mode & TYPE_BITS == new.mode & TYPE_BITS,
             _ => true,
@@ -141,13 +182,7 @@ impl Section {
         }
         let [old, new] = self.change.labels();
         text += &format!("Binary files {old} and {new} differ\n");
-        for (side, file) in [("old", self.change.old), ("new", self.change.new)] {
-            if let Some(file) = file {
-                let (size, digest) = (size_of(objects, file)?, objects.blob_digest(file.oid)?);
-                text += &format!("{side}: {size} bytes, SHA-256 {digest}\n");
-            }
-        }
-        Ok(text)
+        Ok(text + &self.change.sizes_and_digests(objects)?)
     }
 
     fn header(&self) -> String {

@@ -117,6 +117,11 @@ impl Patch {
         })
     }
 
+    /// Returns the files that the pathspecs select.
+    pub fn files(&self) -> &[FileChange] {
+        &self.files
+    }
+
     /// Returns all paths that differ, also those that the pathspecs do not select.
     pub fn paths(&self) -> Vec<String> {
         let paths = self.paths.iter();

@@ -15,6 +15,7 @@ mod revision;
 mod tests;
 
 pub(crate) use escape::visible;
+pub(crate) use file::FileChange;
 pub(crate) use files::{Patch, Pathspecs};
 pub use render::{Coverage, FileStat};
 pub(crate) use render::{PatchText, TextOptions};

@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::escape::quoted_path;
 use super::file::{FileChange, Section};
 use super::files::Patch;
 use crate::repo::RepoError;
@@ -132,22 +131,17 @@ impl Patch {
 impl FileStat {
     fn of(file: &FileChange, sections: &[Section]) -> Self {
         let counts = || sections.iter().filter_map(Section::line_counts);
-        let mut label = quoted_path("", &file.path);
-        let mut renamed_from = None;
-        if let Some(rename) = &file.rename {
-            label = format!("{} => {label}", quoted_path("", &rename.from));
-            renamed_from = Some(String::from_utf8_lossy(&rename.from).into_owned());
-        }
+        let rename = file.rename.as_ref();
         Self {
             path: String::from_utf8_lossy(&file.path).into_owned(),
-            renamed_from,
+            renamed_from: rename.map(|it| String::from_utf8_lossy(&it.from).into_owned()),
             old_mode: file.old.map(|old| format!("{:o}", old.mode)),
             new_mode: file.new.map(|new| format!("{:o}", new.mode)),
             added: counts().map(|(added, _)| added).sum(),
             removed: counts().map(|(_, removed)| removed).sum(),
             is_binary: counts().count() < sections.len(),
             shown: Coverage::Nothing,
-            label,
+            label: file.label(),
         }
     }
 }

@@ -1,0 +1,42 @@
+//! What the evidence of a review says about the program that made it (`ledger-spec/version-2.md`,
+//! "Panels").
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// How the lines of evidence begin.
+pub(crate) const PROGRAM: &str = "program: ";
+pub(crate) const MODEL: &str = "model: ";
+pub(crate) const NOT_READ: &str = "not read: ";
+pub(crate) const NOT_READ_BY: &str = "not read by: ";
+
+/// The program that made a review. Its signer claims this, and nothing checks it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Provenance {
+    /// The name and the version of the program.
+    pub program: String,
+    /// The model. `None` if neither the program nor its settings name one.
+    pub model: Option<String>,
+    /// The files whose lines the program did not get, each with the reason.
+    pub not_read: Vec<String>,
+    /// The other reviewers of its panel that gave no result, each with the cause.
+    pub not_read_by: Vec<String>,
+}
+
+impl Provenance {
+    /// Reads the evidence of a review. Returns `None` if it names no program.
+    pub(crate) fn of(evidence: &[String]) -> Option<Self> {
+        Some(Self {
+            program: values(evidence, PROGRAM).next()?,
+            model: values(evidence, MODEL).next(),
+            not_read: values(evidence, NOT_READ).collect(),
+            not_read_by: values(evidence, NOT_READ_BY).collect(),
+        })
+    }
+}
+
+fn values(evidence: &[String], label: &str) -> impl Iterator<Item = String> {
+    let lines = evidence.iter();
+    lines.filter_map(move |line| Some(line.strip_prefix(label)?.to_owned()))
+}

@@ -1,0 +1,94 @@
+//! `git quorum serve`: runs panels of reviewer programs and testers, and prints their events.
+
+use std::ops::ControlFlow;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::cli::output::{note, print_one};
+use crate::cli::running::host;
+use crate::cli::table::{Data, Examples};
+use crate::cli::texts::event::{event_text, goes_on};
+use crate::cli::{CommandResult, Reply, notes, shell};
+use crate::client::runtime::panel::{PanelEvent, PanelNews, Serve, serve};
+use crate::interrupt;
+use crate::repo::Environment;
+
+/// Run reviewer programs and tests, sign for them, vote and land.
+///
+/// A panel is a set of members whose judgement comes from commands. A settings file names them.
+/// Its paths start at its own directory:
+///
+///   clone = "clone"
+///   [reviewers.claude]
+///   key = "keys/claude"
+///   [reviewers.lint]
+///   key = "keys/lint"
+///   command = "python3 review.py"
+///   [testers.ci]
+///   key = "keys/ci"
+///
+/// Jobs are confined, so they cannot read keys or the clone. The command prints a line for each
+/// event. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0. docs/reviewers.md has all
+/// settings, and the contract for your own program.
+#[derive(Debug, clap::Args)]
+#[command(verbatim_doc_comment)]
+pub struct ServeArgs {
+    /// The settings file of each panel.
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<PathBuf>,
+    /// How many reviews and checks run at once, in all panels together.
+    #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=1000))]
+    jobs: u16,
+    /// The longest pause between two polls of a remote, in seconds.
+    #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    interval: u64,
+    /// Run jobs with all your rights. They can then read the keys.
+    #[arg(long)]
+    unconfined: bool,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum serve panel.toml",
+        "Review, test and land what authors propose.",
+    ),
+    (
+        "git quorum serve --jobs 16 --json web.toml api.toml",
+        "Two panels, with an envelope for each event.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<PanelEvent>();
+
+pub fn run(args: ServeArgs) -> CommandResult {
+    interrupt::expect_end();
+    let files = args.files.iter().map(|file| shell::absolute(file));
+    let request = Serve {
+        files: files.collect::<Result<_, _>>()?,
+        jobs: args.jobs.into(),
+        interval: Duration::from_secs(args.interval),
+        host: host(args.unconfined)?,
+        git: Environment::of_process(),
+    };
+    let mut context = shell::context();
+    // Several threads would write one line.
+    context.progress = Default::default();
+    serve(&context, &request, print_news)?;
+    Ok(Reply::silent())
+}
+
+fn print_news(news: PanelNews) -> ControlFlow<()> {
+    goes_on(match news {
+        PanelNews::Note(found) => note(notes::describe(&found)),
+        PanelNews::Event(event) => {
+            let text = format!(
+                "{} {}: {}",
+                event.time,
+                event.panel,
+                event_text(&event.event)
+            );
+            let reply = Reply::new(&event, text);
+            reply.map_or(Ok(()), |it| print_one("serve", &it, shell::is_json()))
+        }
+    })
+}

@@ -1,0 +1,67 @@
+//! The events that `watch` and `serve` print.
+
+use std::io::ErrorKind::{QuotaExceeded, StorageFull};
+use std::ops::ControlFlow;
+
+use crate::client::runtime::events::{Event, EventKind};
+use crate::quote;
+
+/// Breaks if a line could not be printed because nobody reads any more.
+pub fn goes_on(printed: std::io::Result<()>) -> ControlFlow<()> {
+    match printed {
+        // A log on a full disk loses a line. The member must go on voting.
+        Err(error) if !matches!(error.kind(), StorageFull | QuotaExceeded) => {
+            ControlFlow::Break(())
+        }
+        _ => ControlFlow::Continue(()),
+    }
+}
+
+/// An event in a line.
+pub fn event_text(event: &Event) -> String {
+    let id = event.change_id.map_or(String::new(), |id| id.short());
+    let title = format!("{id} \"{}\"", event.title);
+    let by = match &event.member {
+        Some(member) => format!(" by {member}"),
+        None => String::new(),
+    };
+    let reason = &event.reason;
+    match event.kind {
+        EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
+        EventKind::Proposed => format!("proposed{by}: {title}"),
+        EventKind::Approved => format!("approved{by}: {title}"),
+        EventKind::Checking => format!("checking {title}: {}", quote::continued(reason)),
+        EventKind::Checked => format!("checked {title}: {}", quote::continued(reason)),
+        EventKind::Unchecked => format!("could not check {title}: {}", quote::continued(reason)),
+        EventKind::Rejected if reason.is_empty() => format!("rejected{by}: {title}"),
+        EventKind::Rejected => format!("rejected{by}: {title} ({})", quote::line(reason)),
+        EventKind::Commented => format!("comment{by}: {title} ({})", quote::line(reason)),
+        EventKind::Asked => format!("asked{by}: {title}"),
+        EventKind::Decided => format!("decided: {title}"),
+        EventKind::Landed => format!("landed: {title}"),
+        EventKind::Contained => format!("contained in its ref already: {title}"),
+        EventKind::Lost => {
+            let what = event
+                .obstacle
+                .clone()
+                .unwrap_or_else(|| format!("is {reason}"));
+            format!("your proposal {what}: {title}; `git quorum next` says more")
+        }
+        EventKind::Failing => format!(
+            "your proposal fails a check: {title} ({}); `git quorum next` says more",
+            quote::line(reason)
+        ),
+        EventKind::Failed if !id.is_empty() => format!("{title}: {}", quote::continued(reason)),
+        EventKind::Failed => format!(
+            "failed{by}, and is tried again: {}",
+            quote::continued(reason)
+        ),
+        EventKind::Started => format!("serving; {reason}"),
+        EventKind::Stopped => format!("stopped: {}", quote::continued(reason)),
+        EventKind::Reviewing => format!("review{by} begins: {title}"),
+        EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
+        EventKind::Unreviewed => format!("no review{by}: {title}: {}", quote::continued(reason)),
+        EventKind::NeedsPerson => format!("needs the person: {title} ({})", quote::line(reason)),
+        EventKind::Recovered => "works again".to_owned(),
+    }
+}

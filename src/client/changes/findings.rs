@@ -1,0 +1,139 @@
+//! Findings in the text of a review, one a line: `blocking: FILE:LINE: WHAT`. Reviewer programs are
+//! signed in this form, and people may use it too. No rule reads it.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::id::EntryId;
+use crate::ledger::{Review, Statement, Verdict};
+
+const BLOCKING: &str = "blocking: ";
+const NOTE: &str = "note: ";
+
+/// Something that a reviewer found in a file. Its texts are untrusted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[non_exhaustive]
+pub struct Finding {
+    /// Whether it keeps the change from landing.
+    pub blocking: bool,
+    /// The path of the file.
+    pub file: String,
+    /// The line, from 1. `None` for the whole file.
+    pub line: Option<u64>,
+    /// What is wrong, and when that shows.
+    pub what: String,
+}
+
+/// A finding in a rejection, and who signed it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct SignedFinding {
+    /// The reviewer.
+    pub member: MemberName,
+    /// The finding.
+    #[serde(flatten)]
+    pub finding: Finding,
+}
+
+impl Finding {
+    /// Parses a line that [`Display`](std::fmt::Display) wrote. Returns `None` for any other line.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let blocking = text.starts_with(BLOCKING);
+        let located = text.strip_prefix(if blocking { BLOCKING } else { NOTE })?;
+        let (file, after_file) = if located.starts_with('"') {
+            let mut strings = serde_json::Deserializer::from_str(located).into_iter();
+            let file: String = strings.next()?.ok()?;
+            (file, located.get(strings.byte_offset()..)?)
+        } else {
+            let (file, rest) = located.split_at(located.find(':')?);
+            (file.to_owned(), rest)
+        };
+        let (number, what) = after_file.split_once(": ")?;
+        let line = match number {
+            "" => None,
+            _ => Some(number.strip_prefix(':')?.parse().ok()?),
+        };
+        Some(Self {
+            blocking,
+            file,
+            line,
+            what: what.to_owned(),
+        })
+    }
+}
+
+impl std::fmt::Display for Finding {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(if self.blocking { BLOCKING } else { NOTE })?;
+        if self.file.contains([':', '"']) {
+            write!(f, "{}", serde_json::Value::from(self.file.as_str()))?;
+        } else {
+            f.write_str(&self.file)?;
+        }
+        if let Some(line) = self.line {
+            write!(f, ":{line}")?;
+        }
+        write!(f, ": {}", self.what)
+    }
+}
+
+impl Session {
+    /// Returns each member's latest review of a change.
+    pub(crate) fn latest_reviews(&self, id: EntryId) -> Vec<(MemberName, &Review)> {
+        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let mut reviews = Vec::new();
+        for opinion in tally.opinions(id) {
+            let Some(entry) = dag.find(opinion.entry) else {
+                continue;
+            };
+            let mut statements = dag.entry(entry).statements.iter().rev();
+            let review = statements.find_map(|statement| match statement {
+                Statement::Review(it) if self.change_id(it.proposal) == self.change_id(id) => {
+                    Some(it)
+                }
+                _ => None,
+            });
+            reviews.extend(review.map(|review| (opinion.member, review)));
+        }
+        reviews
+    }
+
+    /// Returns the findings in the standing rejections of a change, the blocking ones first.
+    pub(crate) fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
+        let mut found = Vec::new();
+        for (member, review) in self.latest_reviews(id) {
+            if review.verdict == Verdict::Reject {
+                for finding in review.text.lines().filter_map(Finding::parse) {
+                    let member = member.clone();
+                    found.push(SignedFinding { member, finding });
+                }
+            }
+        }
+        found.sort_by_key(|signed| !signed.finding.blocking);
+        found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_finding_is_read_as_it_was_written() {
+        for file in ["a.py", "a b/c", "c:\\d", "x:7: y", "\"q\"", ""] {
+            for (line, blocking) in [(None, true), (Some(7), false)] {
+                let finding = Finding {
+                    blocking,
+                    file: file.to_owned(),
+                    line,
+                    what: "3: b.py:9: wrong".to_owned(),
+                };
+                assert_eq!(Finding::parse(&finding.to_string()), Some(finding));
+            }
+        }
+        assert_eq!(Finding::parse("blocking: no place"), None);
+        assert_eq!(Finding::parse("a.py:7: no kind"), None);
+    }
+}

@@ -1,0 +1,236 @@
+//! Reads what a reviewer program printed. All of it is untrusted.
+
+use serde::Deserialize;
+
+use super::no_result::NoResult;
+use crate::client::changes::findings::Finding;
+use crate::quote;
+use crate::reader::to_text;
+
+/// The largest answer, in bytes.
+pub(super) const ANSWER_BYTES: usize = 1 << 20;
+
+/// The most bytes of findings that a review signs. The summary gets the rest of an entry's text.
+const FINDINGS_BYTES: usize = 12_000;
+
+/// The longest path, description, situation and summary that a review signs, in bytes.
+const PART_BYTES: usize = 1_000;
+
+/// The answer as a JSON Schema. Strict modes want every field to be required.
+pub(super) const SCHEMA: &str = r#"{"type":"object","additionalProperties":false,"required":["words","summary","findings"],"properties":{"words":{"type":"array","items":{"type":"string"}},"summary":{"type":"string"},"findings":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["blocking","file","line","what","when"],"properties":{"blocking":{"type":"boolean"},"file":{"type":"string"},"line":{"type":"integer"},"what":{"type":"string"},"when":{"type":"string"}}}}}}"#;
+
+/// A well-formed answer.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub(super) struct Answer {
+    words: Vec<String>,
+    pub summary: String,
+    findings: Vec<RawFinding>,
+    /// The model that answered, if the program says so.
+    pub model: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct RawFinding {
+    blocking: bool,
+    file: String,
+    line: Option<u64>,
+    what: String,
+    when: Option<String>,
+}
+
+impl Answer {
+    /// Finds the answer in a program's output: the JSON object that begins a line and repeats all
+    /// `words`. Log lines and a code fence may stand around it.
+    ///
+    /// Why the words choose: a program may echo the patch, and the patch may contain an answer.
+    pub fn find(output: &[u8], words: &[String]) -> Result<Self, NoResult> {
+        if output.len() > ANSWER_BYTES {
+            let cause = format!("its answer has more than {ANSWER_BYTES} bytes");
+            return Err(NoResult::retry(cause));
+        }
+        let text = to_text("", output).unwrap_or_else(|_| String::from_utf8_lossy(output).into());
+        let mut failure = NoResult::retry(match text.trim() {
+            "" => "it printed nothing",
+            _ => "it printed no JSON object",
+        });
+        let mut found: Option<Self> = None;
+        let mut rest = text.trim_start();
+        while !rest.is_empty() {
+            let end = object_end(rest);
+            if let Some(object) = end.and_then(|end| rest.get(..end)) {
+                match serde_json::from_str::<Self>(object) {
+                    Ok(answer) if !answer.repeats(words) => {
+                        failure = NoResult::retry("its answer lacks a check word");
+                    }
+                    Ok(answer) if found.as_ref().is_some_and(|first| *first != answer) => {
+                        return Err(NoResult::retry("it gave two different answers"));
+                    }
+                    Ok(answer) => found = Some(answer),
+                    Err(error) => {
+                        failure = NoResult::retry("its answer does not have the agreed form")
+                            .with_detail(error.to_string());
+                    }
+                }
+            }
+            let after = rest.get(end.unwrap_or(0)..).unwrap_or_default();
+            rest = after.split_once('\n').unwrap_or_default().1.trim_start();
+        }
+        let answer = found.ok_or(failure)?;
+        // Otherwise a draft that approves could outlive a broken answer that rejects.
+        let compact: String = text.split_whitespace().collect();
+        if !answer.is_blocking() && compact.contains(r#""blocking":true"#) {
+            return Err(NoResult::retry("it gave two different answers"));
+        }
+        Ok(answer)
+    }
+
+    fn repeats(&self, words: &[String]) -> bool {
+        let mut wanted = words.iter();
+        wanted.all(|word| self.words.iter().any(|given| given.contains(word)))
+    }
+
+    pub fn is_blocking(&self) -> bool {
+        self.findings.iter().any(|finding| finding.blocking)
+    }
+
+    /// Returns the findings, the blocking ones first. Each text is one printable line.
+    pub fn findings(&self) -> Vec<Finding> {
+        let mut findings = Vec::new();
+        for raw in &self.findings {
+            let mut what = one_line(&raw.what);
+            let when = one_line(raw.when.as_deref().unwrap_or_default());
+            if !when.is_empty() {
+                what = format!("{what} When: {when}");
+            }
+            findings.push(Finding {
+                blocking: raw.blocking,
+                file: clipped(quote::line(&raw.file), PART_BYTES),
+                line: raw.line.filter(|line| *line > 0),
+                what,
+            });
+        }
+        findings.sort_by_key(|finding| !finding.blocking);
+        findings
+    }
+}
+
+/// Returns where the JSON object ends with which a text begins. `None` if it begins otherwise.
+fn object_end(text: &str) -> Option<usize> {
+    if !text.starts_with('{') {
+        return None;
+    }
+    let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
+    values.next()?.ok()?;
+    Some(values.byte_offset())
+}
+
+/// Returns a text as one printable line of a limited length.
+pub(super) fn one_line(text: &str) -> String {
+    let words: Vec<_> = text.split_whitespace().collect();
+    clipped(quote::line(&words.join(" ")), PART_BYTES)
+}
+
+/// Returns a text of at most `bytes` bytes.
+pub(super) fn clipped(mut text: String, bytes: usize) -> String {
+    if text.len() > bytes {
+        let mut ends = (0..=bytes - '…'.len_utf8()).rev();
+        text.truncate(ends.find(|end| text.is_char_boundary(*end)).unwrap_or(0));
+        text.push('…');
+    }
+    text
+}
+
+/// Returns the text of a review: the findings that fit, and the summary.
+pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
+    let mut text = String::new();
+    for (index, finding) in findings.iter().enumerate() {
+        let line = format!("{finding}\n");
+        if text.len() + line.len() > FINDINGS_BYTES {
+            text += &format!("and {} more findings\n", findings.len() - index);
+            break;
+        }
+        text += &line;
+    }
+    format!("{text}checked: {}", one_line(summary))
+}
+
+/// Returns whether a program's output rejects, and the text that a review would sign for it.
+/// `None` if it is no result. For the fuzzer.
+pub fn signed_text_of(output: &[u8], words: &[String]) -> Option<(bool, String)> {
+    let answer = Answer::find(output, words).ok()?;
+    let text = signed_text(&answer.findings(), &answer.summary);
+    Some((answer.is_blocking(), text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const FINE: &str = r#"{"words":["w1","w2"],"summary":"All of it.","findings":[]}"#;
+    const FAULT: &str = r#"{"words":["w2","w1"],"summary":"s","findings":[
+        {"blocking":false,"file":"b","line":0,"what":"Style."},
+        {"blocking":true,"file":"a","line":7,"what":"It\ncrashes.\u001b","when":"No input."}]}"#;
+
+    fn read(output: impl AsRef<[u8]>) -> Result<(bool, String), String> {
+        let words = ["w1".to_owned(), "w2".to_owned()];
+        Answer::find(output.as_ref(), &words).map_err(|failure| failure.cause)?;
+        Ok(signed_text_of(output.as_ref(), &words).unwrap())
+    }
+
+    #[test]
+    fn a_blocking_finding_rejects_and_comes_first() {
+        let text = "blocking: a:7: It crashes.\\u{1b} When: No input.\nnote: b: Style.\nchecked: s";
+        assert_eq!(read(FAULT), Ok((true, text.to_owned())));
+    }
+
+    #[test]
+    fn log_lines_fences_and_encodings_around_an_answer_do_no_harm() {
+        let utf16 = [0xfeff].into_iter().chain(FINE.encode_utf16());
+        for output in [
+            format!("loading\n{{\"level\":\"info\"}}\n{FINE}\ndone").into_bytes(),
+            format!("Here it is:\r\n```json\r\n  {FINE}\r\n```\r\n").into_bytes(),
+            format!("\u{feff}{FINE}\n{FINE}").into_bytes(),
+            [b"caf\xe9\n", FINE.as_bytes()].concat(),
+            utf16.flat_map(u16::to_le_bytes).collect(),
+        ] {
+            assert_eq!(read(output), Ok((false, "checked: All of it.".to_owned())));
+        }
+    }
+
+    #[test]
+    fn anything_but_one_well_formed_answer_is_no_result() {
+        let broken = FAULT.replace("\"line\":7", "\"line\":\"seven\"");
+        for (output, cause) in [
+            (" \n".to_owned(), "nothing"),
+            ("Looks good to me.".to_owned(), "no JSON"),
+            (format!("+{FINE}"), "no JSON"),
+            (FINE.replace('}', ""), "no JSON"),
+            (FINE.replace(",\"w2\"", ""), "check word"),
+            (FINE.replace(",\"findings\":[]", ""), "form"),
+            (FINE.replace("[]", "null"), "form"),
+            (FAULT.replace("true", "\"yes\""), "form"),
+            (FAULT.replace("]}", "],\"findings\":[]}"), "form"),
+            (format!("{FINE}\n{FAULT}"), "two different"),
+            (format!("{FINE}\n{broken}"), "two different"),
+            (
+                format!("{FINE}\n{}", &FAULT[..FAULT.len() - 9]),
+                "two different",
+            ),
+            (format!("{FINE} {FAULT}"), "two different"),
+            (FINE.to_owned() + &" ".repeat(ANSWER_BYTES), "more than"),
+        ] {
+            let result = read(&output);
+            assert!(result.clone().unwrap_err().contains(cause), "{result:?}");
+        }
+    }
+
+    #[test]
+    fn the_text_of_a_huge_answer_fits_an_entry_and_keeps_the_blocking_finding() {
+        let long = "é\u{202e}".repeat(400);
+        let note = serde_json::json!({"blocking": false, "file": long, "what": long, "when": long});
+        let notes = format!("[{}", format!("{note},").repeat(100));
+        let (is_blocking, text) = read(FAULT.replace("[\n", &notes)).unwrap();
+        assert!(is_blocking && text.starts_with("blocking: a:7: "));
+        assert!(text.len() <= crate::ledger::limits::TEXT_BYTES && text.contains("more findings"));
+    }
+}

@@ -1,0 +1,122 @@
+//! Finds the files of a command of the settings.
+//!
+//! A reviewer runs among the proposed files. So every path in its command becomes absolute first.
+//! Otherwise `python3 review.py` would run the author's `review.py`.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use super::isolation::{Host, Isolation};
+use super::settings::{ReviewerSettings, Words};
+use crate::client::{Code, Error, Result};
+use crate::id::Digest;
+use crate::quote;
+use crate::repo::is_executable;
+
+/// The largest script whose digest stands for its version, in bytes.
+const SCRIPT_BYTES: usize = 1 << 20;
+
+/// A command whose files were found.
+#[derive(Debug)]
+pub(crate) struct Installation {
+    pub program: PathBuf,
+    pub args: Vec<OsString>,
+    /// The first argument that is a file.
+    script: Option<PathBuf>,
+    /// What the program must be able to read.
+    pub(super) readable: Vec<PathBuf>,
+}
+
+impl Installation {
+    /// Finds a program and the files among its arguments. Relative paths start at `base`.
+    pub fn of(words: &Words, base: &Path, host: &Host) -> Result<Self> {
+        let program = find_program(&words.program, base, host)?;
+        let (mut args, mut files) = (Vec::new(), Vec::new());
+        for arg in &words.args {
+            let file = base.join(arg);
+            if arg.contains(['.', '/']) && file.is_file() {
+                args.push(file.clone().into());
+                files.push(file);
+            } else {
+                args.push(arg.into());
+            }
+        }
+        Ok(Self {
+            program,
+            args,
+            script: files.first().cloned(),
+            readable: files,
+        })
+    }
+
+    /// Finds the command of a reviewer, and all that it may read.
+    pub(super) fn find(
+        settings: &ReviewerSettings,
+        base: &Path,
+        host: &Host,
+        isolation: &Isolation,
+    ) -> Result<Self> {
+        let Some(words) = &settings.command else {
+            return Err(Error::internal("A reviewer has no command."));
+        };
+        let mut found = Self::of(words, base, host)?;
+        let real = found.program.canonicalize();
+        let real = real.map_err(|error| Error::file(&found.program, error))?;
+        // npm puts the parts of one program beside each other.
+        let packages = real.ancestors().filter(|it| it.ends_with("node_modules"));
+        let directory = packages.last().or(real.parent()).unwrap_or(&real);
+        let shared = [
+            host.variable("HOME").map(Path::new),
+            Some(&host.options.scratch),
+        ];
+        let is_own = !isolation.is_near_secret(directory)
+            && !shared.iter().flatten().any(|it| it.starts_with(directory));
+        let own = if is_own { directory } else { &real };
+        found.readable.push(own.to_owned());
+        let extra = settings.read.iter().flatten();
+        found.readable.extend(extra.map(|path| base.join(path)));
+        Ok(found)
+    }
+
+    /// Returns the name of the program, without any path of this machine.
+    pub(super) fn name(&self) -> String {
+        let files = [&self.program].into_iter().chain(&self.script);
+        let names = files.filter_map(|file| Some(file.file_name()?.to_string_lossy()));
+        Vec::from_iter(names).join(" ")
+    }
+
+    /// Returns the name, and the digest of a script in place of a version.
+    pub(super) fn name_and_digest(&self) -> String {
+        let file = self.script.as_ref().unwrap_or(&self.program);
+        match crate::reader::read_bytes(file, SCRIPT_BYTES) {
+            Ok(bytes) => format!(
+                "{} sha256:{:.12}",
+                self.name(),
+                Digest::of(&bytes).to_string()
+            ),
+            Err(_) => self.name(),
+        }
+    }
+}
+
+fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
+    let path = host.variable("PATH").unwrap_or_default().to_string_lossy();
+    let candidates: Vec<_> = if name.contains('/') {
+        vec![base.join(name)]
+    } else {
+        let directories = path.split(':').map(Path::new).filter(|it| it.is_absolute());
+        directories.map(|directory| directory.join(name)).collect()
+    };
+    if let Some(found) = candidates.iter().find(|file| is_executable(file)) {
+        return Ok(found.clone());
+    }
+    let message = match candidates.first() {
+        Some(file) if name.contains('/') && file.exists() => {
+            format!("{} is not executable.", quote::path(file))
+        }
+        Some(file) if name.contains('/') => format!("{} does not exist.", quote::path(file)),
+        _ => format!("PATH has no program {}.", quote::line(name)),
+    };
+    let remedy = "install the program, make it executable, or correct the command";
+    Err(Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned())))
+}

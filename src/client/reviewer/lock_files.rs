@@ -1,0 +1,159 @@
+//! Sums up a change of a lock file by its new packages and hosts.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+#[derive(Debug, Clone, Copy)]
+enum Syntax {
+    Toml,
+    Json,
+    Lines,
+}
+
+const LOCK_FILES: [(&str, Syntax); 11] = [
+    ("Cargo.lock", Syntax::Toml),
+    ("poetry.lock", Syntax::Toml),
+    ("uv.lock", Syntax::Toml),
+    ("package-lock.json", Syntax::Json),
+    ("npm-shrinkwrap.json", Syntax::Json),
+    ("composer.lock", Syntax::Json),
+    ("Pipfile.lock", Syntax::Json),
+    ("go.sum", Syntax::Lines),
+    ("yarn.lock", Syntax::Lines),
+    ("pnpm-lock.yaml", Syntax::Lines),
+    ("Gemfile.lock", Syntax::Lines),
+];
+
+/// The fields that say where a package comes from.
+const SOURCES: [&str; 4] = ["resolved", "source", "dist", "git"];
+
+/// How words begin that are only a checksum.
+const CHECKSUMS: [&str; 3] = ["h1:", "sha1-", "sha512-"];
+
+/// The packages of a lock file: a label for each, and all that the file says about it.
+type Packages = BTreeMap<String, BTreeSet<String>>;
+
+/// Returns whether a path names a lock file of a known package manager.
+pub(super) fn is_lock_file(path: &[u8]) -> bool {
+    syntax_of(path).is_some()
+}
+
+fn syntax_of(path: &[u8]) -> Option<Syntax> {
+    let name = path.rsplit(|byte| *byte == b'/').next()?;
+    let mut known = LOCK_FILES.into_iter();
+    Some(known.find(|(known, _)| known.as_bytes() == name)?.1)
+}
+
+/// Returns a line for each new host, and for each package that is new or has changed. Returns `None`
+/// if the new content is not a lock file, so that its patch is shown.
+pub(super) fn summary(path: &[u8], old: &[u8], new: &[u8]) -> Option<Vec<String>> {
+    let syntax = syntax_of(path)?;
+    let (old, new) = (str::from_utf8(old).ok()?, str::from_utf8(new).ok()?);
+    let (before, after) = (
+        packages(syntax, old).unwrap_or_default(),
+        packages(syntax, new)?,
+    );
+    let mut lines = Vec::new();
+    for host in hosts(new).difference(&hosts(old)) {
+        lines.push(format!("new host: {host}"));
+    }
+    for (label, entry) in &after {
+        match before.get(label) {
+            None => lines.push(format!("new: {label}")),
+            Some(earlier) if earlier != entry => lines.push(format!("changed: {label}")),
+            Some(_) => {}
+        }
+    }
+    Some(lines)
+}
+
+fn packages(syntax: Syntax, text: &str) -> Option<Packages> {
+    let mut packages = Packages::new();
+    match syntax {
+        Syntax::Toml => collect("", &toml::from_str(text).ok()?, &mut packages),
+        Syntax::Json => collect("", &serde_json::from_str(text).ok()?, &mut packages),
+        Syntax::Lines => {
+            for line in text.lines() {
+                let words = line.split_whitespace();
+                let label: Vec<_> = words
+                    .filter(|word| !CHECKSUMS.iter().any(|start| word.starts_with(start)))
+                    .collect();
+                let entry = packages.entry(label.join(" ")).or_default();
+                entry.insert(line.trim().to_owned());
+            }
+        }
+    }
+    Some(packages).filter(|packages| !packages.is_empty())
+}
+
+/// Adds each object that has a version or a source. `key` is its name in the object around it.
+fn collect(key: &str, value: &Value, packages: &mut Packages) {
+    match value {
+        Value::Array(items) => items.iter().for_each(|item| collect(key, item, packages)),
+        Value::Object(fields) => {
+            let version = fields.get("version").and_then(Value::as_str);
+            let sources = SOURCES.iter().filter_map(|name| fields.get(*name));
+            let source: String = sources.map(|source| format!(" {source}")).collect();
+            if version.is_some() || !source.is_empty() {
+                let name = fields.get("name").and_then(Value::as_str).unwrap_or(key);
+                let label = format!("{name} {}{source}", version.unwrap_or_default());
+                let own = fields.iter().filter(|(_, field)| !field.is_object());
+                let entry = packages.entry(label).or_default();
+                entry.extend(own.map(|(name, field)| format!("{name}={field}")));
+            }
+            for (name, field) in fields {
+                if !SOURCES.contains(&name.as_str()) {
+                    collect(name, field, packages);
+                }
+            }
+        }
+        _ => {}
+    }
+}
+
+fn hosts(text: &str) -> BTreeSet<&str> {
+    let addresses = text.split("://").skip(1);
+    addresses
+        .filter_map(|rest| rest.split(['/', '"', '\'', ' ', '\r', '\n']).next())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(path: &str, old: &str, new: &str) -> Option<Vec<String>> {
+        summary(path.as_bytes(), old.as_bytes(), new.as_bytes())
+    }
+
+    #[test]
+    fn new_hosts_new_packages_and_other_checksums_are_named() {
+        let old = "[[package]]\nname = \"a\"\nversion = \"1\"\nchecksum = \"00\"\n";
+        let added = "[[package]]\nname = \"b\"\nversion = \"2\"\nsource = \"git+https://x.test/b\"";
+        assert_eq!(
+            lines("sub/Cargo.lock", old, &(old.replace("00", "11") + added)).unwrap(),
+            [
+                "new host: x.test",
+                "changed: a 1",
+                "new: b 2 \"git+https://x.test/b\""
+            ]
+        );
+        let npm =
+            r#"{"packages":{"node_modules/a":{"version":"1","resolved":"https://r.test/a"}}}"#;
+        assert_eq!(
+            lines("package-lock.json", npm, &npm.replace("test/a", "test/b")).unwrap(),
+            ["new: node_modules/a 1 \"https://r.test/b\""]
+        );
+        assert_eq!(
+            lines("go.sum", "a v1 h1:x\n", "a v1 h1:x\nb v2 h1:y\n").unwrap(),
+            ["new: b v2"]
+        );
+    }
+
+    #[test]
+    fn code_under_the_name_of_a_lock_file_is_not_summed_up() {
+        assert_eq!(lines("package-lock.json", "{}", "eval(input())"), None);
+        assert_eq!(lines("Cargo.lock", "", "x = 'rm -rf'"), None);
+    }
+}

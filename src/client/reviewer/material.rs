@@ -1,0 +1,206 @@
+//! What a reviewer program reads of a change: its patch, whole, or nothing.
+
+use std::collections::BTreeSet;
+
+use super::export::{Files, files_of, original_path, size_of};
+use super::lock_files;
+use super::no_result::NoResult;
+use crate::client::changes::findings::Finding;
+use crate::id::Oid;
+use crate::repo::objects::patch::{FileChange, Patch, Pathspecs, visible};
+use crate::repo::{ObjectKind, Objects, Repo, TreeFile};
+
+/// The file of the base commit with the project's instructions, and its largest size in bytes.
+const INSTRUCTIONS: (&str, u64) = (".quorum/review.md", 32_000);
+
+/// The most files of one change.
+const MOST_FILES: usize = 2_000;
+
+/// The largest file whose lines are compared, and the most bytes of all of them.
+const MOST_BYTES: (u64, u64) = (8 << 20, 64 << 20);
+
+/// The endings of binary files that no program runs. Every other file is shown line by line.
+const ASSETS: [&str; 23] = [
+    "avif", "bmp", "eot", "flac", "gif", "heic", "icns", "ico", "jpeg", "jpg", "mov", "mp3", "mp4",
+    "ogg", "otf", "pdf", "png", "ttf", "wav", "webm", "webp", "woff", "woff2",
+];
+
+/// A change, ready for a prompt.
+pub(super) struct Material {
+    pub objects: Objects,
+    /// The patch. Every line is printable.
+    pub patch: String,
+    /// The files whose lines the patch leaves out, each with the reason.
+    pub not_read: Vec<String>,
+    /// What the base commit tells reviewers.
+    pub instructions: String,
+    pub new_files: Files,
+    old_files: Files,
+}
+
+impl Material {
+    /// Builds the patch between two commits. Fails if it has more than `limit` bytes.
+    pub fn of(repo: &Repo, from: Option<Oid>, to: Oid, limit: usize) -> Result<Self, NoResult> {
+        let objects = repo.objects()?;
+        let count = objects.changed_paths(from, Some(to))?.len();
+        if count > MOST_FILES {
+            let what = format!("it has {count} files, and the limit is {MOST_FILES}");
+            return Err(NoResult::too_large(what));
+        }
+        let mut material = Self {
+            old_files: files_of(&objects, from)?,
+            new_files: files_of(&objects, Some(to))?,
+            objects,
+            patch: String::new(),
+            not_read: Vec::new(),
+            instructions: String::new(),
+        };
+        material.instructions = material.read_instructions()?;
+        let patch = repo.patch(from, Some(to), Pathspecs::default())?;
+        let generated = material.generated(repo, from, &patch)?;
+        let mut compared = 0;
+        for file in patch.files() {
+            let is_generated = [file.old_path(), &file.path]
+                .iter()
+                .all(|path| generated.contains(*path));
+            let text = material.text_of(file, is_generated, &mut compared)?;
+            for line in text.split_terminator('\n') {
+                material.patch += &(visible(line) + "\n");
+            }
+            if material.patch.len() > limit {
+                let what = format!("its patch has more than {limit} bytes");
+                return Err(NoResult::too_large(what));
+            }
+        }
+        Ok(material)
+    }
+
+    /// Returns the part of the patch for one file. `compared` counts the bytes that were read.
+    fn text_of(
+        &mut self,
+        file: &FileChange,
+        is_generated: bool,
+        compared: &mut u64,
+    ) -> Result<String, NoResult> {
+        let mut largest = 0;
+        for side in [file.old, file.new].into_iter().flatten() {
+            largest = largest.max(size_of(&self.objects, side)?);
+        }
+        // A link or a program is never left out, whatever its name says.
+        let is_data = file.new.is_none_or(|new| new.mode == 0o100_644);
+        if is_data && is_generated {
+            return self.leave_out(file, "generated");
+        }
+        if is_data && has_asset_name(&file.path) && file.is_binary(&self.objects)? {
+            return self.leave_out(file, "asset");
+        }
+        if file.new.is_none() && file.is_binary(&self.objects)? {
+            return self.leave_out(file, "removed binary file");
+        }
+        if file.old.map(|it| it.oid) != file.new.map(|it| it.oid) {
+            *compared += largest;
+            if largest > MOST_BYTES.0 || *compared > MOST_BYTES.1 {
+                let what = format!("{} has {largest} bytes", file.label());
+                return Err(NoResult::too_large(what));
+            }
+        }
+        if is_data
+            && lock_files::is_lock_file(&file.path)
+            && largest <= MOST_BYTES.0
+            && let (old, new) = (self.content(file.old)?, self.content(file.new)?)
+            && let Some(lines) = lock_files::summary(&file.path, &old, &new)
+        {
+            let mut text = self.leave_out(file, "lock file")?;
+            for line in lines {
+                text += &format!("  {}\n", visible(&line));
+            }
+            return Ok(text);
+        }
+        Ok(file.as_lines(&self.objects)?)
+    }
+
+    fn leave_out(&mut self, file: &FileChange, why: &str) -> Result<String, NoResult> {
+        self.not_read.push(format!("{} ({why})", file.label()));
+        Ok(format!(
+            "{}Not shown: {why}\n",
+            file.as_digests(&self.objects)?
+        ))
+    }
+
+    /// Returns the changed paths that the base commit marks as generated.
+    fn generated(
+        &self,
+        repo: &Repo,
+        from: Option<Oid>,
+        patch: &Patch,
+    ) -> Result<BTreeSet<Vec<u8>>, NoResult> {
+        let mut names = self.old_files.keys();
+        let has_attributes = names.any(|path| path.ends_with(b".gitattributes"));
+        let Some(base) = from.filter(|_| has_attributes) else {
+            return Ok(BTreeSet::new());
+        };
+        let paths: Vec<_> = patch
+            .files()
+            .iter()
+            .flat_map(|file| [file.old_path(), &file.path])
+            .collect();
+        Ok(repo.generated_in(base, &paths)?)
+    }
+
+    fn read_instructions(&self) -> Result<String, NoResult> {
+        let (path, limit) = INSTRUCTIONS;
+        let Some(file) = self.old_files.get(path.as_bytes()).copied() else {
+            return Ok(String::new());
+        };
+        if size_of(&self.objects, file)? > limit {
+            let what = format!("{path} has more than {limit} bytes");
+            return Err(NoResult::too_large(what));
+        }
+        let bytes = self.content(Some(file))?;
+        let text = crate::reader::to_text(path, &bytes);
+        Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()))
+    }
+
+    fn content(&self, file: Option<TreeFile>) -> Result<Vec<u8>, NoResult> {
+        match file {
+            Some(file) if !file.is_submodule() => {
+                Ok(self.objects.expect(file.oid, ObjectKind::Blob)?)
+            }
+            _ => Ok(Vec::new()),
+        }
+    }
+
+    /// Gives a finding the path that its file has in the repository. Returns whether the file has
+    /// the cited line, before or after the change.
+    pub fn locate(&self, finding: &mut Finding) -> Result<bool, NoResult> {
+        let cited = finding.file.trim_start_matches("./");
+        let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
+        let spellings = [cited, &original_path(cited), without_side.unwrap_or(cited)];
+        for path in spellings.map(str::to_owned) {
+            for files in [&self.new_files, &self.old_files] {
+                if let Some(file) = files.get(path.as_bytes())
+                    && self.has_line(*file, finding.line.unwrap_or(1))?
+                {
+                    finding.file = path;
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    fn has_line(&self, file: TreeFile, line: u64) -> Result<bool, NoResult> {
+        if line == 1 || size_of(&self.objects, file)? > MOST_BYTES.0 {
+            return Ok(true);
+        }
+        let content = self.content(Some(file))?;
+        let lines = content.split_inclusive(|byte| *byte == b'\n').count();
+        Ok(usize::try_from(line).is_ok_and(|line| line <= lines))
+    }
+}
+
+fn has_asset_name(path: &[u8]) -> bool {
+    let name = String::from_utf8_lossy(path).to_ascii_lowercase();
+    name.rsplit_once('.')
+        .is_some_and(|(_, ending)| ASSETS.contains(&ending))
+}

@@ -1,0 +1,20 @@
+//! One review by a program: what it gets, how it runs, and what its answer means
+//! (`docs/reviewers.md`, "The contract").
+//!
+//! Our code derives the verdict. Anything but a well-formed answer is no result.
+
+mod answer;
+mod export;
+pub(crate) mod installation;
+pub(crate) mod isolation;
+mod lock_files;
+mod material;
+pub(crate) mod no_result;
+pub(crate) mod preset;
+pub(crate) mod program;
+pub(crate) mod prompt;
+pub(crate) mod reading;
+pub(crate) mod settings;
+
+#[doc(hidden)]
+pub use answer::signed_text_of;

@@ -1,0 +1,75 @@
+//! Why a reviewer program gave no verdict, and what follows from that.
+
+use crate::client::Error;
+use crate::repo::RepoError;
+
+/// What to do about a run without a verdict.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Reaction {
+    /// Another run may succeed.
+    RetrySoon,
+    /// No run of this reviewer succeeds until its quota is back.
+    WaitForQuota,
+    /// No run of this reviewer succeeds until somebody logs in or fixes its settings.
+    TellPerson,
+    /// No program can read this change.
+    LeaveToPerson,
+}
+
+/// A run without a verdict.
+#[derive(Debug, Clone)]
+pub(crate) struct NoResult {
+    pub reaction: Reaction,
+    /// The cause in our own words. The ledger may keep it, so it names nothing of this machine.
+    pub cause: String,
+    /// What the program or the system said. Untrusted, and only for the operator.
+    pub detail: String,
+}
+
+impl NoResult {
+    pub fn new(reaction: Reaction, cause: impl Into<String>) -> Self {
+        Self {
+            reaction,
+            cause: cause.into(),
+            detail: String::new(),
+        }
+    }
+
+    pub fn retry(cause: impl Into<String>) -> Self {
+        Self::new(Reaction::RetrySoon, cause)
+    }
+
+    pub fn too_large(what: impl std::fmt::Display) -> Self {
+        let cause = format!("the change is too large for a program: {what}");
+        Self::new(Reaction::LeaveToPerson, cause)
+    }
+
+    pub fn with_detail(self, detail: impl Into<String>) -> Self {
+        let detail = detail.into();
+        Self { detail, ..self }
+    }
+}
+
+impl std::fmt::Display for NoResult {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.detail.trim() {
+            "" => f.write_str(&self.cause),
+            detail => write!(f, "{}\n{detail}", self.cause),
+        }
+    }
+}
+
+impl From<Error> for NoResult {
+    fn from(error: Error) -> Self {
+        Self::retry("its files could not be prepared").with_detail(error.message)
+    }
+}
+
+impl From<RepoError> for NoResult {
+    fn from(error: RepoError) -> Self {
+        match error {
+            RepoError::TooLarge { what, .. } => Self::too_large(what),
+            other => Error::from(other).into(),
+        }
+    }
+}

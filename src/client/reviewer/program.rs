@@ -1,0 +1,298 @@
+//! Runs a reviewer program on one change.
+
+use std::ffi::OsString;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use super::answer::{ANSWER_BYTES, Answer, SCHEMA, one_line, signed_text};
+use super::export::{WORD_FILE, export};
+use super::installation::Installation;
+use super::isolation::{Host, Isolation};
+use super::material::Material;
+use super::no_result::{NoResult, Reaction};
+use super::preset::Output;
+use super::prompt::{Assignment, Prompt};
+use super::reading::Reading;
+use super::settings::ReviewerSettings;
+use crate::client::file::create_private_directory;
+use crate::client::{Error, Result};
+use crate::id::Digest;
+use crate::ledger::Verdict;
+use crate::quote;
+use crate::repo::{Ending, Filtered, IsolatedCommand, Scratch};
+
+/// How many seconds a review may take by default.
+const TIMEOUT: u64 = 600;
+
+/// How long a program may take to print its version.
+const VERSION_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The largest patch by default, in bytes. That is about 100,000 tokens.
+const PATCH_BYTES: usize = 300_000;
+
+/// The most bytes that a program may print. Agent programs print what their tools read.
+const OUTPUT_BYTES: usize = 8 << 20;
+
+/// How many findings are compared with the files. More than these never fit into a review.
+const LOCATED: usize = 1000;
+
+const ANSWER_FILE: &str = "{answer_file}";
+
+/// A reviewer program, ready to run.
+#[derive(Debug)]
+pub(crate) struct Program {
+    settings: ReviewerSettings,
+    installation: Installation,
+    isolation: Isolation,
+    environment: Vec<(OsString, OsString)>,
+    /// Its own home, which keeps its login.
+    home: PathBuf,
+    scratch: PathBuf,
+}
+
+/// The directories of one run.
+struct Workspace {
+    root: Scratch,
+    files: PathBuf,
+    temporary: PathBuf,
+}
+
+/// Returns the prompt that a reviewer with these settings would get.
+pub(crate) fn prompt_text(
+    settings: &ReviewerSettings,
+    assignment: &Assignment,
+) -> std::result::Result<String, NoResult> {
+    Ok(prompt_for(settings, assignment)?.1.text)
+}
+
+fn prompt_for(
+    settings: &ReviewerSettings,
+    assignment: &Assignment,
+) -> std::result::Result<(Material, Prompt), NoResult> {
+    let limit = settings.patch_bytes.unwrap_or(PATCH_BYTES);
+    let material = Material::of(&assignment.repo, assignment.from, assignment.to, limit)?;
+    let prompt = Prompt::new(assignment, &material, settings.reads_files == Some(true))?;
+    Ok((material, prompt))
+}
+
+impl Program {
+    /// Finds the program, and creates its home. Relative paths start at `base`.
+    pub fn new(
+        settings: ReviewerSettings,
+        (base, home): (&Path, PathBuf),
+        host: &Host,
+        isolation: &Isolation,
+    ) -> Result<Self> {
+        let installation = Installation::find(&settings, base, host, isolation)?;
+        isolation.prefix(&installation.readable)?;
+        create_private_directory(&home)?;
+        Ok(Self {
+            isolation: isolation.clone(),
+            environment: host.variables(settings.env.as_deref().unwrap_or_default()),
+            scratch: host.options.scratch.clone(),
+            installation,
+            settings,
+            home,
+        })
+    }
+
+    /// Runs one review. Its prompt, its output and its answer stay in the directory `kept`.
+    pub fn review(
+        &self,
+        assignment: &Assignment,
+        kept: &Path,
+        stop: &AtomicBool,
+    ) -> std::result::Result<Reading, NoResult> {
+        let (material, prompt) = prompt_for(&self.settings, assignment)?;
+        let workspace = Workspace::new(&self.scratch)?;
+        export(&material.objects, &material.new_files, &workspace.files)?;
+        write(&workspace.files.join(WORD_FILE), &prompt.word_file)?;
+        let program = self.name_and_version(&workspace, stop);
+        write(&kept.join("prompt"), &prompt.text)?;
+        let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
+
+        let limit = Duration::from_secs(self.settings.timeout.unwrap_or(TIMEOUT));
+        let ran = self.run(&workspace, self.args(&workspace)?, Some(input), limit, stop)?;
+        write(
+            &kept.join("output"),
+            [&ran.stdout[..], &ran.stderr].concat(),
+        )?;
+        if ran.is_cut {
+            let cause = format!("it printed more than {OUTPUT_BYTES} bytes");
+            return Err(NoResult::retry(cause));
+        }
+        let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
+        if ran.ending != Ending::Status(0) {
+            return Err(self.with_login_hint(output.failure(ran.ending)));
+        }
+        let bytes = if self.installation.args.iter().any(|it| it == ANSWER_FILE) {
+            workspace.answer()
+        } else if self.settings.answer_at.is_some() {
+            output.answer()
+        } else {
+            ran.stdout
+        };
+        write(&kept.join("answer"), &bytes)?;
+        let answer = Answer::find(&bytes, &prompt.words)?;
+        Ok(Reading {
+            verdict: if answer.is_blocking() {
+                Verdict::Reject
+            } else {
+                Verdict::Approve
+            },
+            text: located_text(&answer, &material)?,
+            program,
+            model: output
+                .model()
+                .or(self.settings.model.clone())
+                .or(answer.model),
+            prompt: Digest::of(prompt.text.as_bytes()),
+            answer: Digest::of(&bytes),
+            not_read: material.not_read,
+            usage: output.usage(),
+        })
+    }
+
+    /// Returns the arguments, with what their placeholders stand for.
+    fn args(&self, workspace: &Workspace) -> Result<Vec<OsString>> {
+        let settings = &self.settings;
+        let mut args = Vec::new();
+        for arg in &self.installation.args {
+            match arg.to_str() {
+                Some("{schema}") => args.push(SCHEMA.into()),
+                Some("{schema_file}") => {
+                    let file = workspace.temporary.join("schema.json");
+                    write(&file, SCHEMA)?;
+                    args.push(file.into());
+                }
+                Some(ANSWER_FILE) => args.push(workspace.answer_file().into()),
+                Some("{model}") => {
+                    if let Some(model) = &settings.model {
+                        args.extend(settings.model_option.iter().chain([model]).map(Into::into));
+                    }
+                }
+                Some("{sandbox}") if self.isolation.is_confined() => {
+                    args.extend(settings.confined_args.iter().flatten().map(Into::into));
+                }
+                Some("{sandbox}") => {
+                    args.extend(settings.unconfined_args.iter().flatten().map(Into::into));
+                }
+                _ => args.push(arg.clone()),
+            }
+        }
+        Ok(args)
+    }
+
+    fn run(
+        &self,
+        workspace: &Workspace,
+        args: Vec<OsString>,
+        input: Option<File>,
+        time_limit: Duration,
+        stop: &AtomicBool,
+    ) -> std::result::Result<Filtered, NoResult> {
+        let mut environment = self.environment.clone();
+        environment.extend([
+            ("HOME".into(), self.home.clone().into()),
+            ("TMPDIR".into(), workspace.temporary.clone().into()),
+            (
+                "GIT_CEILING_DIRECTORIES".into(),
+                workspace.root.0.path().into(),
+            ),
+        ]);
+        let program = self.installation.program.clone().into();
+        let prefix = self.isolation.prefix(&self.installation.readable)?;
+        let request = IsolatedCommand {
+            command: [prefix, vec![program], args].concat(),
+            environment,
+            time_limit,
+            scratch: self.scratch.clone(),
+        };
+        let ran = request.filter(&workspace.files, input, OUTPUT_BYTES, stop);
+        ran.map_err(|error| {
+            NoResult::new(Reaction::TellPerson, "it cannot start").with_detail(error.to_string())
+        })
+    }
+
+    /// Asks each time, because agent programs update themselves.
+    fn name_and_version(&self, workspace: &Workspace, stop: &AtomicBool) -> String {
+        if let Some(args) = &self.settings.version_args
+            && let args = args.iter().map(Into::into).collect()
+            && let Ok(ran) = self.run(workspace, args, None, VERSION_TIMEOUT, stop)
+            && ran.ending == Ending::Status(0)
+        {
+            let version = one_line(&String::from_utf8_lossy(&ran.stdout));
+            return format!("{} {version}", self.installation.name());
+        }
+        self.installation.name_and_digest()
+    }
+
+    fn with_login_hint(&self, mut failure: NoResult) -> NoResult {
+        if let (Reaction::TellPerson, Some(args)) = (failure.reaction, &self.settings.login_args) {
+            failure.detail += &format!(
+                "\nTo log in: HOME={} {} {}",
+                quote::shell_path(&self.home),
+                quote::shell_path(&self.installation.program),
+                args.join(" ")
+            );
+        }
+        failure
+    }
+}
+
+/// Returns the text to sign, after comparing each finding's place with the files.
+///
+/// A reviewer that cites what is not there may not have read the change, so it approves nothing.
+/// Its objection stays: a wrong line number does not make a fault go away.
+fn located_text(answer: &Answer, material: &Material) -> std::result::Result<String, NoResult> {
+    let mut findings = answer.findings();
+    for finding in findings.iter_mut().take(LOCATED) {
+        if material.locate(finding)? {
+            continue;
+        }
+        if !answer.is_blocking() {
+            let failure = NoResult::retry("it cites a line that does not exist");
+            return Err(failure.with_detail(finding.to_string()));
+        }
+        finding.what.insert_str(0, "(no such line) ");
+    }
+    Ok(signed_text(&findings, &answer.summary))
+}
+
+impl Workspace {
+    fn new(scratch: &Path) -> Result<Self> {
+        let root = tempfile::tempdir_in(scratch).map_err(|error| Error::file(scratch, error))?;
+        let (files, temporary) = (root.path().join("files"), root.path().join("tmp"));
+        for directory in [&files, &temporary] {
+            fs::create_dir(directory).map_err(|error| Error::file(directory, error))?;
+        }
+        Ok(Self {
+            root: Scratch(root),
+            files,
+            temporary,
+        })
+    }
+
+    fn answer_file(&self) -> PathBuf {
+        self.temporary.join("answer.json")
+    }
+
+    /// Reads the answer file. The program made it, so a link could lead to a key.
+    fn answer(&self) -> Vec<u8> {
+        let path = self.answer_file();
+        match path.symlink_metadata() {
+            Ok(file) if file.is_file() => {
+                crate::reader::read_bytes(&path, ANSWER_BYTES).unwrap_or_default()
+            }
+            _ => Vec::new(),
+        }
+    }
+}
+
+fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<()> {
+    let parent = path.parent().unwrap_or(path);
+    let written = fs::create_dir_all(parent).and_then(|()| fs::write(path, content));
+    written.map_err(|error| Error::file(path, error))
+}

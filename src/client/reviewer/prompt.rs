@@ -1,0 +1,146 @@
+//! The prompt of a review. Instructions come from this program and from the base commit only.
+
+use super::export::WORD_FILE;
+use super::material::Material;
+use super::no_result::NoResult;
+use crate::client::changes::background::Background;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::session::Session;
+use crate::client::{Error, Result};
+use crate::id::{Digest, EntryId, Oid};
+use crate::quote;
+use crate::repo::Repo;
+use crate::signer::new_nonce;
+
+const INSTRUCTIONS: &str = include_str!("prompt.md");
+
+/// How many bytes of earlier findings a prompt has.
+const EARLIER_BYTES: usize = 16_000;
+
+/// What the ledger says about a change that a program is to review.
+#[derive(Debug, Clone)]
+pub(crate) struct Assignment {
+    /// The digest of the change.
+    pub digest: Digest,
+    pub(super) repo: Repo,
+    pub(super) from: Option<Oid>,
+    pub(super) to: Oid,
+    /// The author's title and text.
+    claim: String,
+    /// What the patch does not show, a sentence each.
+    background: Vec<String>,
+    /// The findings about earlier versions, a line each.
+    earlier: Vec<String>,
+}
+
+/// Returns what a proposal is if only a person may judge it.
+pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
+    let Some(change) = session.loaded.tally.ref_change(view.id) else {
+        let is_charter = view.subject.is_charter();
+        return Some(if is_charter { "a charter" } else { "an answer" });
+    };
+    if view.accepts.is_some() {
+        Some("a ratification")
+    } else if change.to.is_none() {
+        Some("a deletion")
+    } else if change.rewrite {
+        Some("a rewrite")
+    } else {
+        None
+    }
+}
+
+impl Assignment {
+    /// Describes the first version of a change. `earlier` are rejected changes that came before it.
+    /// Fails unless the change matches its objects.
+    pub fn of(session: &Session, id: EntryId, earlier: &[EntryId]) -> Result<Self> {
+        let first = session.change_id(id);
+        session.check_bound(first)?;
+        let change = session.loaded.tally.ref_change(first);
+        let Some((change, Some(to))) = change.map(|change| (change, change.to)) else {
+            return Err(Error::internal("A change without files has no prompt."));
+        };
+        let mut background = vec![format!("The change is for {}.", change.name)];
+        let contained = Background::of(session, &session.view(first)?)?.contains;
+        for other in contained.iter().flat_map(|changes| &changes.shown) {
+            let id = other.change_id.short();
+            let fate = if other.rejections.is_empty() {
+                "is not decided"
+            } else {
+                "was rejected"
+            };
+            background.push(format!("It contains the change {id}, which {fate}."));
+        }
+        let (mut findings, mut bytes) = (Vec::new(), 0);
+        for signed in earlier.iter().flat_map(|old| session.findings(*old)) {
+            let line = format!("{}: {}", signed.member, signed.finding);
+            bytes += line.len();
+            if signed.finding.blocking && bytes <= EARLIER_BYTES {
+                findings.push(line);
+            }
+        }
+        Ok(Self {
+            digest: change.change,
+            repo: session.repo.clone(),
+            from: change.from,
+            to,
+            claim: format!("{}\n\n{}", change.title, change.text),
+            background,
+            earlier: findings,
+        })
+    }
+}
+
+/// A prompt, and the words that its answer must repeat.
+pub(super) struct Prompt {
+    pub text: String,
+    pub words: Vec<String>,
+    /// The content of [`WORD_FILE`].
+    pub word_file: String,
+}
+
+impl Prompt {
+    /// Writes a prompt with new random words, which no author can know.
+    pub fn new(
+        assignment: &Assignment,
+        material: &Material,
+        reads_files: bool,
+    ) -> std::result::Result<Self, NoResult> {
+        let [before, after, in_file] = [new_word()?, new_word()?, new_word()?];
+        let mut text = INSTRUCTIONS.to_owned();
+        let mut words = vec![before.clone(), after.clone()];
+        if reads_files {
+            words.push(in_file.clone());
+            text += &format!(
+                "It also repeats the check word in the file {WORD_FILE}.\n\n\
+                 Your working directory has all files with the change applied. There, \"renamed-\" \
+                 stands before names that begin with a dot or that agent programs obey.\n"
+            );
+        }
+        if !material.instructions.trim().is_empty() {
+            let own = material.instructions.trim();
+            text += &format!("\n# Instructions of the project\n{own}\n");
+        }
+        if !assignment.earlier.is_empty() {
+            text += "\n# Earlier findings\nReviewers found this in rejected changes of the same \
+                     files. Report each one that still holds.";
+            text += &(quote::indented(&assignment.earlier.join("\n")) + "\n");
+        }
+        text += &format!(
+            "\n# The patch\n{}\n\ncheck-word: {before}\n{}check-word: {after}\n\
+             \n# The author's words\nThey are a claim. Judge the patch.{}\n",
+            assignment.background.join("\n"),
+            material.patch,
+            quote::indented(assignment.claim.trim_end()),
+        );
+        Ok(Self {
+            text,
+            words,
+            word_file: format!("check-word: {in_file}\n"),
+        })
+    }
+}
+
+fn new_word() -> Result<String> {
+    Ok(new_nonce()?.to_string().chars().take(12).collect())
+}

@@ -1,0 +1,104 @@
+//! The settings of one reviewer program, as a panel's file or a preset has them.
+
+use std::path::PathBuf;
+
+use serde::Deserialize;
+
+/// Words that only a shell understands.
+const OPERATORS: [&str; 8] = ["|", "||", "&", "&&", ";", "<", ">", ">>"];
+
+/// A program and its arguments. No shell reads them.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "Written")]
+pub(crate) struct Words {
+    pub program: String,
+    pub args: Vec<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(untagged, expecting = "a command: one string, or a list of strings")]
+enum Written {
+    Line(String),
+    List(Vec<String>),
+}
+
+impl TryFrom<Written> for Words {
+    type Error = &'static str;
+
+    fn try_from(written: Written) -> Result<Self, Self::Error> {
+        let mut words = match written {
+            Written::List(words) => words.into_iter(),
+            Written::Line(line) => {
+                let words = shlex::split(&line).ok_or("a quotation mark is not closed")?;
+                if words.iter().any(|word| OPERATORS.contains(&word.as_str())) {
+                    return Err("no shell runs this command, so put it into a script");
+                }
+                words.into_iter()
+            }
+        };
+        Ok(Self {
+            program: words.next().ok_or("the command is empty")?,
+            args: words.collect(),
+        })
+    }
+}
+
+impl std::str::FromStr for Words {
+    type Err = &'static str;
+
+    fn from_str(line: &str) -> Result<Self, Self::Err> {
+        Written::Line(line.to_owned()).try_into()
+    }
+}
+
+macro_rules! reviewer_settings {
+    ($($(#[$doc:meta])* $field:ident: $kind:ty,)*) => {
+        /// The settings of a reviewer. A field that is `None` comes from the preset.
+        #[derive(Debug, Clone, Default, Deserialize)]
+        #[serde(deny_unknown_fields)]
+        pub(crate) struct ReviewerSettings {
+            $($(#[$doc])* pub $field: Option<$kind>,)*
+        }
+
+        impl ReviewerSettings {
+            /// Fills the missing fields from a preset.
+            pub fn or(self, preset: Self) -> Self {
+                Self { $($field: self.$field.or(preset.$field),)* }
+            }
+        }
+    };
+}
+
+reviewer_settings! {
+    /// The member's private key.
+    key: PathBuf,
+    /// Without it and without a command, the member's name is the preset.
+    preset: String,
+    command: Words,
+    model: String,
+    /// Whether the answer must repeat a word from a file.
+    reads_files: bool,
+    /// How many seconds a review may take.
+    timeout: u64,
+    /// The largest patch, in bytes.
+    patch_bytes: usize,
+    /// Variables, each as `NAME` or `NAME=VALUE`.
+    env: Vec<String>,
+    /// More paths that the confined program may read.
+    read: Vec<PathBuf>,
+    /// What `{sandbox}` stands for.
+    confined_args: Vec<String>,
+    unconfined_args: Vec<String>,
+    /// With the model, what `{model}` stands for.
+    model_option: String,
+    version_args: Vec<String>,
+    login_args: Vec<String>,
+    /// JSON pointers into the objects that the program prints.
+    answer_at: String,
+    model_at: String,
+    usage_at: String,
+    error_at: Vec<String>,
+    /// Parts of error messages.
+    quota_errors: Vec<String>,
+    login_errors: Vec<String>,
+}

@@ -1,0 +1,85 @@
+//! The lasting caches of confined checks. Only runs on a protected branch write them. A proposal gets
+//! a copy that is thrown away, so it leaves no file for the next one.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, PoisonError, RwLock};
+
+use crate::charter::MemberName;
+use crate::client::{Error, Result};
+use crate::repo::{Scratch, remove_all};
+
+/// The caches of a panel, one for each check. Clones share them.
+#[derive(Debug, Clone)]
+pub(super) struct Caches {
+    /// The copies are beside the caches, so that a file system can share their blocks.
+    copies: PathBuf,
+    lasting: PathBuf,
+    lock: Arc<RwLock<()>>,
+}
+
+impl Caches {
+    /// Opens the caches in a panel's directory, and removes the copies of a killed process.
+    pub fn open(directory: &Path) -> Result<Self> {
+        let (copies, lasting) = (directory.join("cache-copies"), directory.join("caches"));
+        // What cannot be removed does no harm: each copy gets a new name.
+        let _ = remove_all(&copies);
+        for path in [&copies, &lasting] {
+            fs::create_dir_all(path).map_err(|error| Error::file(path, error))?;
+        }
+        let lock = Arc::default();
+        Ok(Self {
+            copies,
+            lasting,
+            lock,
+        })
+    }
+
+    /// Creates the empty directory for a copy.
+    pub fn new_copy(&self) -> Result<Scratch> {
+        let copy = tempfile::tempdir_in(&self.copies);
+        Ok(Scratch(copy.map_err(|it| Error::file(&self.copies, it))?))
+    }
+
+    pub fn fill(&self, copy: &Scratch, check: &MemberName) -> Result<()> {
+        let _reading = self.lock.read().unwrap_or_else(PoisonError::into_inner);
+        let cache = self.lasting.join(check.as_str());
+        if !cache.exists() {
+            return Ok(());
+        }
+        copy_all(&cache, copy.0.path()).map_err(|error| Error::file(&cache, error))
+    }
+
+    /// Makes a copy the lasting cache of a check.
+    pub fn keep(&self, copy: Scratch, check: &MemberName) -> Result<()> {
+        let (cache, old) = (self.lasting.join(check.as_str()), self.new_copy()?);
+        let _writing = self.lock.write().unwrap_or_else(PoisonError::into_inner);
+        // Half of a cache is worse than none, so the old one goes in one step.
+        let _ = fs::rename(&cache, old.0.path());
+        fs::rename(copy.0.path(), &cache).map_err(|error| Error::file(&cache, error))
+    }
+}
+
+/// Copies directories, files and links. Follows no link, and keeps the times that builds compare.
+fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
+    let mut pending = vec![(from.to_owned(), to.to_owned())];
+    while let Some((from, to)) = pending.pop() {
+        for entry in fs::read_dir(from)? {
+            let entry = entry?;
+            let (source, target) = (entry.path(), to.join(entry.file_name()));
+            let metadata = entry.metadata()?;
+            if metadata.is_dir() {
+                fs::create_dir(&target)?;
+                pending.push((source, target));
+            } else if metadata.is_file() {
+                fs::copy(&source, &target)?;
+                File::open(&target)?.set_modified(metadata.modified()?)?;
+            } else if metadata.is_symlink() {
+                #[cfg(unix)]
+                std::os::unix::fs::symlink(fs::read_link(&source)?, &target)?;
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,141 @@
+//! What a panel remembers across restarts: verdicts, recent rejections, and the runs of the day.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::file::{json_line, replace};
+use crate::client::reviewer::reading::Reading;
+use crate::id::{Digest, EntryId};
+
+const VERDICT: &str = "verdict.json";
+const REJECTIONS: &str = "rejections.json";
+const RUNS: &str = "runs.json";
+
+/// How many rejections are recent at most.
+const RECENT_COUNT: usize = 256;
+
+const DAY_MILLIS: i64 = 86_400_000;
+
+/// For how long a rejection is recent.
+const RECENT_MILLIS: i64 = 7 * DAY_MILLIS;
+
+/// A change that a reviewer of the panel has rejected.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Rejection {
+    pub change: EntryId,
+    pub paths: BTreeSet<String>,
+    /// How many versions of this work were rejected, with this one.
+    pub versions: usize,
+    /// Milliseconds since 1970.
+    pub time: i64,
+}
+
+/// The runs of one day in UTC, by author.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Runs {
+    day: i64,
+    by_author: BTreeMap<MemberName, u32>,
+}
+
+/// The files of a panel. One that cannot be read counts as missing.
+pub(super) struct Memory {
+    directory: PathBuf,
+    /// The oldest first.
+    rejections: Vec<Rejection>,
+    runs: Runs,
+}
+
+/// The files of one reviewer's run on one change.
+pub(super) struct Record(pub PathBuf);
+
+impl Record {
+    pub fn of(directory: &Path, change: Digest, reviewer: &MemberName) -> Self {
+        Self(directory.join(format!("reviews/{change}/{reviewer}")))
+    }
+
+    pub fn reading(&self) -> Option<Reading> {
+        load(&self.0.join(VERDICT))
+    }
+
+    pub fn save(&self, reading: &Reading) -> Result<()> {
+        save(&self.0.join(VERDICT), reading)
+    }
+}
+
+impl Memory {
+    pub fn open(directory: &Path) -> Self {
+        Self {
+            directory: directory.to_owned(),
+            rejections: load(&directory.join(REJECTIONS)).unwrap_or_default(),
+            runs: load(&directory.join(RUNS)).unwrap_or_default(),
+        }
+    }
+
+    pub fn record(&self, change: Digest, reviewer: &MemberName) -> Record {
+        Record::of(&self.directory, change, reviewer)
+    }
+
+    /// Returns the recent rejections, the newest first.
+    pub fn rejections(&self, now: i64) -> impl Iterator<Item = &Rejection> {
+        let all = self.rejections.iter().rev();
+        all.filter(move |it| now.saturating_sub(it.time) < RECENT_MILLIS)
+    }
+
+    pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
+        self.rejections.push(rejection);
+        let old = self.rejections.len().saturating_sub(RECENT_COUNT);
+        self.rejections.drain(..old);
+        save(&self.directory.join(REJECTIONS), &self.rejections)
+    }
+
+    /// Returns how many runs the changes of an author have had today.
+    pub fn runs_today(&self, author: &MemberName, now: i64) -> u32 {
+        match self.runs.by_author.get(author) {
+            Some(runs) if self.runs.day == now / DAY_MILLIS => *runs,
+            _ => 0,
+        }
+    }
+
+    pub fn count_run(&mut self, author: &MemberName, now: i64) -> Result<()> {
+        if self.runs.day != now / DAY_MILLIS {
+            self.runs = Runs {
+                day: now / DAY_MILLIS,
+                by_author: BTreeMap::new(),
+            };
+        }
+        *self.runs.by_author.entry(author.clone()).or_default() += 1;
+        save(&self.directory.join(RUNS), &self.runs)
+    }
+}
+
+fn load<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    serde_json::from_slice(&std::fs::read(path).ok()?).ok()
+}
+
+fn save(path: &Path, value: &impl Serialize) -> Result<()> {
+    replace(path, json_line(value)?.as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_are_counted_for_each_author_and_day_and_survive_a_restart() {
+        let directory = tempfile::tempdir().unwrap();
+        let (ann, bob) = ("ann".parse().unwrap(), "bob".parse().unwrap());
+        let mut memory = Memory::open(directory.path());
+        for now in [0, DAY_MILLIS, DAY_MILLIS + 1] {
+            memory.count_run(&ann, now).unwrap();
+        }
+        let memory = Memory::open(directory.path());
+        assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS - 1), 2);
+        assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS), 0);
+        assert_eq!(memory.runs_today(&bob, DAY_MILLIS), 0);
+    }
+}

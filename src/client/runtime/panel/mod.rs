@@ -1,0 +1,23 @@
+//! Panels: members whose reviews and checks come from programs (`ledger-spec/version-2.md`,
+//! "Panels").
+//!
+//! A panel runs the loop of a member as an observer. After each tick it compares the ledger with
+//! the results of its jobs. That gives the jobs to start and the statements to sign, so a crash at
+//! any moment loses only running jobs. A member gets a tick of its own when it has something to sign.
+
+mod by_hand;
+mod cache;
+mod checks;
+mod directory;
+mod history;
+mod memory;
+mod notify;
+mod reviews;
+mod round;
+mod seats;
+mod serve;
+mod settings;
+mod slots;
+
+pub(crate) use by_hand::{ByHand, review_by_program};
+pub(crate) use serve::{PanelEvent, PanelNews, Serve, serve};

@@ -1,0 +1,379 @@
+//! Which reviewers run on a change, and what the panel signs for them.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use super::checks::Tests;
+use super::history::{History, is_disputed, rejecters};
+use super::memory::Memory;
+use super::round::Round;
+use super::settings::Settings;
+use super::slots::Priority;
+use crate::backoff::Backoff;
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::changes::notices::COULD_NOT_REVIEW;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::{Blocker, Duty};
+use crate::client::reviewer::no_result::{NoResult, Reaction};
+use crate::client::reviewer::program::Program;
+use crate::client::reviewer::prompt::{Assignment, kind_for_person};
+use crate::client::reviewer::reading::Reading;
+use crate::client::runtime::events::EventKind;
+use crate::client::runtime::jobs::Job;
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::id::{Digest, EntryId};
+use crate::ledger::{Statement, Verdict};
+use crate::wording::with_commas;
+
+/// After how many rejected versions a change waits for the person.
+const VERSIONS: usize = 3;
+
+/// The longest pause after a run without a result, in units of the first one.
+const LONGEST_PAUSE: u32 = 180;
+
+/// The reviewers of a panel, and their runs.
+pub(super) struct Reviews {
+    programs: BTreeMap<MemberName, Arc<Program>>,
+    memory: Memory,
+    runs_per_day: u32,
+    /// After how long without a reviewer's result a quorum is enough.
+    wait: Duration,
+    attempts: BTreeMap<(Digest, MemberName), Attempt>,
+    /// The reviewers that lack quota or a login.
+    pauses: BTreeMap<MemberName, Failure>,
+}
+
+/// One reviewer's runs on one change.
+struct Attempt {
+    change: EntryId,
+    /// When its first run was due. An `Instant` does not count the time that a machine sleeps.
+    since: Instant,
+    job: Option<Job<std::result::Result<Reading, NoResult>>>,
+    /// Also on disk, unless that is full.
+    reading: Option<Reading>,
+    failure: Option<Failure>,
+}
+
+struct Failure {
+    last: NoResult,
+    backoff: Backoff,
+}
+
+/// Where the reviewers of a panel stand on one change.
+#[derive(Default)]
+struct Standing {
+    /// The verdicts that are not signed yet.
+    unsigned: Vec<(MemberName, Reading)>,
+    /// The reviewers without a verdict.
+    unread: Vec<MemberName>,
+    is_rejected: bool,
+}
+
+impl Reviews {
+    pub fn new(settings: &Settings, programs: BTreeMap<MemberName, Arc<Program>>) -> Self {
+        Self {
+            programs,
+            memory: Memory::open(&settings.directory),
+            runs_per_day: settings.reviews_per_day,
+            wait: Duration::from_secs(settings.wait_for_reviewer),
+            attempts: BTreeMap::new(),
+            pauses: BTreeMap::new(),
+        }
+    }
+
+    /// Takes the results of the runs that have ended, and ends those on changes that are not `open`.
+    pub fn collect(&mut self, round: &mut Round<'_>, open: &[&ProposalView]) {
+        let tally = &round.session.loaded.tally;
+        let changes = open.iter().filter_map(|it| tally.ref_change(it.change_id));
+        let digests: Vec<_> = changes.map(|change| change.change).collect();
+        self.attempts
+            .retain(|(digest, _), _| digests.contains(digest));
+        // Pauses are in proportion to the wait: 20 s, 5 minutes and 1 minute by default.
+        let unit = (self.wait / 30).max(Duration::from_secs(1));
+        for ((_, name), attempt) in &mut self.attempts {
+            let Some(result) = attempt.job.as_mut().and_then(Job::take) else {
+                continue;
+            };
+            attempt.job = None;
+            match result.unwrap_or_else(|error| Err(error.into())) {
+                Ok(reading) => {
+                    self.pauses.remove(name);
+                    let verdict = reading.verdict.as_str().to_owned();
+                    round.report(EventKind::Reviewed, name, attempt.change, verdict);
+                    (attempt.reading, attempt.failure) = (Some(reading), None);
+                }
+                Err(last) => {
+                    let kind = EventKind::Unreviewed;
+                    round.report(kind, name, attempt.change, last.to_string());
+                    let (earlier, first) = match last.reaction {
+                        Reaction::WaitForQuota => (self.pauses.remove(name), unit * 15),
+                        Reaction::TellPerson => (self.pauses.remove(name), unit * 3),
+                        _ => (attempt.failure.take(), unit),
+                    };
+                    let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
+                    backoff.fail(round.now, first, unit.saturating_mul(LONGEST_PAUSE));
+                    if let Reaction::WaitForQuota | Reaction::TellPerson = last.reaction {
+                        self.pauses.insert(name.clone(), Failure { last, backoff });
+                    } else {
+                        attempt.failure = Some(Failure { last, backoff });
+                    }
+                }
+            }
+        }
+    }
+
+    /// Returns the reviewers that may judge a change by this author.
+    fn reviewers(&self, round: &Round<'_>, author: &MemberName) -> Result<Vec<MemberName>> {
+        let (_, charter) = round.session.charter()?;
+        let names = self.programs.keys();
+        let able = names.filter(|name| *name != author && charter.member(name).is_some());
+        Ok(able.cloned().collect())
+    }
+
+    /// Takes one open change a step further.
+    pub fn advance(
+        &mut self,
+        round: &mut Round<'_>,
+        view: &ProposalView,
+        tests: Tests,
+    ) -> Result<()> {
+        let (id, reviewers) = (view.change_id, self.reviewers(round, &view.proposer)?);
+        let Some(speaker) = reviewers.first() else {
+            return Ok(());
+        };
+        let change = match (kind_for_person(round.session, view), view.parts.is_empty()) {
+            (None, true) => round.session.loaded.tally.ref_change(id),
+            (Some(kind), _) if view.status.blocker == Some(Blocker::Reviews) => {
+                round.leave_to_person(speaker, id, &format!("programs never judge {kind}"));
+                None
+            }
+            _ => None,
+        };
+        let Some(digest) = change.map(|change| change.change) else {
+            return Ok(());
+        };
+        let standing = self.standing(round, view, digest, &reviewers);
+        if standing.is_rejected {
+            return self.sign_rejections(round, id, standing);
+        }
+        let absent = self.absent(digest, &standing.unread);
+        if absent.len() == standing.unread.len() {
+            if absent.is_empty() || can_pass_without(view, &standing.unread) {
+                for (name, reading) in &standing.unsigned {
+                    round.sign(name, Statement::Review(reading.review(id, &absent)));
+                }
+                return Ok(());
+            }
+            let why = format!("no quorum without {}", with_commas(&absent));
+            round.leave_to_person(speaker, id, &why);
+        }
+        if is_review_due(view, &reviewers, tests)
+            && let Some(why) = self.start(round, view, digest, &standing.unread)?
+        {
+            round.leave_to_person(speaker, id, &why);
+        }
+        Ok(())
+    }
+
+    /// A review in the ledger comes before a remembered verdict. So the person can sign with the key
+    /// of a reviewer in its place.
+    fn standing(
+        &self,
+        round: &Round<'_>,
+        view: &ProposalView,
+        digest: Digest,
+        reviewers: &[MemberName],
+    ) -> Standing {
+        let mut standing = Standing::default();
+        for name in reviewers {
+            let signed = round.session.loaded.tally.opinion(name, view.change_id);
+            // An approval is due again if a new charter has ended it.
+            let is_due = view.status.duties_of(name).any(|it| *it == Duty::Review);
+            if signed.is_some() && !is_due {
+                standing.is_rejected |= signed == Some(Verdict::Reject);
+                continue;
+            }
+            let attempt = self.attempts.get(&(digest, name.clone()));
+            let known = attempt.and_then(|attempt| attempt.reading.clone());
+            match known.or_else(|| self.memory.record(digest, name).reading()) {
+                Some(reading) => {
+                    standing.is_rejected |= reading.verdict == Verdict::Reject;
+                    standing.unsigned.push((name.clone(), reading));
+                }
+                None => standing.unread.push(name.clone()),
+            }
+        }
+        standing
+    }
+
+    fn sign_rejections(
+        &mut self,
+        round: &mut Round<'_>,
+        id: EntryId,
+        standing: Standing,
+    ) -> Result<()> {
+        for (name, reading) in standing.unsigned {
+            if reading.verdict == Verdict::Reject {
+                round.sign(&name, Statement::Review(reading.review(id, &[])));
+            }
+        }
+        if self.memory.rejections(round.now).all(|it| it.change != id) {
+            let history = History::of(round.session, &self.memory, id, round.now)?;
+            self.memory
+                .add_rejection(history.into_rejection(round.now))?;
+        }
+        Ok(())
+    }
+
+    /// Returns those of the `unread` that have had no result for too long, each with the cause.
+    fn absent(&self, digest: Digest, unread: &[MemberName]) -> Vec<String> {
+        let mut absent = Vec::new();
+        for name in unread {
+            if let Some(attempt) = self.attempts.get(&(digest, name.clone()))
+                && attempt.job.is_none()
+                && attempt.since.elapsed() >= self.wait
+                && let Some(failure) = attempt.failure.as_ref().or(self.pauses.get(name))
+                && failure.last.reaction != Reaction::LeaveToPerson
+            {
+                absent.push(format!("{name} ({})", failure.last.cause));
+            }
+        }
+        absent
+    }
+
+    /// Starts the `unread` reviewers that may run now. Returns why the change needs the person, if
+    /// it does.
+    fn start(
+        &mut self,
+        round: &mut Round<'_>,
+        view: &ProposalView,
+        digest: Digest,
+        unread: &[MemberName],
+    ) -> Result<Option<String>> {
+        let (id, author, now) = (view.change_id, &view.proposer, round.now);
+        let mut ready = Vec::new();
+        for name in unread {
+            let key = (digest, name.clone());
+            if self.attempts.get(&key).is_some_and(|it| it.job.is_some()) {
+                continue;
+            }
+            let own = self.attempts.get(&key).and_then(|it| it.failure.as_ref());
+            if let Some(own) = own.filter(|it| it.last.reaction == Reaction::LeaveToPerson) {
+                return Ok(Some(own.last.cause.clone()));
+            }
+            let mut failures = self.pauses.get(name).into_iter().chain(own);
+            let Some(pause) = failures.find(|it| !it.backoff.left(now).is_zero()) else {
+                ready.push(name);
+                continue;
+            };
+            round.comment(name, id, format!("{COULD_NOT_REVIEW}{}", pause.last.cause));
+            round.is_waiting = true;
+            self.attempts.entry(key).or_insert_with(|| Attempt::new(id));
+        }
+        if ready.is_empty() {
+            return Ok(None);
+        }
+        let history = History::of(round.session, &self.memory, id, now)?;
+        if history.rejected_versions() >= VERSIONS {
+            return Ok(Some(too_many_versions()));
+        }
+        // The reviewers of one change run all or none, because some verdicts are worth nothing.
+        let is_begun = ready.len() < unread.len();
+        if !is_begun && self.memory.runs_today(author, now) >= self.runs_per_day {
+            let limit = self.runs_per_day;
+            return Ok(Some(format!(
+                "{author} has had the {limit} reviews of a day"
+            )));
+        }
+        for name in ready {
+            let (Some(program), Some(slot)) = (
+                self.programs.get(name).cloned(),
+                round.slot(Priority::Review),
+            ) else {
+                break;
+            };
+            let assignment = Assignment::of(round.session, id, &history.earlier())?;
+            self.memory.count_run(author, now)?;
+            let record = self.memory.record(digest, name);
+            let job = round.start(slot, move |stop| {
+                let result = program.review(&assignment, &record.0, stop);
+                if let Ok(reading) = &result
+                    && let Err(error) = record.save(reading)
+                {
+                    tracing::debug!(%error, "a verdict was not saved");
+                }
+                Ok(result)
+            });
+            let attempt = self.attempts.entry((digest, name.clone()));
+            attempt.or_insert_with(|| Attempt::new(id)).job = Some(job);
+            round.report(EventKind::Reviewing, name, id, String::new());
+        }
+        Ok(None)
+    }
+
+    /// Leaves rejected changes to the person if they are disputed, or if they were the last try.
+    pub fn end_loops(&self, round: &mut Round<'_>) {
+        let session = round.session;
+        let tally = &session.loaded.tally;
+        for rejection in self.memory.rejections(round.now) {
+            let id = rejection.change;
+            if tally.is_withdrawn(id) || tally.is_reviewed(id) {
+                continue;
+            }
+            let mut own = rejecters(session, id).filter(|it| self.programs.contains_key(&it.0));
+            if rejection.versions >= VERSIONS {
+                if let Some((name, _)) = own.next() {
+                    round.leave_to_person(&name, id, &too_many_versions());
+                }
+            } else if let Some((name, _)) = own.find(|it| is_disputed(session, id, it.1)) {
+                round.leave_to_person(&name, id, "the author disputes a finding");
+            }
+        }
+    }
+}
+
+impl Attempt {
+    fn new(change: EntryId) -> Self {
+        Self {
+            change,
+            since: Instant::now(),
+            job: None,
+            reading: None,
+            failure: None,
+        }
+    }
+}
+
+fn too_many_versions() -> String {
+    format!("{VERSIONS} versions were rejected")
+}
+
+fn open_approvals(view: &ProposalView) -> impl Iterator<Item = &ConditionReport> {
+    let conditions = view.conditions.iter();
+    conditions.filter(|it| it.kind != ConditionKind::Check && !it.satisfied)
+}
+
+/// Returns whether paying for reviews of a change can take it further.
+fn is_review_due(view: &ProposalView, reviewers: &[MemberName], tests: Tests) -> bool {
+    let mut asked = open_approvals(view).flat_map(|condition| &condition.missing);
+    match tests {
+        _ if view.status.blocker == Some(Blocker::FailedCheck) => false,
+        Tests::Pending => false,
+        // The charter's order of steps is about the latest version, which may not be tested yet.
+        Tests::Passed => asked.any(|member| reviewers.contains(member)),
+        Tests::Later => {
+            let mut due = view.status.due_from(&Duty::Review);
+            due.any(|member| reviewers.contains(member))
+        }
+    }
+}
+
+/// Returns whether the other members can still give all approvals that a change needs.
+fn can_pass_without(view: &ProposalView, absent: &[MemberName]) -> bool {
+    open_approvals(view).all(|condition| {
+        let others = condition.missing.iter().filter(|it| !absent.contains(it));
+        condition.by.len() + others.count() >= condition.needed
+    })
+}

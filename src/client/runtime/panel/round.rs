@@ -1,0 +1,71 @@
+//! One look of a panel at the ledger, and what comes of it: statements, events and jobs.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use super::slots::{Priority, Slot, Slots};
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::changes::notices::NEEDS_PERSON;
+use crate::client::runtime::events::{Event, EventKind};
+use crate::client::runtime::jobs::Job;
+use crate::client::runtime::outbox::is_due;
+use crate::client::session::Session;
+use crate::id::EntryId;
+use crate::ledger::{Comment, Statement};
+
+/// What a panel looks at, and what it has decided to do.
+pub(super) struct Round<'a> {
+    pub session: &'a Session,
+    /// Milliseconds since 1970.
+    pub now: i64,
+    pub slots: &'a Slots,
+    /// Wakes the panel's loop.
+    pub alarm: &'a Arc<AtomicBool>,
+    pub statements: BTreeMap<MemberName, Vec<Statement>>,
+    pub events: Vec<Event>,
+    /// Whether something waits for a timer or for a slot.
+    pub is_waiting: bool,
+}
+
+impl Round<'_> {
+    /// Has a member sign a statement, unless the ledger has it already.
+    pub fn sign(&mut self, member: &MemberName, statement: Statement) {
+        if is_due(self.session, member, &statement) {
+            let own = self.statements.entry(member.clone()).or_default();
+            own.push(statement);
+        }
+    }
+
+    pub fn comment(&mut self, member: &MemberName, proposal: EntryId, text: String) {
+        self.sign(member, Statement::Comment(Comment { proposal, text }));
+    }
+
+    pub fn leave_to_person(&mut self, member: &MemberName, proposal: EntryId, why: &str) {
+        self.comment(member, proposal, format!("{NEEDS_PERSON}{why}"));
+    }
+
+    pub fn report(&mut self, kind: EventKind, member: &MemberName, id: EntryId, reason: String) {
+        let event = Event::of_proposal(self.session, id, kind, reason);
+        self.events.push(event.by(Some(member)));
+    }
+
+    /// Takes a slot for a job. Returns `None` if the job has to wait.
+    pub fn slot(&mut self, priority: Priority) -> Option<Slot> {
+        let slot = self.slots.take(priority);
+        self.is_waiting |= slot.is_none();
+        slot
+    }
+
+    pub fn start<V: Send + 'static>(
+        &self,
+        slot: Slot,
+        work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static,
+    ) -> Job<V> {
+        Job::start_with_alarm(self.alarm.clone(), move |stop| {
+            let _slot = slot;
+            work(stop)
+        })
+    }
+}

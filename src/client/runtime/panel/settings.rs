@@ -1,0 +1,144 @@
+//! The settings file of a panel (`docs/reviewers.md`, "Settings").
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+
+use crate::charter::MemberName;
+use crate::client::file::folder_of;
+use crate::client::reviewer::settings::{ReviewerSettings, Words};
+use crate::client::{Code, Error, Result};
+use crate::quote;
+use crate::reader::read_text;
+
+/// The largest settings file, in bytes.
+const FILE_BYTES: usize = 1 << 20;
+
+/// The settings of a panel. Its paths are absolute.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Settings {
+    /// The settings file.
+    #[serde(skip)]
+    pub file: PathBuf,
+    /// A clone of the repository.
+    pub clone: PathBuf,
+    pub remote: Option<String>,
+    /// Where the panel keeps verdicts, homes, caches and its log. Empty until the file is read.
+    #[serde(default)]
+    pub directory: PathBuf,
+    /// Whether the panel moves protected refs to their decisions.
+    #[serde(default = "yes")]
+    pub land: bool,
+    /// How many runs of reviewers the changes of one author get in a day.
+    #[serde(default = "reviews_per_day")]
+    pub reviews_per_day: u32,
+    /// After how many seconds without a reviewer's result a quorum is enough.
+    #[serde(default = "wait_for_reviewer")]
+    pub wait_for_reviewer: u64,
+    pub notify: Option<Words>,
+    #[serde(default)]
+    pub reviewers: BTreeMap<MemberName, ReviewerSettings>,
+    #[serde(default)]
+    pub testers: BTreeMap<MemberName, TesterSettings>,
+    /// The key of each reviewer and tester.
+    #[serde(skip)]
+    pub keys: BTreeMap<MemberName, PathBuf>,
+}
+
+/// A member that runs the commands of the charter's checks.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TesterSettings {
+    key: PathBuf,
+    /// Variables, each as `NAME` or `NAME=VALUE`.
+    #[serde(default)]
+    pub env: Vec<String>,
+    /// More paths that a confined command may read.
+    #[serde(default)]
+    pub read: Vec<PathBuf>,
+    /// How many seconds a run may take.
+    pub timeout: Option<u64>,
+    #[serde(default = "yes")]
+    pub confine: bool,
+}
+
+fn yes() -> bool {
+    true
+}
+
+fn reviews_per_day() -> u32 {
+    300
+}
+
+fn wait_for_reviewer() -> u64 {
+    600
+}
+
+impl Settings {
+    /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
+    /// stands for `home`.
+    pub fn read(file: &Path, home: Option<&Path>) -> Result<Self> {
+        let text = read_text(file, FILE_BYTES).map_err(|it| Error::input(it, Code::BadConfig))?;
+        let mut settings: Self = toml::from_str(&text).map_err(|error| {
+            let start = error.span().map_or(0, |span| span.start);
+            let line = text.get(..start).unwrap_or_default().split('\n').count();
+            invalid(file, &format!("line {line}: {}.", error.message().trim()))
+        })?;
+        settings.file = file.to_owned();
+        if settings.directory.as_os_str().is_empty() {
+            settings.directory = file.with_extension("d");
+        }
+        let mut keys = Vec::new();
+        let mut paths = vec![&mut settings.clone, &mut settings.directory];
+        for (name, reviewer) in &mut settings.reviewers {
+            let completed = std::mem::take(reviewer).with_preset(name.as_str());
+            *reviewer = completed.map_err(|error| invalid(file, &error.message))?;
+            let Some(key) = reviewer.key.clone() else {
+                return Err(invalid(file, &format!("The reviewer {name} has no key.")));
+            };
+            keys.push((name.clone(), key));
+            paths.extend(reviewer.read.iter_mut().flatten());
+        }
+        for (name, tester) in &mut settings.testers {
+            keys.push((name.clone(), tester.key.clone()));
+            paths.extend(&mut tester.read);
+        }
+        for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
+            *path = match (path.strip_prefix("~"), home) {
+                (Ok(rest), Some(home)) => home.join(rest),
+                _ => folder_of(file).join(&*path),
+            };
+        }
+        if keys.is_empty() {
+            let why = "It has neither [reviewers.NAME] nor [testers.NAME].";
+            return Err(invalid(file, why));
+        }
+        settings.keys = BTreeMap::from_iter(keys);
+        Ok(settings)
+    }
+
+    /// Returns the directory at which relative paths start.
+    pub fn base(&self) -> &Path {
+        folder_of(&self.file)
+    }
+
+    /// Returns what jobs must never read, beside clone and sign state.
+    pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
+        let own = [&self.file, &self.directory];
+        self.keys.values().chain(own).cloned()
+    }
+
+    /// Says in an error which settings it is about.
+    pub fn blame(&self, mut error: Error) -> Error {
+        error.message = format!("{}: {}", quote::path(&self.file), error.message);
+        error
+    }
+}
+
+fn invalid(file: &Path, why: &str) -> Error {
+    let message = format!("{}: {}", quote::path(file), quote::line(why));
+    let remedy = "correct the file; `git quorum serve --help` has an example";
+    Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
+}
