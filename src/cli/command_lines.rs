@@ -38,6 +38,7 @@ fn example_of(word: String) -> String {
         "ID" => "7".repeat(64),
         "BYTES" => "1000000".to_owned(),
         "COMMAND" => "status".to_owned(),
+        "KIND" => "agent".to_owned(),
         _ => word,
     }
 }

@@ -229,18 +229,20 @@ fn sentences(note: &Note) -> String {
 
 /// Says how the holders of a requirement get a say in changes of the charter.
 fn how_to_guard(by: &Holders, domains_lacking: usize) -> String {
-    let holders = match by {
-        Holders::Kind(kind) if domains_lacking == 0 => format!("--kind {}", kind_name(*kind)),
-        Holders::Role(role) if domains_lacking == 0 => format!("--role {role}"),
-        _ => {
-            return format!(
-                "No single holder may block a change of the charter. To guard the rule, give its \
-                 holders and {domains_lacking} more in other fault domains one role, then: \
-                 git quorum charter require NAME --role ROLE --charter"
-            );
+    let command = "git quorum charter require NAME --charter";
+    match by {
+        Holders::Kind(kind) if domains_lacking == 0 => {
+            format!("To prevent that: {command} --kind {}", kind_name(*kind))
         }
-    };
-    format!("To prevent that: git quorum charter require NAME {holders} --charter")
+        Holders::Role(role) if domains_lacking == 0 => {
+            format!("To prevent that: {command} --role {role}")
+        }
+        _ => format!(
+            "No single holder may block a change of the charter. To guard the rule, give its \
+             holders and {domains_lacking} more in other fault domains one role, then: \
+             {command} --role ROLE"
+        ),
+    }
 }
 
 /// The former address of a remote, for a sentence. The name can still exist, with another address.

@@ -23,22 +23,25 @@ pub fn ways_out(bypass: &Bypass) -> String {
         let id = proposal.short();
         return format!("Proposal {id} deals with that: git quorum show {id}");
     }
-    let onto = format!("--onto {}", shell_word(bypass.name.as_str()));
+    let onto = shell_word(bypass.name.as_str());
     let undo = match bypass.decided {
-        Some(decided) => format!("{} {onto} --rewrite", decided.short()),
-        None => format!("--delete {onto}"),
+        Some(decided) => format!(
+            "git quorum propose {} --onto {onto} --rewrite -m TITLE",
+            decided.short()
+        ),
+        None => format!("git quorum propose --delete --onto {onto} -m TITLE"),
     };
     let keep = match (bypass.decided, bypass.found) {
         (_, None) => String::new(),
         (Some(decided), _) if bypass.lacks_decided => format!(
-            "To keep it and what was decided: git quorum propose {} {onto} --merge --ratify -m TITLE\n",
+            "To keep it and what was decided: git quorum propose {} --onto {onto} --merge --ratify -m TITLE\n",
             decided.short()
         ),
         _ => format!(
-            "To keep it, commit on top of it: git quorum propose {onto} --ratify -m TITLE\n"
+            "To keep it, commit on top of it: git quorum propose --onto {onto} --ratify -m TITLE\n"
         ),
     };
-    format!("{keep}To undo it: git quorum propose {undo} -m TITLE")
+    format!("{keep}To undo it: {undo}")
 }
 
 /// Says which decision followed a move, and what it did about it.
