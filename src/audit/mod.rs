@@ -26,7 +26,6 @@ pub use arrivals::{Arrival, Arrivals, History, arrivals, commits_let_in, decisio
 pub use backing::{Backing, Place, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
 pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
-pub use provenance::Provenance;
 pub use set_back::{Holder, set_back_from};
 pub use values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use verification::{Policy, Verification, Violation, verify};

@@ -1,9 +1,6 @@
 //! What the evidence of a review says about the program that made it (`ledger-spec/version-2.md`,
 //! "Panels").
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
 /// How the lines of evidence begin.
 pub(crate) const PROGRAM: &str = "program: ";
 pub(crate) const MODEL: &str = "model: ";
@@ -11,9 +8,7 @@ pub(crate) const NOT_READ: &str = "not read: ";
 pub(crate) const NOT_READ_BY: &str = "not read by: ";
 
 /// The program that made a review. Its signer claims this, and nothing checks it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
-#[non_exhaustive]
-pub struct Provenance {
+pub(crate) struct Provenance {
     /// The name and the version of the program.
     pub program: String,
     /// The model. `None` if neither the program nor its settings name one.
@@ -26,7 +21,7 @@ pub struct Provenance {
 
 impl Provenance {
     /// Reads the evidence of a review. Returns `None` if it names no program.
-    pub(crate) fn of(evidence: &[String]) -> Option<Self> {
+    pub fn of(evidence: &[String]) -> Option<Self> {
         Some(Self {
             program: values(evidence, PROGRAM).next()?,
             model: values(evidence, MODEL).next(),

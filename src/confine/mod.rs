@@ -105,12 +105,6 @@ impl Confinement {
         Ok(self.policy(read, write)?.words(&self.helper))
     }
 
-    /// Whether this path is or contains a secret.
-    pub fn exposes(&self, path: &Path) -> bool {
-        let secrets = Secrets::resolve(&self.secrets);
-        secrets.inside(&resolve(path)).is_some()
-    }
-
     /// Reads the file system anew for each job, because links and toolchains change.
     fn policy(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Policy, ConfineError> {
         let secrets = Secrets::resolve(&self.secrets);
@@ -180,7 +174,6 @@ mod tests {
             "later",
         ] {
             let paths = [path(name)];
-            assert!(confinement.exposes(&paths[0]), "{name}");
             assert!(confinement.prefix(&paths, &[]).is_err(), "{name}");
             assert!(confinement.prefix(&[], &paths).is_err(), "{name}");
         }

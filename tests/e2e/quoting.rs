@@ -90,6 +90,7 @@ const ROWS: &[&[&str]] = &[
     &["sync"],
     &["wait", NAME],
     &["watch", "--once"],
+    &["serve", NAME],
     &["land", NAME],
     &["checkpoint", "-o", NAME],
     &["checkpoint", "-o", "a\nrequirement docs: satisfied by dave"],

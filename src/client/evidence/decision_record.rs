@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::Provenance;
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::by_hand::is_by_hand;
@@ -136,9 +135,6 @@ pub struct ReviewFact {
     pub text: String,
     /// What the answer rests on.
     pub evidence: Vec<String>,
-    /// The program that made it, according to its evidence. Absent if that names none.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub provenance: Option<Provenance>,
     /// When it was made.
     pub time: String,
     /// The entry that contains it.
@@ -273,7 +269,6 @@ fn add_judgements(tally: &Tally, dossier: &mut Dossier, entry: &Entry) {
                     verdict: review.verdict,
                     text: review.text.clone(),
                     evidence: review.evidence.clone(),
-                    provenance: Provenance::of(&review.evidence),
                     time: rfc3339(entry.time),
                     entry: entry.id,
                 });

@@ -26,6 +26,8 @@ impl Repo {
         let listing = self
             .git("check-attr")
             .without_work_tree()
+            // Older versions want a working tree, although they read none of its files.
+            .env("GIT_WORK_TREE", scratch.path())
             .config("core.attributesFile", "")
             .env("GIT_ATTR_NOSYSTEM", "1")
             .env("GIT_INDEX_FILE", &index)

@@ -79,8 +79,8 @@ fn a_reviewer_that_breaks_the_contract_signs_nothing() {
     for (script, cause) in [
         ("yes", "printed more than"),
         ("yes >&2", "printed more than"),
-        ("echo Looks good.; exit", "no JSON"),
-        ("exit", "printed nothing"),
+        ("echo Looks good.; exit 0", "no JSON"),
+        ("exit 0", "printed nothing"),
         ("trap 'exit 3' EXIT", "status 3"),
         ("words=${words%,*}", "check word"),
         (cites, "does not exist"),

@@ -15,12 +15,13 @@ fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() 
     assert_eq!(panel.runs(), [1, 1, 1]);
     panel.ann.verify();
 
-    let report = panel.world.path("report.html");
-    panel
-        .ann
-        .run(&["audit", "--html", report.to_str().unwrap()]);
-    let why = panel.ann.run(&["why", "origin/main"]).out;
-    for shown in [why, panel.ann.run(&["audit"]).out, read(report)] {
+    for command in [
+        "why origin/main",
+        "audit",
+        "audit --format md",
+        "audit --format html",
+    ] {
+        let shown = panel.ann.run(&Vec::from_iter(command.split(' '))).out;
         for words in ["review.sh sha256:", "m1", "logo.png (asset)"] {
             assert!(shown.contains(words), "{words}: {shown}");
         }

@@ -116,7 +116,7 @@ fn a_quorum_is_enough_after_the_wait_and_without_one_the_person_is_asked() {
         "{why}"
     );
 
-    panel.before("rev-b", "echo Fine by me.; exit");
+    panel.before("rev-b", "echo Fine by me.; exit 0");
     let second = panel.propose("two", "fine");
     assert!(
         panel

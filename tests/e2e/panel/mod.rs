@@ -163,7 +163,7 @@ impl Panel {
         let start = Instant::now();
         while !is_done() {
             let log = read(self.world.path("panel.d/events.jsonl"));
-            assert!(start.elapsed() < Duration::from_secs(180), "{log}");
+            assert!(start.elapsed() < Duration::from_secs(120), "{log}");
             std::thread::sleep(Duration::from_millis(300));
         }
     }

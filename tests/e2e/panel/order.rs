@@ -25,7 +25,7 @@ fn confined_tests_run_before_reviewers_are_paid_also_on_stale_changes() {
     // Both lose their slot to a change that members decide by hand. Their author is away.
     let [broken, stale] = ["broken", "two"].map(|file| panel.propose(file, "x"));
     let winner = panel.propose("three", "x");
-    for name in ["ci-1", "rev-b", "rev-c", "rev-b"] {
+    for name in ["ci-1", "rev-b", "rev-c", "rev-b", "rev-c"] {
         let key = panel.world.key(name);
         let member = ["--as", name, "--key", key.to_str().unwrap()];
         let command: &[&str] = match name {

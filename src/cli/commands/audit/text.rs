@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::audit::RefAudit;
+use crate::audit::provenance::Provenance;
 use crate::cli::commands::verify;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
@@ -238,7 +239,7 @@ fn decision(row: &DecisionRow) -> Text {
 pub fn programs(row: &DecisionRow) -> Vec<String> {
     let (mut lines, mut gaps) = (Vec::new(), BTreeSet::new());
     for review in &row.dossier.reviews {
-        let Some(made_by) = &review.provenance else {
+        let Some(made_by) = Provenance::of(&review.evidence) else {
             continue;
         };
         let (member, program) = (&review.member.name, &made_by.program);

@@ -106,10 +106,11 @@ impl ByHand {
             "{} gave no result, so nothing was signed: {failure}",
             self.name
         );
-        let remedy = kept
-            .filter(|kept| kept.exists())
-            .map(|kept| format!("its prompt and its output are in {}", quote::path(kept)));
-        Error::new(Code::NoResult, message).remedied(remedy)
+        let remedy = match kept.filter(|kept| kept.exists()) {
+            Some(kept) => format!("its prompt and its output are in {}", quote::path(kept)),
+            None => "read the change yourself with `git quorum diff`".to_owned(),
+        };
+        Error::new(Code::NoResult, message).remedied(Some(remedy))
     }
 }
 

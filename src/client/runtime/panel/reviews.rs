@@ -158,9 +158,11 @@ impl Reviews {
         if standing.is_rejected {
             return self.sign_rejections(round, id, standing);
         }
+        let mut lacking = round.session.report(view.id)?.conditions;
+        lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
         let absent = self.absent(digest, &standing.unread);
         if absent.len() == standing.unread.len() {
-            if absent.is_empty() || can_pass_without(view, &standing.unread) {
+            if absent.is_empty() || can_pass_without(&lacking, &standing.unread) {
                 for (name, reading) in &standing.unsigned {
                     round.sign(name, Statement::Review(reading.review(id, &absent)));
                 }
@@ -169,7 +171,7 @@ impl Reviews {
             let why = format!("no quorum without {}", with_commas(&absent));
             round.leave_to_person(speaker, id, &why);
         }
-        if is_review_due(view, &reviewers, tests)
+        if is_review_due(view, &lacking, &reviewers, tests)
             && let Some(why) = self.start(round, view, digest, &standing.unread)?
         {
             round.leave_to_person(speaker, id, &why);
@@ -350,14 +352,15 @@ fn too_many_versions() -> String {
     format!("{VERSIONS} versions were rejected")
 }
 
-fn open_approvals(view: &ProposalView) -> impl Iterator<Item = &ConditionReport> {
-    let conditions = view.conditions.iter();
-    conditions.filter(|it| it.kind != ConditionKind::Check && !it.satisfied)
-}
-
-/// Returns whether paying for reviews of a change can take it further.
-fn is_review_due(view: &ProposalView, reviewers: &[MemberName], tests: Tests) -> bool {
-    let mut asked = open_approvals(view).flat_map(|condition| &condition.missing);
+/// Returns whether paying for reviews of a change can take it further. `lacking` are its
+/// conditions on approvals that are not satisfied.
+fn is_review_due(
+    view: &ProposalView,
+    lacking: &[ConditionReport],
+    reviewers: &[MemberName],
+    tests: Tests,
+) -> bool {
+    let mut asked = lacking.iter().flat_map(|condition| &condition.missing);
     match tests {
         _ if view.status.blocker == Some(Blocker::FailedCheck) => false,
         Tests::Pending => false,
@@ -371,8 +374,8 @@ fn is_review_due(view: &ProposalView, reviewers: &[MemberName], tests: Tests) ->
 }
 
 /// Returns whether the other members can still give all approvals that a change needs.
-fn can_pass_without(view: &ProposalView, absent: &[MemberName]) -> bool {
-    open_approvals(view).all(|condition| {
+fn can_pass_without(lacking: &[ConditionReport], absent: &[MemberName]) -> bool {
+    lacking.iter().all(|condition| {
         let others = condition.missing.iter().filter(|it| !absent.contains(it));
         condition.by.len() + others.count() >= condition.needed
     })

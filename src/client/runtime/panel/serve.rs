@@ -232,10 +232,12 @@ impl<'a> Panel<'a> {
             self.publish(moment.advance(&member.session, None)?);
             self.entries = entries;
         }
-        for note in &member.session.notes {
-            if !self.noted.contains(note) {
-                self.noted.push(note.clone());
-                let _ = self.sender.send(PanelNews::Note(note.clone()));
+        if !step.tick.is_skipped {
+            for note in member.session.daily_notes(None) {
+                if !self.noted.contains(&note) {
+                    self.noted.push(note.clone());
+                    let _ = self.sender.send(PanelNews::Note(note));
+                }
             }
         }
         let slots = self.slots.clone();
