@@ -1,0 +1,166 @@
+//! Measures a fleet of authors behind one panel: three reviewers and two testers, whose jobs sleep.
+//! One change in ten has a fault that only one reviewer finds.
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::indexing_slicing,
+    reason = "a benchmark may panic"
+)]
+
+#[path = "team/crew.rs"]
+mod crew;
+mod timing;
+
+use std::io::Read as _;
+use std::time::{Duration, Instant};
+
+use crew::Crew;
+use timing::{Form, describe_machine};
+
+const REVIEWERS: [&str; 3] = ["rev-a", "rev-b", "rev-c"];
+const TESTERS: [&str; 2] = ["ci-1", "ci-2"];
+
+/// The time between two changes, for 1,000 in an hour.
+const GAP: Duration = Duration::from_millis(3600);
+
+/// How many clock ticks `/proc` counts in a second.
+const TICKS: f64 = 100.0;
+
+const REVIEWER: &str = r#"
+prompt=$(cat)
+sleep 5
+words=$(printf '%s\n' "$prompt" | sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
+case $prompt in *"+fault for ${HOME##*/}"*)
+    findings='{"blocking":true,"file":"?","line":1,"what":"A fault."}'
+esac
+printf '{"words":[%s],"summary":"Read it.","findings":[%s]}\n' "$words" "$findings"
+"#;
+
+fn main() {
+    let mut asked = std::env::args().skip(1).filter(|arg| arg != "--bench");
+    if asked.next().is_some_and(|part| part != "panel") {
+        return;
+    }
+    let form = Form::of_process();
+    describe_machine(form);
+    let (authors, changes) = (form.pick(10, 100), form.pick(20, 167));
+    let authors: Vec<&str> = (0..authors)
+        .map(|n| &*format!("author-{n}").leak())
+        .collect();
+    let crew = crew_with(&authors);
+    let mut serving = crew.start(REVIEWERS[0], &["serve", "../panel.toml", "--jobs", "16"]);
+    let mut output = serving.stdout.take().unwrap();
+    let log = std::thread::spawn(move || {
+        let mut log = String::new();
+        output.read_to_string(&mut log).map(|_| log).unwrap()
+    });
+
+    let start = Instant::now();
+    let mut seconds: Vec<_> = std::thread::scope(|scope| {
+        let mut threads = Vec::new();
+        for number in 0..changes {
+            std::thread::sleep((GAP * number as u32).saturating_sub(start.elapsed()));
+            let (crew, author) = (&crew, authors[number % authors.len()]);
+            threads.push(scope.spawn(move || work(crew, author, number)));
+        }
+        let ended = threads.into_iter();
+        ended.filter_map(|it| it.join().unwrap()).collect()
+    });
+    let usage = usage(serving.id(), start.elapsed());
+    serving.kill().unwrap();
+    serving.wait().unwrap();
+
+    let (log, files) = (log.join().unwrap(), crew.files());
+    let landed = |kind: &str| files.iter().filter(|it| it.starts_with(kind)).count();
+    let bad = changes / 10;
+    seconds.sort_by(f64::total_cmp);
+    println!(
+        "\n{changes} changes by {} authors, one every {GAP:?}",
+        authors.len()
+    );
+    println!(
+        "  good changes in main: {} of {}",
+        landed("good"),
+        changes - bad
+    );
+    println!("  bad changes in main: {} of {bad}", landed("bad"));
+    for (what, words) in [
+        ("reviews", " begins: "),
+        ("runs of the tests", ": checking "),
+    ] {
+        let count = log.matches(words).count();
+        println!(
+            "  {what} for each change: {:.2}",
+            count as f64 / changes as f64
+        );
+    }
+    let at = |percent: usize| seconds[(seconds.len() * percent).div_ceil(100) - 1];
+    println!(
+        "  seconds from propose to main: median {:.0}, 95 % within {:.0}, longest {:.0}",
+        at(50),
+        at(95),
+        at(100)
+    );
+    println!("{usage}");
+}
+
+fn crew_with(authors: &[&'static str]) -> Crew {
+    let mut members = Vec::from_iter(REVIEWERS.map(|name| (name, "")));
+    members.extend(TESTERS.map(|name| (name, ",kind=ci,vote=no")));
+    members.extend(authors.iter().map(|name| (*name, ",vote=no")));
+    let crew = Crew::new(&members, &["--check", "sleep 5"]);
+    let mut settings = format!("clone = '{}'\n", REVIEWERS[0]);
+    for name in REVIEWERS {
+        settings += &format!("[reviewers.{name}]\nkey = 'keys/{name}'\ncommand = 'sh review.sh'\n");
+    }
+    for name in TESTERS {
+        settings += &format!("[testers.{name}]\nkey = 'keys/{name}'\n");
+    }
+    std::fs::write(crew.path("panel.toml"), settings).unwrap();
+    std::fs::write(crew.path("review.sh"), REVIEWER).unwrap();
+    crew
+}
+
+/// Proposes one change, and stays until it is decided or rejected. Returns the seconds of a good one.
+fn work(crew: &Crew, author: &str, number: usize) -> Option<f64> {
+    let (kind, text) = match number % 10 {
+        9 => ("bad", "fault for rev-b\n"),
+        _ => ("good", "fine\n"),
+    };
+    let file = format!("{kind}-{number}");
+    crew.commit(author, &[(&file, text)]);
+    let start = Instant::now();
+    let proposed = crew.ask(author, &["propose", "--merge", "-m", &file]);
+    let id = proposed["proposal"]["id"].as_str().expect("a proposal");
+    if kind == "bad" {
+        crew.try_quorum(author, &["next", "--wait", "--timeout", "600"]);
+        crew.try_quorum(author, &["withdraw", id]);
+        return None;
+    }
+    crew.try_quorum(author, &["wait", id, "--timeout", "600"]);
+    Some(start.elapsed().as_secs_f64())
+}
+
+/// Says what a process has used, according to Linux.
+fn usage(process: u32, time: Duration) -> String {
+    let read = |file| std::fs::read_to_string(format!("/proc/{process}/{file}")).unwrap();
+    let (stat, status) = (read("stat"), read("status"));
+    let fields = stat
+        .rsplit(") ")
+        .next()
+        .unwrap()
+        .split(' ')
+        .skip(11)
+        .take(4);
+    let shares: Vec<_> = fields
+        .map(|ticks| ticks.parse::<f64>().unwrap() / TICKS / time.as_secs_f64())
+        .collect();
+    let peak = status.lines().find_map(|it| it.strip_prefix("VmHWM:"));
+    format!(
+        "  serve: at most {}, and {:.2} of a processor\n  \
+         its children (git, the server's gate, and jobs): {:.2} of a processor",
+        peak.unwrap().trim(),
+        shares[0] + shares[1],
+        shares[2] + shares[3]
+    )
+}
