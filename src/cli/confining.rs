@@ -4,13 +4,33 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::environment;
-use crate::client::Result;
+use crate::client::runtime::jobs::refuse_runner;
+use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
 use crate::doctor::{Finding, Status, Weight};
 use crate::repo::Repo;
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";
+
+/// Returns the confinement if `--confine` was given. `key` is the value of `--key`.
+///
+/// # Errors
+/// If this machine cannot protect the keys, or a runner is set.
+pub fn if_asked(is_asked: bool, repo: &Repo, key: Option<&Path>) -> Result<Option<Confinement>> {
+    if !is_asked {
+        return Ok(None);
+    }
+    refuse_runner(repo)?;
+    let why = match probe(secrets(repo, key)?) {
+        Ok(confinement) if confinement.holds().protects_files() => return Ok(Some(confinement)),
+        Ok(confinement) => confinement.holds().describe(),
+        Err(error) => untried(&error),
+    };
+    let message = format!("Nothing was run, because {why}.");
+    let next = format!("leave out --confine, and {USE_RUNNER}");
+    Err(Error::new(Code::NoCommand, message).next(NextStep::Do(next)))
+}
 
 /// Returns the finding of `doctor`. It is advice, because the gate holds without confinement.
 pub fn finding(repo: &Repo) -> Result<Finding> {

@@ -123,6 +123,11 @@ impl Confinement {
     }
 }
 
+/// Whether these words begin with a [`Confinement::prefix`].
+pub(crate) fn is_confined(words: &[OsString]) -> bool {
+    words.get(1).is_some_and(|word| word == policy::MODE)
+}
+
 /// Acts as the helper if the program's arguments ask for it, and returns `None` otherwise.
 ///
 /// Returns the exit status, unless a command has replaced this process. Call it before any thread

@@ -16,7 +16,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, texts};
+use crate::cli::{CommandResult, Failure, confining, texts};
 use crate::client::changes::by_hand::mark_if_by_hand;
 use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
@@ -28,6 +28,7 @@ use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
 use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
+use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{CheckReport, limits};
@@ -103,6 +104,10 @@ pub struct CheckArgs {
     /// Run the command even if submodules or files of Git LFS are missing. The report names them.
     #[arg(long)]
     incomplete: bool,
+    /// Keep the command away from your files, keys and clone, with Linux's Landlock. No cache
+    /// stays. The network stays open.
+    #[arg(long, conflicts_with_all = ["pass", "fail"])]
+    confine: bool,
     /// Report even if the author has withdrawn or replaced the proposal.
     #[arg(long)]
     anyway: bool,
@@ -169,7 +174,8 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // The writer holds the lock of the key, which others need while the command runs.
     drop(writer);
     let session = shell::open_session(&context)?;
-    if let Err(error) = run_command(&args, &session, &mut report) {
+    let confinement = confining::if_asked(args.confine, &session.repo, options.key.as_deref())?;
+    if let Err(error) = run_command(&args, &session, confinement.as_ref(), &mut report) {
         if args.command.is_empty() && matches!(error.code, Code::CommandFailed | Code::NoCommand) {
             let mut writer = Writer::open(session, &context, &options)?;
             announce_no_result(&mut writer, report.proposal, &name, &error)?;
@@ -220,14 +226,20 @@ fn add_report(
 }
 
 /// Runs the command on the files of the proposal, and puts the result into the report.
-fn run_command(args: &CheckArgs, session: &Session, report: &mut CheckReport) -> Result<(), Error> {
+fn run_command(
+    args: &CheckArgs,
+    session: &Session,
+    confinement: Option<&Confinement>,
+    report: &mut CheckReport,
+) -> Result<(), Error> {
     let options = check_options(&args.environment, args.timeout);
     let is_of_charter = args.command.is_empty();
-    let request = if is_of_charter {
+    let unconfined = if is_of_charter {
         charter_command(session, report.proposal, &report.name, &options)?
     } else {
         options.request(&session.repo, &args.command)?
     };
+    let request = options.confine(unconfined, confinement)?;
     let prepared = prepare_check(session, report.proposal, &request.scratch)?;
     if !args.incomplete {
         check_whole(session, report.proposal, &prepared)?;

@@ -3,11 +3,11 @@
 use std::ffi::OsString;
 
 use crate::cli::reply::reply;
-use crate::cli::running::{QuotedOutput, TIMEOUT, trial_options};
+use crate::cli::running::{QuotedOutput, TIMEOUT, check_options, trial_options};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
-use crate::client::runtime::jobs::{Trial, Tried, try_proposal};
+use crate::cli::{CommandResult, confining, shell};
+use crate::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
 use crate::quote;
 
 /// Run a command on a proposal, merged with its branch.
@@ -16,14 +16,18 @@ use crate::quote;
 /// stay there as caches. It gets your home and your variables, except SSH_AUTH_SOCK and GIT_*.
 /// Nothing is signed. If the command fails, the exit status is 6.
 ///
-/// Proposed code can do everything that your user can, and can read your keys. Read it first, or
-/// set quorum.runner to a command that starts its arguments in a container.
+/// Proposed code can do everything that your user can, and can read your keys. Read it first, use
+/// --confine, or set quorum.runner to a command that starts its arguments in a container.
 #[derive(Debug, clap::Args)]
 pub struct TryArgs {
     /// The proposal's id; the first digits are enough.
     id: String,
     #[command(flatten)]
     trial: TrialArgs,
+    /// Keep the command away from your files, keys and clone, with Linux's Landlock. It gets a new
+    /// directory, an empty home and few variables, as in `git quorum check`. The network stays open.
+    #[arg(long)]
+    confine: bool,
     /// The command to run.
     #[arg(last = true, required = true, value_name = "COMMAND")]
     run: Vec<OsString>,
@@ -60,9 +64,17 @@ pub const DATA: Data = Data::of::<Tried>();
 
 pub fn run(args: TryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
-    let (id, trial) = (session.change(&args.id)?, args.trial.of(args.run));
+    let (id, mut trial) = (session.change(&args.id)?, args.trial.of(args.run));
     let mut output = QuotedOutput::default();
-    let answer = try_proposal(&session, id, &trial, &mut |piece| output.print(piece))?;
+    let print = &mut |piece: &[u8]| output.print(piece);
+    let answer = match confining::if_asked(args.confine, &session.repo, None)? {
+        Some(confinement) => {
+            // The user's variables may hold secrets, and name directories outside.
+            trial.options = check_options(&[], args.trial.timeout);
+            try_confined(&session, id, &trial, &confinement, print)?
+        }
+        None => try_proposal(&session, id, &trial, print)?,
+    };
     drop(output);
     reply(answer.notes(session.notes.clone()), text_of, |tried| {
         tried.text.clone()

@@ -12,7 +12,8 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::{event_text, goes_on};
-use crate::cli::{CommandResult, Reply, notes};
+use crate::cli::{CommandResult, Reply, confining, notes};
+use crate::client::WriteOptions;
 use crate::client::runtime::jobs::Checker;
 use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_and_check};
 use crate::interrupt;
@@ -36,9 +37,13 @@ pub struct WatchArgs {
     #[arg(long)]
     once: bool,
     /// Run the commands that the charter names for checks, in turns with the other members, and
-    /// report them. Without quorum.runner, only on changes that a quorum has approved.
+    /// report them. Without quorum.runner or --confine, only on changes that a quorum has approved.
     #[arg(long)]
     checks: bool,
+    /// Confine these commands, as in `git quorum check`. Unapproved changes run only if the kernel
+    /// blocks socket files too (Linux 7.1).
+    #[arg(long, requires = "checks")]
+    confine: bool,
     /// A variable for these commands, as in `git quorum check`. Repeat for each.
     #[arg(long = "env", value_name = "NAME[=VALUE]", requires = "checks")]
     environment: Vec<OsString>,
@@ -78,22 +83,18 @@ pub fn run(args: WatchArgs) -> CommandResult {
         let _ = note(text.to_owned());
     }
     let repo = shell::open_repo()?;
+    let options = WriteOptions::from(args.write);
+    let confinement = confining::if_asked(args.confine, &repo, options.key.as_deref())?;
     let checker = args.checks.then(|| {
-        let checker = Checker::new(check_options(&args.environment, args.check_timeout));
+        let checker = Checker::new(check_options(&args.environment, args.check_timeout))
+            .confined(confinement);
         if args.environment.is_empty() {
             checker
         } else {
             checker.only_approved()
         }
     });
-    let answer = watch_and_check(
-        &repo,
-        &context,
-        &args.write.into(),
-        request,
-        checker,
-        print_news,
-    )?;
+    let answer = watch_and_check(&repo, &context, &options, request, checker, print_news)?;
     reply(answer, watched_text, never)
 }
 

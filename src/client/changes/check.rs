@@ -14,6 +14,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
+use crate::confine;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
 use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, RepoError, StartError};
@@ -215,6 +216,14 @@ pub(crate) fn outcome_of(
         };
         Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
     })?;
+    if confine::is_confined(&request.command)
+        && ran.ending == Ending::Status(confine::NOT_STARTED.into())
+    {
+        let message = "The command could not be started in confinement (status 125). \
+                       Nothing was checked, and nothing was signed.";
+        let next = "read the reason in its output, and see what holds here: git quorum doctor";
+        return Err(Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned())));
+    }
     let text = match ran.ending {
         Ending::Status(0) => "The command succeeded.".to_owned(),
         Ending::Status(status) => format!("The command ended with status {status}."),

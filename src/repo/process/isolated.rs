@@ -58,6 +58,11 @@ impl Objects {
 }
 
 impl Prepared {
+    /// Returns the top directory of the files.
+    pub(crate) fn path(&self) -> &Path {
+        &self.files
+    }
+
     /// Runs a command on the files. `output` receives what the command prints.
     ///
     /// # Errors

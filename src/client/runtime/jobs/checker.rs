@@ -17,6 +17,7 @@ use crate::client::session::Session;
 use crate::client::session::timer_file::TimerFile;
 use crate::client::session::watch_mark::{CheckOf, mark_given_up};
 use crate::client::session::writer::Writer;
+use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
 
@@ -49,8 +50,9 @@ pub enum CheckStage {
 /// the pause before the next one. Dropping the checker ends its command.
 pub struct Checker {
     options: RunOptions,
-    /// Whether code that no quorum approves may run, if there is a runner.
+    /// Whether code that no quorum approves may run, if a runner or the confinement allows it.
     runs_unapproved: bool,
+    confinement: Option<Confinement>,
     run: Option<Run>,
     /// Whether a check is due that this member may run later.
     is_waiting: bool,
@@ -75,6 +77,7 @@ impl Checker {
         Self {
             options,
             runs_unapproved: true,
+            confinement: None,
             run: None,
             is_waiting: false,
             given_up: BTreeMap::new(),
@@ -86,6 +89,12 @@ impl Checker {
     #[must_use]
     pub fn only_approved(mut self) -> Self {
         self.runs_unapproved = false;
+        self
+    }
+
+    /// Runs all commands in this confinement, if there is one.
+    pub(crate) fn confined(mut self, confinement: Option<Confinement>) -> Self {
+        self.confinement = confinement;
         self
     }
 
@@ -166,10 +175,17 @@ impl Checker {
         {
             // Any member can propose a command that never ends. It gives way, and runs again later.
             self.run = None;
-            news = Some(match Run::start(writer.session(), &check, &self.options) {
-                Ok(run) => self.run.insert(run).news_of_start(),
-                Err(error) => self.give_up(writer, &check, &error, now)?,
-            });
+            news = Some(
+                match Run::start(
+                    writer.session(),
+                    &check,
+                    &self.options,
+                    self.confinement.as_ref(),
+                ) {
+                    Ok(run) => self.run.insert(run).news_of_start(),
+                    Err(error) => self.give_up(writer, &check, &error, now)?,
+                },
+            );
         }
         mark_given_up(
             &writer.session().repo,
@@ -239,7 +255,12 @@ impl Checker {
         let (_, charter) = session.charter()?;
         let (_, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
         let patience = timers.patience(charter, now).unit;
-        let runs_unapproved = self.runs_unapproved && runner(&session.repo)?.is_some();
+        let is_isolated = match &self.confinement {
+            // Through the socket of systemd or Docker, code could start outside the confinement.
+            Some(confinement) => confinement.holds().sockets,
+            None => runner(&session.repo)?.is_some(),
+        };
+        let runs_unapproved = self.runs_unapproved && is_isolated;
         let mut candidates = Vec::new();
         for report in session.loaded.tally.order_of_checks(slot) {
             if runs_unapproved || report.has_quorum() {
@@ -277,10 +298,20 @@ fn is_approved(session: &Session, id: EntryId) -> bool {
 
 impl Run {
     /// Starts the command of the charter.
-    fn start(session: &Session, check: &CheckOf, options: &RunOptions) -> Result<Self> {
+    fn start(
+        session: &Session,
+        check: &CheckOf,
+        options: &RunOptions,
+        confinement: Option<&Confinement>,
+    ) -> Result<Self> {
         let (proposal, name) = (check.0, &check.1);
         let request = charter_command(session, proposal, name, options)?;
-        let run = CheckRun::new(session, proposal, name, request)?;
+        let run = CheckRun::new(
+            session,
+            proposal,
+            name,
+            options.confine(request, confinement)?,
+        )?;
         Ok(Self {
             check: check.clone(),
             charter: session.loaded.tally.charter_in_force(),

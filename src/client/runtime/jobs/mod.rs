@@ -3,6 +3,7 @@
 mod check_run;
 mod checker;
 mod command;
+mod confined;
 mod job;
 mod log;
 mod trial;
@@ -13,7 +14,9 @@ pub(crate) use check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_che
 pub use checker::{CheckNews, CheckStage, Checker};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use command::{SecondOpinion, passes, runner};
+pub(crate) use confined::refuse_runner;
 pub(crate) use job::Job;
 pub(crate) use log::RunLog;
+pub(crate) use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

@@ -13,6 +13,7 @@ use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::{Code, NextStep, SHOWN};
+use crate::confine::Confinement;
 use crate::consensus::Subject;
 use crate::id::{Digest, EntryId, Oid};
 use crate::quote;
@@ -130,12 +131,7 @@ pub fn try_proposal(
     trial: &Trial,
     output: &mut dyn FnMut(&[u8]),
 ) -> Result<Answer<Tried>> {
-    let proposed = fetched_commit(session, id)?;
-    let merged_with = value_to_merge(session, id, proposed)?;
-    let commit = match merged_with {
-        Some(value) => merge(session, id, value, proposed)?,
-        None => proposed,
-    };
+    let (commit, merged_with) = commit_to_try(session, id)?;
     let Some(folder) = ReusedFolder::lock(&session.repo)? else {
         let message = "Another command is trying a proposal in the folder of this working tree.";
         let next = NextStep::Do("run this command again when that one has ended".to_owned());
@@ -167,19 +163,65 @@ pub fn try_proposal(
         reused,
         lacking: lacking.to_string(),
     };
-    let mut answer = if view.passed {
-        Answer::yes(view).next(step_after_look(session, id)?)
-    } else {
-        let next = format!(
-            "if the change is at fault: git quorum reject {} -m WHY",
-            change_id.short()
-        );
-        Answer::no(Code::CommandFailed, view).next(NextStep::Do(next))
-    };
+    let mut answer = answer_of(session, view)?;
     if !reused && !has_runner {
         answer.notes.push(Note::NoRunner);
     }
     Ok(answer)
+}
+
+/// Does the same as [`try_proposal`], but in confinement and in a new directory.
+///
+/// The reused directory would pass files to the next trial, which may not be confined.
+pub(crate) fn try_confined(
+    session: &Session,
+    id: EntryId,
+    trial: &Trial,
+    confinement: &Confinement,
+    output: &mut dyn FnMut(&[u8]),
+) -> Result<Answer<Tried>> {
+    let (commit, merged_with) = commit_to_try(session, id)?;
+    let options = &trial.options;
+    let prepared = session.repo.objects()?.prepare(commit, &options.scratch)?;
+    if !trial.incomplete {
+        refuse_lacking(session, id, &prepared.lacking)?;
+    }
+    let request = options.confine(
+        options.request(&session.repo, &trial.command)?,
+        Some(confinement),
+    )?;
+    let outcome = outcome_of(&request, prepared.run(&request, output))?;
+    let view = Tried {
+        id,
+        change_id: session.change_id(id),
+        merged_with,
+        passed: outcome.passed,
+        text: outcome.text,
+        log: outcome.log,
+        folder: prepared.path().display().to_string(),
+        reused: false,
+        lacking: prepared.lacking.to_string(),
+    };
+    answer_of(session, view)
+}
+
+/// Returns the commit to try, and the value of the branch that was merged into it.
+fn commit_to_try(session: &Session, id: EntryId) -> Result<(Oid, Option<Oid>)> {
+    let proposed = fetched_commit(session, id)?;
+    Ok(match value_to_merge(session, id, proposed)? {
+        Some(value) => (merge(session, id, value, proposed)?, Some(value)),
+        None => (proposed, None),
+    })
+}
+
+fn answer_of(session: &Session, view: Tried) -> Result<Answer<Tried>> {
+    if view.passed {
+        let next = step_after_look(session, view.id)?;
+        return Ok(Answer::yes(view).next(next));
+    }
+    let id = view.change_id.short();
+    let next = format!("if the change is at fault: git quorum reject {id} -m WHY");
+    Ok(Answer::no(Code::CommandFailed, view).next(NextStep::Do(next)))
 }
 
 fn fetched_commit(session: &Session, id: EntryId) -> Result<Oid> {

@@ -1,0 +1,41 @@
+//! Puts a command on proposed files into confinement.
+
+use super::command::{RunOptions, runner};
+use crate::client::error::{Error, Result};
+use crate::client::{Code, NextStep};
+use crate::confine::Confinement;
+use crate::repo::{IsolatedCommand, Repo};
+
+impl RunOptions {
+    /// Returns a request of these options in confinement, or unchanged without one.
+    ///
+    /// Run the request on prepared files, because it may write its `HOME` and `TMPDIR`.
+    pub(crate) fn confine(
+        &self,
+        request: IsolatedCommand,
+        confinement: Option<&Confinement>,
+    ) -> Result<IsolatedCommand> {
+        let Some(confinement) = confinement else {
+            return Ok(request);
+        };
+        let prefix = confinement
+            .prefix(&[], &[])
+            .map_err(|error| Error::new(Code::NoCommand, error.to_string()))?;
+        Ok(IsolatedCommand {
+            command: [prefix, request.command].concat(),
+            // This drops the lasting cache, through which one change would reach the next.
+            environment: self.environment.clone(),
+            ..request
+        })
+    }
+}
+
+/// Fails if a runner is set. In confinement it could not reach its container engine.
+pub(crate) fn refuse_runner(repo: &Repo) -> Result<()> {
+    if runner(repo)?.is_none() {
+        return Ok(());
+    }
+    let message = "--confine cannot be combined with quorum.runner. Nothing was run.";
+    let next = "leave out --confine, or remove the runner: git config --unset quorum.runner";
+    Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())))
+}
