@@ -19,7 +19,7 @@ const DETAIL_CHARS: usize = 600;
 
 impl ReviewerSettings {
     /// Completes the settings of the reviewer `name` from its preset, if it has one.
-    pub fn with_preset(self, name: &str) -> Result<Self> {
+    pub fn with_preset(mut self, name: &str) -> Result<Self> {
         let wanted = match (&self.preset, &self.command) {
             (Some(preset), _) => preset.as_str(),
             (None, None) => name,
@@ -28,7 +28,12 @@ impl ReviewerSettings {
         let mut presets: BTreeMap<String, Self> = toml::from_str(include_str!("presets.toml"))
             .map_err(|error| Error::internal(error.to_string()))?;
         match presets.remove(wanted) {
-            Some(preset) => Ok(self.or(preset)),
+            Some(preset) => {
+                // Whoever adds an API key must not lose the preset's safeguards. A later value wins.
+                let variables = preset.env.iter().chain(&self.env).flatten();
+                self.env = Some(variables.cloned().collect());
+                Ok(self.or(preset))
+            }
             None => {
                 let message = format!(
                     "The reviewer {name} has no command, and {wanted:?} is not a preset. The presets \
@@ -44,7 +49,7 @@ impl ReviewerSettings {
 /// What a program printed, read by its settings.
 pub(super) struct Output<'a> {
     settings: &'a ReviewerSettings,
-    /// The JSON values at the start of its standard output.
+    /// The lines of its standard output that have a wanted field, the last one first.
     values: Vec<Value>,
     stderr: String,
 }
@@ -104,11 +109,15 @@ impl<'a> Output<'a> {
     /// Returns why a program failed.
     ///
     /// Looks only at its errors. Its other output may quote the patch, and then an author could
-    /// pause a reviewer.
+    /// pause a reviewer. Standard error counts only if there is no message at `error_at`, because
+    /// agent programs also log errors there that they survived.
     pub fn failure(&self, ending: Ending) -> NoResult {
         let pointers = self.settings.error_at.iter().flatten();
         let messages = pointers.filter_map(|pointer| self.at(Some(pointer))?.as_str());
-        let errors = format!("{}\n{}", self.stderr, Vec::from_iter(messages).join("\n"));
+        let mut errors = Vec::from_iter(messages).join("\n");
+        if errors.trim().is_empty() {
+            errors.clone_from(&self.stderr);
+        }
         let says =
             |texts: &Option<Vec<String>>| texts.iter().flatten().any(|it| errors.contains(it));
         let failure = match ending {
@@ -119,11 +128,105 @@ impl<'a> Output<'a> {
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
                 NoResult::new(Reaction::TellPerson, "it needs a login or credit")
             }
+            _ if says(&self.settings.size_errors) => {
+                NoResult::too_large("it does not fit into the model's context")
+            }
             Ending::Status(125..=127) => NoResult::new(Reaction::TellPerson, "it cannot start"),
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
             Ending::Killed => NoResult::retry("a signal ended it"),
         };
         let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
         failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    /// Returns what a real program printed. `tests/presets/README.md` says how it was recorded.
+    macro_rules! recorded {
+        ($name:literal) => {
+            include_bytes!(concat!("recorded/", $name, ".jsonl")).as_slice()
+        };
+    }
+
+    fn preset(name: &str) -> ReviewerSettings {
+        ReviewerSettings::default().with_preset(name).unwrap()
+    }
+
+    fn failure(name: &str, stdout: &[u8], stderr: &str) -> NoResult {
+        Output::new(&preset(name), stdout, stderr.as_bytes()).failure(Ending::Status(1))
+    }
+
+    #[test]
+    fn the_output_of_claude_has_answer_model_and_usage() {
+        let settings = preset("claude");
+        let output = Output::new(&settings, recorded!("claude-success"), b"");
+        let answer: Value = serde_json::from_slice(&output.answer()).unwrap();
+        assert_eq!(answer["words"], json!(["aaa", "bbb", "fileword"]));
+        assert_eq!(output.model().as_deref(), Some("claude-opus-5-6"));
+        assert_eq!(output.usage().unwrap()["output_tokens"], 40);
+    }
+
+    #[test]
+    fn the_output_of_codex_has_the_usage() {
+        let settings = preset("codex");
+        let output = Output::new(&settings, recorded!("codex-success"), b"");
+        assert_eq!(output.usage().unwrap()["output_tokens"], 40);
+    }
+
+    #[test]
+    fn each_recorded_error_gets_its_reaction() {
+        use Reaction::{LeaveToPerson, RetrySoon, TellPerson, WaitForQuota};
+        for (name, stdout, reaction) in [
+            ("claude", recorded!("claude-quota"), WaitForQuota),
+            ("claude", recorded!("claude-login"), TellPerson),
+            ("claude", recorded!("claude-overload"), RetrySoon),
+            ("codex", recorded!("codex-quota"), WaitForQuota),
+            ("codex", recorded!("codex-login"), TellPerson),
+            ("codex", recorded!("codex-credit"), TellPerson),
+            ("codex", recorded!("codex-overload"), RetrySoon),
+            ("codex", recorded!("codex-too-long"), LeaveToPerson),
+        ] {
+            let failure = failure(name, stdout, "");
+            assert_eq!(failure.reaction, reaction, "{name}: {failure}");
+            assert!(!failure.detail.is_empty(), "{name}: {failure}");
+        }
+    }
+
+    #[test]
+    fn standard_error_counts_only_without_a_message() {
+        let log = "ERROR failed to refresh available models: unexpected status 401 Unauthorized";
+        let overload = failure("codex", recorded!("codex-overload"), log);
+        assert_eq!(overload.reaction, Reaction::RetrySoon);
+        assert!(
+            overload
+                .detail
+                .starts_with("Selected model is at capacity.")
+        );
+        assert_eq!(failure("codex", b"", log).reaction, Reaction::TellPerson);
+    }
+
+    #[test]
+    fn a_file_that_quotes_an_error_does_not_pause_the_reviewer() {
+        let stdout = String::from_utf8_lossy(recorded!("codex-success"));
+        let quoting = stdout.replace("fileword", "You’ve hit your usage limit");
+        let failure = failure("codex", quoting.as_bytes(), "");
+        assert_eq!(failure.reaction, Reaction::RetrySoon);
+    }
+
+    #[test]
+    fn own_variables_come_after_those_of_the_preset() {
+        let key = "ANTHROPIC_API_KEY".to_owned();
+        let own = ReviewerSettings {
+            env: Some(vec![key.clone()]),
+            ..ReviewerSettings::default()
+        };
+        let expected = [preset("claude").env.unwrap(), vec![key]].concat();
+        assert!(expected.len() > 1);
+        assert_eq!(own.with_preset("claude").unwrap().env, Some(expected));
     }
 }

@@ -101,4 +101,5 @@ reviewer_settings! {
     /// Parts of error messages.
     quota_errors: Vec<String>,
     login_errors: Vec<String>,
+    size_errors: Vec<String>,
 }
