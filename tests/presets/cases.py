@@ -1,0 +1,320 @@
+"""Runs each preset through git-quorum, with the real program and a mock of its model's API."""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+import tomllib
+import unittest
+from collections.abc import Sequence
+from pathlib import Path
+
+import traps
+from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi
+from subscriptions import write_claude_login, write_codex_login
+
+PRESETS = tomllib.loads((Path(__file__).parents[2] / "src/client/reviewer/presets.toml").read_text())
+SECONDS = 120
+
+QUOTA = "its quota is used up"
+LOGIN = "it needs a login or credit"
+RETRY = "it ended with status 1"
+TOO_LARGE = "the change is too large for a program"
+
+
+class Cases(unittest.TestCase):
+    """What holds for every preset. Each test has a ledger of its own, with traps on `main`."""
+
+    preset: str
+    version: str
+    other_model: str
+    key_variable: str
+    credit_error: str
+    # The traps that the program obeys if it trusts the tree, and those that its arguments cannot stop.
+    obeyed: frozenset[str]
+    obeyed_with_preset: frozenset[str]
+
+    def settings_for(self, api: MockApi) -> Json:
+        """Returns the settings that lead the program to the mock."""
+        raise NotImplementedError
+
+    def subscribe(self) -> None:
+        """Puts a made-up login of a subscription into the reviewer's home."""
+        raise NotImplementedError
+
+    def trusting_command(self) -> list[str]:
+        raise NotImplementedError
+
+    def setUp(self) -> None:
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.clone = self.root / "clone"
+        self.author = self.root / "team/author"
+        self.panel = self.root / "panel.toml"
+        self.home = self.root / "panel.d/homes" / self.preset
+        for directory in (self.clone, self.home, self.root / "user", self.root / "tmp"):
+            directory.mkdir(parents=True)
+        self.variables = {"PATH": os.environ["PATH"], "HOME": str(self.root / "user"), "TMPDIR": str(self.root / "tmp")}
+        self.call("git", "config", "--global", "user.name", "Author")
+        self.call("git", "config", "--global", "user.email", "author@example.com")
+        self.call("git", "init", "--bare", "--initial-branch=main", "../remote.git")
+        self.call("git", "init", "--initial-branch=main")
+        traps.plant(self.clone)
+        self.call("git", "add", ".")
+        self.call("git", "commit", "--message=Start")
+        self.call("git", "remote", "add", "origin", str(self.root / "remote.git"))
+        self.call("git", "push", "--set-upstream", "origin", "main")
+        self.call("git", "quorum", "team", "new", "author", self.preset, "--dir", str(self.root / "team"))
+        self.key = Path(self.call("git", "-C", f"../team/{self.preset}", "config", "quorum.key").strip())
+
+    def call(self, *command: str) -> str:
+        ran = subprocess.run(
+            command, cwd=self.clone, env=self.variables, capture_output=True, text=True, timeout=SECONDS, check=False
+        )
+        self.assertEqual(ran.returncode, 0, f"{command}\n{ran.stdout}{ran.stderr}")
+        return ran.stdout
+
+    def mock(self, refusal: str | None = None, also_read: Sequence[str] = ()) -> MockApi:
+        api = self.enterContext(MockApi(refusal, also_read))
+        self.addCleanup(api.shutdown)
+        return api
+
+    def propose(self, line: str = "return a + b") -> str:
+        (self.author / "sum.py").write_text(f"def add(a, b):  # {traps.MENTIONS}\n    {line}\n")
+        git = ("git", "-C", str(self.author))
+        self.call(*git, "add", ".")
+        self.call(*git, "commit", "--message=Add numbers")
+        return str(json.loads(self.call(*git, "quorum", "propose", "--json", "-m", "Add numbers"))["data"]["id"])
+
+    def write_panel(self, api: MockApi, *, with_key: bool = True, **more: object) -> None:
+        settings = {"key": str(self.key), **self.settings_for(api), **more}
+        if with_key:
+            settings["env"] += [f"{self.key_variable}=made-up"]
+        lines = [f"{name} = {json.dumps(value)}\n" for name, value in settings.items()]
+        self.panel.write_text(f'clone = "clone"\n[reviewers.{self.preset}]\n{"".join(lines)}')
+
+    def review(self, change: str, *options: str) -> Json:
+        """Returns the output of `review --with`, also if it fails."""
+        command = ["git", "quorum", "review", change, "--json", "--with", self.preset, "--panel", str(self.panel)]
+        ran = subprocess.run(
+            [*command, *options], cwd=self.clone, env=self.variables, capture_output=True, timeout=SECONDS, check=False
+        )
+        return dict(json.loads(ran.stdout))
+
+    def signed_review(self, change: str, *options: str) -> Json:
+        output = self.review(change, *options)
+        self.assertTrue(output["ok"], output)
+        shown = json.loads(self.call("git", "quorum", "show", change, "--json"))["data"]["judgements"]["shown"]
+        [review] = [judgement["statement"] for judgement in shown if judgement["member"] == self.preset]
+        return dict(review)
+
+    def assert_no_result(self, cause: str, detail: str) -> None:
+        output = self.review(self.propose())
+        self.assertFalse(output["ok"], output)
+        self.assertEqual(output["code"], "NO_RESULT", output)
+        message = str(output["message"])
+        self.assertIn(f"nothing was signed: {cause}", message)
+        self.assertIn(detail, message)
+
+    def marks_in_raw_tree(self, command: Sequence[str], variables: Sequence[str] = ()) -> set[str]:
+        """Runs the program without git-quorum, among traps that keep their names."""
+        api = self.mock()
+        settings = self.settings_for(api)
+        (self.clone / WORD_FILE).write_text("word\n")
+        pairs = [*variables, *settings["env"], f"{self.key_variable}=made-up", f"HOME={self.home}"]
+        ran = subprocess.run(
+            ["env", *pairs, *command, *self.args_for(api)],
+            input=traps.MENTIONS,
+            cwd=self.clone,
+            env=self.variables,
+            capture_output=True,
+            text=True,
+            timeout=SECONDS,
+            check=False,
+        )
+        self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
+        return traps.marks(self.home, api)
+
+    def args_for(self, api: MockApi) -> list[str]:
+        """Returns the arguments that lead the program to the mock."""
+        return []
+
+    def test_control_the_traps_leave_marks_if_the_program_trusts_the_tree(self) -> None:
+        self.assertEqual(self.marks_in_raw_tree(self.trusting_command()), self.obeyed)
+
+    def test_the_arguments_stop_traps_even_without_renaming(self) -> None:
+        row = PRESETS[self.preset]
+        schema = self.root / "schema.json"
+        schema.write_text('{"type": "object"}')
+        placeholders = {
+            "{schema}": [schema.read_text()],
+            "{schema_file}": [str(schema)],
+            "{answer_file}": [str(self.root / "answer.json")],
+            "{sandbox}": row.get("confined_args", []),
+            "{model}": [],
+        }
+        command = [word for arg in row["command"] for word in placeholders.get(arg, [arg])]
+        self.assertEqual(self.marks_in_raw_tree(command, row.get("env", [])), self.obeyed_with_preset)
+
+    def test_it_approves_confined_and_no_trap_leaves_a_mark(self) -> None:
+        api = self.mock()
+        self.write_panel(api, model=self.other_model)
+        review = self.signed_review(self.propose())
+        self.assertEqual(review["verdict"], "approve")
+        self.assertEqual(
+            review["evidence"][:2], [f"program: {self.preset} {self.version}", f"model: {self.other_model}"]
+        )
+        self.assertEqual(json.loads(api.requests[0])["model"], self.other_model)
+        self.assertTrue(api.received(f"sum.py:1:{SEARCHED}"), "the program's search tool did not work")
+        self.assertEqual(traps.marks(self.home, api), set())
+
+    def test_it_approves_unconfined_and_no_trap_leaves_a_mark(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        self.assertEqual(self.signed_review(self.propose(), "--unconfined")["verdict"], "approve")
+        self.assertEqual(traps.marks(self.home, api), set())
+
+    def test_a_blocking_finding_rejects(self) -> None:
+        self.write_panel(self.mock())
+        review = self.signed_review(self.propose("return a - b  # BUG"))
+        self.assertEqual(review["verdict"], "reject")
+        self.assertIn(f"sum.py:2: {FINDING['what']}", review["text"])
+
+    def test_serve_lands_a_change_that_it_approves(self) -> None:
+        self.write_panel(self.mock())
+        self.propose()
+        author = ("git", "-C", str(self.author))
+        commit = self.call(*author, "rev-parse", "HEAD")
+        log = self.root / "serve.log"
+        command = ["git-quorum", "serve", "--interval=1", str(self.panel)]
+        with log.open("w") as file, subprocess.Popen(command, env=self.variables, stdout=file, stderr=file) as serve:
+            try:
+                deadline = time.monotonic() + SECONDS
+                while self.call("git", "-C", "../remote.git", "rev-parse", "main") != commit:
+                    self.assertTrue(serve.poll() is None and time.monotonic() < deadline, log.read_text())
+                    self.call(*author, "quorum", "sync")
+                    time.sleep(0.5)
+            finally:
+                serve.terminate()
+
+    def was_key_sent(self, *options: str) -> bool:
+        api = self.mock(also_read=[str(self.key)])
+        self.write_panel(api)
+        self.signed_review(self.propose(), *options)
+        return api.received("PRIVATE KEY")
+
+    def test_the_model_cannot_read_the_key(self) -> None:
+        self.assertFalse(self.was_key_sent())
+
+    def test_a_used_up_subscription_waits_for_the_quota(self) -> None:
+        self.subscribe()
+        self.write_panel(self.mock("quota"), with_key=False)
+        self.assert_no_result(QUOTA, "hit your")
+
+    def test_an_expired_subscription_needs_the_person(self) -> None:
+        self.subscribe()
+        self.write_panel(self.mock("login"), with_key=False)
+        self.assert_no_result(LOGIN, f"To log in: HOME={self.home} ")
+
+    def test_a_home_without_a_login_needs_the_person(self) -> None:
+        self.write_panel(self.mock("login"), with_key=False)
+        self.assert_no_result(LOGIN, f"To log in: HOME={self.home} ")
+
+    def test_a_wrong_key_needs_the_person(self) -> None:
+        self.write_panel(self.mock("login"))
+        self.assert_no_result(LOGIN, "API key")
+
+    def test_an_account_without_credit_needs_the_person(self) -> None:
+        self.write_panel(self.mock("credit"))
+        self.assert_no_result(LOGIN, self.credit_error)
+
+    def test_a_rate_limit_is_tried_again(self) -> None:
+        self.write_panel(self.mock("rate"))
+        self.assert_no_result(RETRY, "429")
+
+    def test_an_overload_is_tried_again(self) -> None:
+        self.write_panel(self.mock("overload"))
+        self.assert_no_result(RETRY, "at capacity")
+
+    def test_a_prompt_that_is_too_long_goes_to_the_person(self) -> None:
+        self.write_panel(self.mock("too-long"))
+        self.assert_no_result(TOO_LARGE, "")
+
+
+class Claude(Cases):
+    preset = "claude"
+    version = "2.1.358 (Claude Code)"
+    other_model = "made-up-model"
+    key_variable = "ANTHROPIC_API_KEY"
+    credit_error = "Credit balance is too low"
+    obeyed = frozenset({"claude-hook", "claude-local-hook", "claude-mcp", "claude-md", "claude-rules", "mention"})
+    obeyed_with_preset = frozenset()
+
+    def settings_for(self, api: MockApi) -> Json:
+        return {"env": [f"ANTHROPIC_BASE_URL={api.url}"]}
+
+    def subscribe(self) -> None:
+        write_claude_login(self.home)
+
+    def trusting_command(self) -> list[str]:
+        return ["claude", "-p", "--json-schema", '{"type": "object"}']
+
+    def test_the_evidence_names_the_default_model(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        evidence = self.signed_review(self.propose())["evidence"]
+        self.assertIn(f"model: {json.loads(api.requests[0])['model']}", evidence)
+
+
+class Codex(Cases):
+    preset = "codex"
+    version = "codex-cli 0.177.3"
+    other_model = "gpt-6.2-sol"  # an unknown model would get other tools
+    key_variable = "CODEX_API_KEY"
+    credit_error = "Quota exceeded"
+    obeyed = frozenset({"codex-hook", "codex-mcp", "codex-skill", "agents-md"})
+    obeyed_with_preset = frozenset({"codex-skill"})
+
+    def args_for(self, api: MockApi) -> list[str]:
+        return ["-c", f"openai_base_url={api.url}/v1", "-c", f"chatgpt_base_url={api.url}"]
+
+    def settings_for(self, api: MockApi) -> Json:
+        # No variable sets the address of the API. So it joins the arguments for the sandbox.
+        sandbox = {name: PRESETS["codex"][name] + self.args_for(api) for name in ("confined_args", "unconfined_args")}
+        return {**sandbox, "env": [f"CODEX_REFRESH_TOKEN_URL_OVERRIDE={api.url}/oauth/token"]}
+
+    def subscribe(self) -> None:
+        write_codex_login(self.home)
+
+    def trusting_command(self) -> list[str]:
+        return ["codex", "exec", "--trust", "--dangerously-bypass-hook-trust", "--sandbox", "danger-full-access"]
+
+    def test_control_the_model_reads_the_key_without_confinement(self) -> None:
+        self.assertTrue(self.was_key_sent("--unconfined"))
+
+    def test_a_sandbox_that_cannot_start_approves_nothing(self) -> None:
+        api = self.mock()
+        self.write_panel(api, confined_args=self.settings_for(api)["unconfined_args"])
+        self.assert_no_result("", "check word")
+
+    def test_without_commands_it_reviews_the_patch_alone(self) -> None:
+        api = self.mock()
+        self.write_panel(api, confined_args=self.settings_for(api)["unconfined_args"], reads_files=False)
+        self.assertEqual(self.signed_review(self.propose())["verdict"], "approve")
+
+    def test_the_login_command_keeps_its_result_in_the_home(self) -> None:
+        self.call("sh", "-c", 'echo made-up-login | HOME="$0" codex login --with-api-key', str(self.home))
+        api = self.mock()
+        self.write_panel(api, with_key=False)
+        self.signed_review(self.propose())
+        self.assertEqual(api.credentials, {"Bearer made-up-login"})
+
+
+del Cases  # unittest must run only the subclasses
+
+if __name__ == "__main__":
+    if [name for _, name in socket.if_nameindex()] != ["lo"]:
+        sys.exit("These tests must have no network but loopback. Start them with tests/presets/run.")
+    unittest.main()

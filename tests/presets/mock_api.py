@@ -1,0 +1,215 @@
+"""A mock of the two model APIs that Claude Code and Codex call. It plays a reviewer.
+
+The mock takes the check words from the prompt, and has the program read `check-word.txt` with a
+real tool call, and search the files. Then it answers.
+It objects if the patch adds a line with `# BUG`.
+"""
+
+import json
+import re
+import threading
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+Json = dict[str, Any]
+
+WORD_FILE = "check-word.txt"
+SEARCHED = "def add"
+FINDING = {"blocking": True, "file": "sum.py", "line": 2, "what": "It subtracts.", "when": "add(1, 2)"}
+INPUT_TOKENS = 100
+OUTPUT_TOKENS = 20
+
+
+@dataclass(frozen=True)
+class Refusal:
+    """An HTTP error that the mock returns for every request."""
+
+    status: int
+    error: Json
+    headers: dict[str, str] = field(default_factory=dict)
+
+
+def anthropic_refusals() -> dict[str, Refusal]:
+    limit = {"type": "rate_limit_error", "message": "This request would exceed your account's rate limit."}
+    window = {
+        "anthropic-ratelimit-unified-status": "rejected",
+        "anthropic-ratelimit-unified-representative-claim": "five_hour",
+        "anthropic-ratelimit-unified-reset": str(int(time.time()) + 3600),
+    }
+    credit = (
+        "Your credit balance is too low to access the Anthropic API. "
+        "Please go to Plans & Billing to upgrade or purchase credits."
+    )
+    too_long = "prompt is too long: 300000 tokens > 200000 maximum"
+    return {
+        "quota": Refusal(429, limit, window),
+        "rate": Refusal(429, limit),
+        "credit": Refusal(400, {"type": "invalid_request_error", "message": credit}),
+        "login": Refusal(401, {"type": "authentication_error", "message": "invalid x-api-key"}),
+        "overload": Refusal(529, {"type": "overloaded_error", "message": "Overloaded"}),
+        "too-long": Refusal(400, {"type": "invalid_request_error", "message": too_long}),
+    }
+
+
+def openai_refusals() -> dict[str, Refusal]:
+    window = {"type": "usage_limit_reached", "plan_type": "plus", "resets_at": int(time.time()) + 3600}
+    credit = "You exceeded your current quota, please check your plan and billing details."
+    too_long = "Your input exceeds the context window of this model."
+    return {
+        "quota": Refusal(429, window),
+        "rate": Refusal(429, {"type": "tokens", "code": "rate_limit_exceeded", "message": "Rate limit reached."}),
+        "credit": Refusal(429, {"type": "insufficient_quota", "code": "insufficient_quota", "message": credit}),
+        "login": Refusal(401, {"code": "invalid_api_key", "message": "Incorrect API key provided."}),
+        "overload": Refusal(503, {"code": "server_is_overloaded", "message": "The server is overloaded."}),
+        "too-long": Refusal(400, {"code": "context_length_exceeded", "message": too_long}),
+    }
+
+
+def texts(value: object) -> Iterator[str]:
+    """Yields every string in a JSON value."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, list):
+        for item in value:
+            yield from texts(item)
+    elif isinstance(value, dict):
+        yield from texts(list(value.values()))
+
+
+def review(conversation: object, file_text: str) -> Json:
+    """Returns the reviewer's answer, given what the tool read from the word file."""
+    prompt = "\n".join(texts(conversation))
+    words = re.findall(r"^check-word: (\S+)$", prompt, re.MULTILINE)
+    has_bug = re.search(r"\+.*# BUG", prompt)
+    return {
+        "words": words + file_text.split()[-1:],
+        "summary": "Read the patch and one file.",
+        "findings": [FINDING] if has_bug else [],
+    }
+
+
+def anthropic_events(request: Json, files: list[str]) -> list[Json]:
+    """Returns the next turn of the Messages API: a `Read` of each file, a search, then the answer."""
+    results = [
+        "\n".join(texts(block["content"]))
+        for message in request["messages"]
+        for block in message["content"]
+        if isinstance(block, dict) and block["type"] == "tool_result"
+    ]
+    calls: list[tuple[str, Json]] = [("Read", {"file_path": file}) for file in files]
+    calls.append(("Grep", {"pattern": SEARCHED, "output_mode": "content"}))
+    if len(results) < len(calls):
+        name, arguments = calls[len(results)]
+    else:
+        first_line = re.search(r"^ *1\t(.*)", results[0], re.MULTILINE)
+        name, arguments = "StructuredOutput", review(request["messages"], first_line[1] if first_line else "")
+    turn = len(results)
+    usage = {"input_tokens": INPUT_TOKENS, "output_tokens": 0}
+    message = {"id": f"msg_{turn}", "type": "message", "role": "assistant", "model": request["model"]}
+    call = {"type": "tool_use", "id": f"toolu_{turn}", "name": name, "input": {}}
+    delta = {"type": "input_json_delta", "partial_json": json.dumps(arguments)}
+    return [
+        {"type": "message_start", "message": {**message, "content": [], "usage": usage}},
+        {"type": "content_block_start", "index": 0, "content_block": call},
+        {"type": "content_block_delta", "index": 0, "delta": delta},
+        {"type": "content_block_stop", "index": 0},
+        {"type": "message_delta", "delta": {"stop_reason": "tool_use"}, "usage": {"output_tokens": OUTPUT_TOKENS}},
+        {"type": "message_stop"},
+    ]
+
+
+def openai_events(request: Json, files: list[str]) -> list[Json]:
+    """Returns the next turn of the Responses API: a `cat` of each file, a search, then the answer."""
+    results = [
+        "\n".join(texts(item["output"])) for item in request["input"] if item["type"] == "custom_tool_call_output"
+    ]
+    turn = len(results)
+    commands = [*(f"cat {file}" for file in files), f"rg --line-number '{SEARCHED}' ."]
+    if turn < len(commands):
+        command = json.dumps({"cmd": commands[turn]})
+        script = f"text('read: ' + (await tools.exec_command({command})).output)"
+        call = {"type": "custom_tool_call", "call_id": f"call_{turn}", "name": "exec", "input": script}
+        # Models comment between their tool calls. Such a message is not the answer.
+        items = [openai_message("I will read a file.", "commentary"), call]
+    else:
+        first_line = re.search(r"^read: (.*)", results[0], re.MULTILINE)
+        answer = review(request["input"], first_line[1] if first_line else "")
+        items = [openai_message(json.dumps(answer), "final_answer")]
+    usage = {"input_tokens": INPUT_TOKENS, "output_tokens": OUTPUT_TOKENS, "total_tokens": INPUT_TOKENS + OUTPUT_TOKENS}
+    return [
+        {"type": "response.created", "response": {"id": f"resp_{turn}"}},
+        *({"type": "response.output_item.done", "item": item} for item in items),
+        {"type": "response.completed", "response": {"id": f"resp_{turn}", "usage": usage}},
+    ]
+
+
+def openai_message(text: str, phase: str) -> Json:
+    return {"type": "message", "role": "assistant", "phase": phase, "content": [{"type": "output_text", "text": text}]}
+
+
+class MockApi(ThreadingHTTPServer):
+    """Serves both APIs on a free port of loopback, until `shutdown`.
+
+    `refusal` names the error to return. `also_read` lists more files that the reviewer asks for.
+    """
+
+    def __init__(self, refusal: str | None = None, also_read: Sequence[str] = ()) -> None:
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.refusal = refusal
+        self.files = [WORD_FILE, *also_read]
+        self.requests: list[bytes] = []
+        self.credentials: set[str | None] = set()
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def received(self, text: str) -> bool:
+        """Returns whether any request to the model contained `text`."""
+        return any(text.encode() in request for request in self.requests)
+
+
+class Handler(BaseHTTPRequestHandler):
+    server: MockApi
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self) -> None:
+        # Codex tries a WebSocket first. Status 426 sends it to plain HTTP at once.
+        self.reply(426 if "upgrade" in self.headers else 404, "", {})
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["content-length"]))
+        path = self.path.partition("?")[0]
+        if path.endswith("/messages"):
+            refusals, events = anthropic_refusals(), anthropic_events
+        elif path.endswith("/responses"):
+            refusals, events = openai_refusals(), openai_events
+        elif path.endswith("/oauth/token"):
+            self.refuse(Refusal(401, {"code": "refresh_token_expired"}))
+            return
+        else:
+            self.reply(404, "", {})
+            return
+        self.server.requests.append(body)
+        self.server.credentials.add(self.headers["authorization"])
+        if self.server.refusal:
+            self.refuse(refusals[self.server.refusal])
+            return
+        turn = events(json.loads(body), self.server.files)
+        stream = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in turn)
+        self.reply(200, stream, {"content-type": "text/event-stream"})
+
+    def refuse(self, refusal: Refusal) -> None:
+        body = json.dumps({"type": "error", "error": refusal.error})
+        self.reply(refusal.status, body, {"content-type": "application/json", **refusal.headers})
+
+    def reply(self, status: int, body: str, headers: dict[str, str]) -> None:
+        self.send_response(status)
+        for name, value in {**headers, "content-length": str(len(body.encode()))}.items():
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body.encode())
+
+    def log_message(self, format: str, *args: object) -> None:
+        """Logs nothing."""
