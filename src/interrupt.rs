@@ -16,9 +16,9 @@ mod usage;
 #[cfg(unix)]
 pub(crate) use processes::{end_tree, tree_usage};
 #[cfg(unix)]
-pub(crate) use unix::PromptDetector;
-#[cfg(unix)]
 pub use unix::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
+#[cfg(unix)]
+pub(crate) use unix::{PromptDetector, extend_grace};
 
 pub(crate) use usage::Usage;
 
@@ -26,8 +26,8 @@ pub(crate) use usage::Usage;
 mod unix {
     use std::fs::{self, File};
     use std::io;
-    use std::sync::Mutex;
     use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+    use std::sync::{Mutex, OnceLock};
     use std::thread;
     use std::time::{Duration, Instant};
 
@@ -41,6 +41,9 @@ mod unix {
 
     /// How long the process may take to remove its files after its children have ended.
     const GRACE: Duration = Duration::from_millis(300);
+
+    /// The same for a command that needs longer. `None` for all others.
+    static LONG_GRACE: OnceLock<Duration> = OnceLock::new();
 
     /// The signal that asked the process to end. 0 if none did.
     static ASKED: AtomicI32 = AtomicI32::new(0);
@@ -119,6 +122,11 @@ mod unix {
         is_in_mask(SIGHUP, ignored)
     }
 
+    /// Gives the command this much time to remove its files after a signal. The first call counts.
+    pub(crate) fn extend_grace(grace: Duration) {
+        let _ = LONG_GRACE.set(grace);
+    }
+
     /// Returns whether a mask of signals contains `signal`. The lowest bit is signal 1.
     fn is_in_mask(signal: i32, mask: u64) -> bool {
         mask & (1 << (signal - 1)) != 0
@@ -129,7 +137,7 @@ mod unix {
         restore_terminal();
         adopt_orphans();
         let start = Instant::now();
-        while start.elapsed() < GRACE {
+        while start.elapsed() < *LONG_GRACE.get().unwrap_or(&GRACE) {
             // A child can start another one while it ends. So the process ends only when a search
             // finds no more children.
             let is_done = IS_DONE.load(Ordering::SeqCst);
@@ -245,6 +253,8 @@ mod unix {
 mod other {
     pub(crate) fn end_tree(_root: u32) {}
 
+    pub(crate) fn extend_grace(_grace: std::time::Duration) {}
+
     pub(crate) fn tree_usage(_root: u32) -> super::Usage {
         super::Usage::default()
     }
@@ -293,4 +303,4 @@ mod other {
 #[cfg(not(unix))]
 pub use other::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
 #[cfg(not(unix))]
-pub(crate) use other::{PromptDetector, end_tree, tree_usage};
+pub(crate) use other::{PromptDetector, end_tree, extend_grace, tree_usage};

@@ -13,6 +13,9 @@ use crate::client::runtime::panel::{PanelEvent, PanelNews, Serve, serve};
 use crate::interrupt;
 use crate::repo::Environment;
 
+/// How long jobs may take to end and to remove their files after a signal.
+const GRACE: Duration = Duration::from_secs(5);
+
 /// Run reviewer programs and tests, sign for them, vote and land.
 ///
 /// A panel is a set of members whose judgement comes from commands. A settings file names them.
@@ -62,6 +65,7 @@ pub const DATA: Data = Data::of::<PanelEvent>();
 
 pub fn run(args: ServeArgs) -> CommandResult {
     interrupt::expect_end();
+    interrupt::extend_grace(GRACE);
     let files = args.files.iter().map(|file| shell::absolute(file));
     let request = Serve {
         files: files.collect::<Result<_, _>>()?,
@@ -69,6 +73,7 @@ pub fn run(args: ServeArgs) -> CommandResult {
         interval: Duration::from_secs(args.interval),
         host: host(args.unconfined)?,
         git: Environment::of_process(),
+        is_interrupted: || interrupt::check().is_err(),
     };
     let mut context = shell::context();
     // Several threads would write one line.

@@ -77,7 +77,8 @@ impl Answer {
         }
         let answer = found.ok_or(failure)?;
         // Otherwise a draft that approves could outlive a broken answer that rejects.
-        let compact: String = text.split_whitespace().collect();
+        let own_lines = text.lines().filter(|line| !line.starts_with(['+', '-']));
+        let compact: String = own_lines.flat_map(str::split_whitespace).collect();
         if !answer.is_blocking() && compact.contains(r#""blocking":true"#) {
             return Err(NoResult::retry("it gave two different answers"));
         }
@@ -189,6 +190,7 @@ mod tests {
         for output in [
             format!("loading\n{{\"level\":\"info\"}}\n{FINE}\ndone").into_bytes(),
             format!("Here it is:\r\n```json\r\n  {FINE}\r\n```\r\n").into_bytes(),
+            format!("{}+{FAULT:?}\n{FINE}", include_str!("prompt.md")).into_bytes(),
             format!("\u{feff}{FINE}\n{FINE}").into_bytes(),
             [b"caf\xe9\n", FINE.as_bytes()].concat(),
             utf16.flat_map(u16::to_le_bytes).collect(),

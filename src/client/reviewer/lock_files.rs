@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
+use crate::client::excerpt::start_of;
+
 #[derive(Debug, Clone, Copy)]
 enum Syntax {
     Toml,
@@ -30,6 +32,9 @@ const SOURCES: [&str; 4] = ["resolved", "source", "dist", "git"];
 
 /// How words begin that are only a checksum.
 const CHECKSUMS: [&str; 3] = ["h1:", "sha1-", "sha512-"];
+
+/// How many characters of a changed field a summary has.
+const FIELD_CHARS: usize = 300;
 
 /// The packages of a lock file: a label for each, and all that the file says about it.
 type Packages = BTreeMap<String, BTreeSet<String>>;
@@ -61,8 +66,14 @@ pub(super) fn summary(path: &[u8], old: &[u8], new: &[u8]) -> Option<Vec<String>
     for (label, entry) in &after {
         match before.get(label) {
             None => lines.push(format!("new: {label}")),
-            Some(earlier) if earlier != entry => lines.push(format!("changed: {label}")),
-            Some(_) => {}
+            Some(earlier) => {
+                for field in entry.difference(earlier) {
+                    lines.push(format!(
+                        "changed: {label}: {}",
+                        start_of(field, FIELD_CHARS)
+                    ));
+                }
+            }
         }
     }
     Some(lines)
@@ -73,18 +84,33 @@ fn packages(syntax: Syntax, text: &str) -> Option<Packages> {
     match syntax {
         Syntax::Toml => collect("", &toml::from_str(text).ok()?, &mut packages),
         Syntax::Json => collect("", &serde_json::from_str(text).ok()?, &mut packages),
-        Syntax::Lines => {
-            for line in text.lines() {
-                let words = line.split_whitespace();
-                let label: Vec<_> = words
-                    .filter(|word| !CHECKSUMS.iter().any(|start| word.starts_with(start)))
-                    .collect();
-                let entry = packages.entry(label.join(" ")).or_default();
-                entry.insert(line.trim().to_owned());
-            }
-        }
+        Syntax::Lines => collect_lines(text, &mut packages),
     }
     Some(packages).filter(|packages| !packages.is_empty())
+}
+
+/// Adds each line, labelled with the less indented line above it. That line names its package.
+fn collect_lines(text: &str, packages: &mut Packages) {
+    let mut above: Vec<(usize, &str)> = Vec::new();
+    for line in text.lines().filter(|line| !line.trim().is_empty()) {
+        let indent = line.len() - line.trim_start().len();
+        above.truncate(above.partition_point(|(less, _)| *less < indent));
+        let parent = above
+            .last()
+            .map(|(_, parent)| start_of(parent, FIELD_CHARS));
+        let words = line.split_whitespace();
+        let label = parent
+            .as_deref()
+            .into_iter()
+            .chain(words.filter(|word| !is_checksum(word)));
+        let entry = packages.entry(Vec::from_iter(label).join(" ")).or_default();
+        entry.insert(line.trim().to_owned());
+        above.push((indent, line.trim()));
+    }
+}
+
+fn is_checksum(word: &str) -> bool {
+    CHECKSUMS.iter().any(|start| word.starts_with(start))
 }
 
 /// Adds each object that has a version or a source. `key` is its name in the object around it.
@@ -98,7 +124,7 @@ fn collect(key: &str, value: &Value, packages: &mut Packages) {
             if version.is_some() || !source.is_empty() {
                 let name = fields.get("name").and_then(Value::as_str).unwrap_or(key);
                 let label = format!("{name} {}{source}", version.unwrap_or_default());
-                let own = fields.iter().filter(|(_, field)| !field.is_object());
+                let own = fields.iter().filter(|(name, _)| *name != "packages");
                 let entry = packages.entry(label).or_default();
                 entry.extend(own.map(|(name, field)| format!("{name}={field}")));
             }
@@ -135,7 +161,7 @@ mod tests {
             lines("sub/Cargo.lock", old, &(old.replace("00", "11") + added)).unwrap(),
             [
                 "new host: x.test",
-                "changed: a 1",
+                "changed: a 1: checksum=\"11\"",
                 "new: b 2 \"git+https://x.test/b\""
             ]
         );
@@ -148,6 +174,23 @@ mod tests {
         assert_eq!(
             lines("go.sum", "a v1 h1:x\n", "a v1 h1:x\nb v2 h1:y\n").unwrap(),
             ["new: b v2"]
+        );
+    }
+
+    #[test]
+    fn swapped_sources_and_new_scripts_are_named() {
+        let (old, new) = ("a:\n  at x\nb:\n  at y\n", "a:\n  at y\nb:\n  at x\n");
+        assert_eq!(
+            lines("yarn.lock", old, new).unwrap(),
+            ["new: a: at y", "new: b: at x"]
+        );
+        let (old, new) = (
+            r#"{"a":{"version":"1"}}"#,
+            r#"{"a":{"version":"1","bin":{"x":"y"}}}"#,
+        );
+        assert_eq!(
+            lines("package-lock.json", old, new).unwrap(),
+            [r#"changed: a 1: bin={"x":"y"}"#]
         );
     }
 

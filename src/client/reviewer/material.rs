@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::export::{Files, files_of, original_path, size_of};
-use super::lock_files;
+use super::lock_files::{self, is_lock_file};
 use super::no_result::NoResult;
 use crate::client::changes::findings::Finding;
 use crate::id::Oid;
@@ -60,10 +60,7 @@ impl Material {
         let generated = material.generated(repo, from, &patch)?;
         let mut compared = 0;
         for file in patch.files() {
-            let is_generated = [file.old_path(), &file.path]
-                .iter()
-                .all(|path| generated.contains(*path));
-            let text = material.text_of(file, is_generated, &mut compared)?;
+            let text = material.text_of(file, &generated, &mut compared)?;
             for line in text.split_terminator('\n') {
                 material.patch += &(visible(line) + "\n");
             }
@@ -79,7 +76,7 @@ impl Material {
     fn text_of(
         &mut self,
         file: &FileChange,
-        is_generated: bool,
+        generated: &BTreeSet<Vec<u8>>,
         compared: &mut u64,
     ) -> Result<String, NoResult> {
         let mut largest = 0;
@@ -88,7 +85,8 @@ impl Material {
         }
         // A link or a program is never left out, whatever its name says.
         let is_data = file.new.is_none_or(|new| new.mode == 0o100_644);
-        if is_data && is_generated {
+        let was_generated = generated.contains(file.old_path());
+        if is_data && was_generated && generated.contains(&file.path) {
             return self.leave_out(file, "generated");
         }
         if is_data && has_asset_name(&file.path) && file.is_binary(&self.objects)? {
@@ -97,15 +95,30 @@ impl Material {
         if file.new.is_none() && file.is_binary(&self.objects)? {
             return self.leave_out(file, "removed binary file");
         }
-        if file.old.map(|it| it.oid) != file.new.map(|it| it.oid) {
+        // Nobody may have read the old content. So it is new under another name or mode.
+        let (old_path, modes) = (
+            file.old_path(),
+            [file.old, file.new].map(|it| Some(it?.mode)),
+        );
+        let is_uncovered = (was_generated || has_asset_name(old_path) || is_lock_file(old_path))
+            && matches!(modes, [Some(old), Some(new)] if old != new || old_path != file.path);
+        if is_uncovered || file.old.map(|it| it.oid) != file.new.map(|it| it.oid) {
             *compared += largest;
             if largest > MOST_BYTES.0 || *compared > MOST_BYTES.1 {
                 let what = format!("{} has {largest} bytes", file.label());
                 return Err(NoResult::too_large(what));
             }
         }
+        if is_uncovered {
+            let addition = FileChange {
+                rename: None,
+                old: None,
+                ..file.clone()
+            };
+            return Ok(file.as_digests(&self.objects)? + &addition.as_lines(&self.objects)?);
+        }
         if is_data
-            && lock_files::is_lock_file(&file.path)
+            && is_lock_file(&file.path)
             && largest <= MOST_BYTES.0
             && let (old, new) = (self.content(file.old)?, self.content(file.new)?)
             && let Some(lines) = lock_files::summary(&file.path, &old, &new)

@@ -17,6 +17,7 @@ use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
 use crate::client::file::create_private_directory;
+use crate::client::runtime::jobs::secrets;
 use crate::client::{Error, Result};
 use crate::id::Digest;
 use crate::ledger::Verdict;
@@ -142,7 +143,10 @@ impl Program {
             } else {
                 Verdict::Approve
             },
-            text: located_text(&answer, &material)?,
+            text: self.masked(
+                located_text(&answer, &material, &workspace.files)?,
+                &workspace,
+            ),
             program,
             model: output
                 .model()
@@ -229,6 +233,22 @@ impl Program {
         self.installation.name_and_digest()
     }
 
+    /// Removes the values of variables and the paths of this machine. The ledger keeps a text for ever.
+    fn masked(&self, mut text: String, workspace: &Workspace) -> String {
+        let paths = [
+            (&*workspace.files, "."),
+            (workspace.root.0.path(), ".."),
+            (&self.home, "~"),
+        ];
+        for (path, short) in paths {
+            text = text.replace(&*path.to_string_lossy(), short);
+        }
+        for secret in secrets(&self.environment) {
+            text = text.replace(&secret, "***");
+        }
+        text
+    }
+
     fn with_login_hint(&self, mut failure: NoResult) -> NoResult {
         if let (Reaction::TellPerson, Some(args)) = (failure.reaction, &self.settings.login_args) {
             failure.detail += &format!(
@@ -246,9 +266,16 @@ impl Program {
 ///
 /// A reviewer that cites what is not there may not have read the change, so it approves nothing.
 /// Its objection stays: a wrong line number does not make a fault go away.
-fn located_text(answer: &Answer, material: &Material) -> std::result::Result<String, NoResult> {
+fn located_text(
+    answer: &Answer,
+    material: &Material,
+    files: &Path,
+) -> std::result::Result<String, NoResult> {
     let mut findings = answer.findings();
     for finding in findings.iter_mut().take(LOCATED) {
+        if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
+            finding.file = inside.to_string_lossy().into_owned();
+        }
         if material.locate(finding)? {
             continue;
         }

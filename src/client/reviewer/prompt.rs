@@ -8,6 +8,7 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::Repo;
 use crate::signer::new_nonce;
@@ -20,7 +21,7 @@ const EARLIER_BYTES: usize = 16_000;
 /// What the ledger says about a change that a program is to review.
 #[derive(Debug, Clone)]
 pub(crate) struct Assignment {
-    /// The digest of the change.
+    /// Its [`verdict_key`].
     pub digest: Digest,
     pub(super) repo: Repo,
     pub(super) from: Option<Oid>,
@@ -31,6 +32,12 @@ pub(crate) struct Assignment {
     background: Vec<String>,
     /// The findings about earlier versions, a line each.
     earlier: Vec<String>,
+}
+
+/// Returns the digest under which verdicts on a change are remembered. It covers the ref, because
+/// another branch may have laxer instructions, or mark more files as generated.
+pub(crate) fn verdict_key(change: &RefProposal) -> Digest {
+    Digest::of(format!("{} {}", change.name, change.change).as_bytes())
 }
 
 /// Returns what a proposal is if only a person may judge it.
@@ -80,7 +87,7 @@ impl Assignment {
             }
         }
         Ok(Self {
-            digest: change.change,
+            digest: verdict_key(change),
             repo: session.repo.clone(),
             from: change.from,
             to,

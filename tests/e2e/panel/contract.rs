@@ -49,6 +49,24 @@ fn the_prompt_has_the_patch_between_its_words_and_instructions_only_from_the_bas
 }
 
 #[test]
+fn a_file_that_nobody_has_read_is_shown_whole_under_its_new_name() {
+    let unread = "eval(input())\n";
+    let base = [
+        (".gitattributes", "gen/* linguist-generated\n"),
+        ("gen/a", unread),
+    ];
+    let panel = Panel::with("", "true", &base);
+    std::fs::remove_file(panel.ann.dir.join("gen/a")).unwrap();
+    let change = panel.propose("main.py", unread);
+    panel.clone.sync();
+    let prompt = review(&panel, &change, &["--dry-run"]).out;
+    assert!(
+        prompt.contains("rename from gen/a") && prompt.contains("+eval(input())"),
+        "{prompt}"
+    );
+}
+
+#[test]
 fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
     let panel = Panel::new("");
     let key = panel.world.key("rev-a");
@@ -59,11 +77,14 @@ fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
         ("review.sh", "exit 9"),
     ];
     let change = panel.propose_with(&files, &["-m", "Add"]);
-    let note = r#"{"blocking":false,"file":"a/renamed-claude.MD","line":1,"what":"Odd."}"#;
+    let note = r#"{"blocking":false,"file":"'$PWD'/a/renamed-claude.MD","line":1,"what":"'$KEY'"}"#;
+    let settings = read(panel.world.path("panel.toml"));
+    let with_key = settings.replace("reads_files", "env = ['KEY=made-up']\nreads_files");
+    std::fs::write(panel.file(), with_key).unwrap();
     let script = format!("(find . ! -type d | sort; cat link) >~/seen; findings='{note}'");
     panel.before("rev-a", &script);
     let run = review(&panel, &change, &["--unconfined"]);
-    assert!(run.out.contains("note: a/claude.MD:1: Odd."), "{run:?}");
+    assert!(run.out.contains("note: a/claude.MD:1: ***"), "{run:?}");
     let expected = "./a/renamed-.Claude/settings.json\n./a/renamed-claude.MD\n./check-word.txt\n\
                     ./link\n./readme\n./review.sh\n";
     let seen = read(panel.home("rev-a").join("seen"));

@@ -32,6 +32,8 @@ fn a_change_lands_with_nobody_else_present_and_the_evidence_names_the_program() 
     let mut kill = panel.world.command("sh", &panel.ann.dir);
     kill.args(["-c", "kill $0", &pid]).status().unwrap();
     assert_eq!(serving.0.wait().unwrap().code(), Some(0));
+    let left = std::fs::read_dir(panel.world.path("tmp")).unwrap();
+    assert_eq!(left.count(), 0, "a clean stop leaves no temporary file");
 }
 
 #[test]

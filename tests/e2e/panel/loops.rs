@@ -126,3 +126,34 @@ fn a_quorum_is_enough_after_the_wait_and_without_one_the_person_is_asked() {
     panel.before("rev-b", "");
     panel.lands(&second);
 }
+
+#[test]
+fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
+    let panel = Panel::new("reviews_per_day = 3");
+    panel.before("rev-c", "exit 75");
+    let _serving = panel.serve();
+    let first = panel.propose("one", "fine");
+    panel.until(&first, |proposal| proposal["no_result"].is_string());
+    assert!(
+        panel
+            .needs_person(&panel.propose("two", "fine"))
+            .contains("3 reviews of a day")
+    );
+    assert_eq!(panel.runs(), [1, 1, 1]);
+}
+
+#[test]
+fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
+    let panel = Panel::new("wait_for_reviewer = 1");
+    let settings = read(panel.world.path("panel.toml"));
+    std::fs::write(
+        panel.file(),
+        settings.split("[reviewers.rev-b]").next().unwrap(),
+    )
+    .unwrap();
+    panel.before("rev-a", "[ $(wc -l <~/runs) -ge 3 ] || exit 1");
+    let _serving = panel.serve();
+    panel.until(&panel.propose("one", "fine"), |proposal| {
+        proposal["approvals"][0] == "rev-a"
+    });
+}

@@ -179,7 +179,7 @@ fn make_room(directory: &Path, most: usize) -> io::Result<()> {
 }
 
 /// Returns the lines of all values that may be secrets, the longest first.
-fn secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
+pub(crate) fn secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
     let mut secrets = Vec::new();
     for (name, value) in variables {
         let name = name.to_string_lossy();

@@ -16,7 +16,7 @@ pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use command::{SecondOpinion, passes, runner};
 pub(crate) use confined::refuse_runner;
 pub(crate) use job::Job;
-pub(crate) use log::RunLog;
+pub(crate) use log::{RunLog, secrets};
 pub(crate) use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

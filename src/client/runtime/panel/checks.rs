@@ -20,7 +20,7 @@ use crate::client::runtime::jobs::{
 };
 use crate::client::session::Session;
 use crate::client::{Error, Result};
-use crate::consensus::{ProposalReport, State};
+use crate::consensus::{ConditionKind, ProposalReport, State};
 use crate::id::{EntryId, Oid};
 use crate::ledger::Statement;
 use crate::repo::{IsolatedCommand, Scratch};
@@ -57,7 +57,7 @@ struct Run {
 struct CacheRun {
     commit: Oid,
     started: Instant,
-    _job: Job<()>,
+    job: Job<()>,
 }
 
 /// The testers of a panel, and their runs.
@@ -179,11 +179,14 @@ impl Checks {
             return Ok(Tests::Later);
         }
         let report = round.session.report(view.change_id)?;
+        let conditions = report.conditions.iter();
+        let mut checks = conditions
+            .filter(|it| it.kind == ConditionKind::Check)
+            .peekable();
         Ok(match self.run_due(round, &report, Priority::Early) {
             Some(_) => Tests::Pending,
-            None if report.checks.iter().any(|result| result.passed) => Tests::Passed,
-            // Holders outside of the panel may still outweigh the failure.
-            None if !report.checks.is_empty() => Tests::Pending,
+            None if checks.peek().is_some() && checks.all(|it| it.satisfied) => Tests::Passed,
+            // Holders outside of the panel may wait for the approvals.
             None => Tests::Later,
         })
     }
@@ -222,6 +225,9 @@ impl Checks {
             }
             for id in idle.into_iter().take(due.wanted.saturating_sub(at_work)) {
                 at_work += 1;
+                if priority == Priority::Early && self.has_used_share(round, report.id) {
+                    continue;
+                }
                 if let Some(slot) = round.slot(priority) {
                     self.start(round, id, slot);
                 }
@@ -231,6 +237,16 @@ impl Checks {
             }
         }
         is_at_work
+    }
+
+    /// Returns whether the tests of a change's author take as many slots as one author may.
+    fn has_used_share(&self, round: &Round<'_>, change: EntryId) -> bool {
+        let tally = &round.session.loaded.tally;
+        let author = tally.proposal(change).map(|it| &it.proposer);
+        let own = self.runs.iter().filter(|(id, run)| {
+            run.job.is_some() && tally.proposal(id.proposal).map(|it| &it.proposer) == author
+        });
+        own.count() >= round.slots.share_of_author()
     }
 
     fn start(&mut self, round: &mut Round<'_>, id: RunId, slot: Slot) {
@@ -304,10 +320,14 @@ impl Checks {
         let (_, charter) = session.charter()?;
         for step in &charter.workflow().steps {
             let check = &step.name;
-            let last = self.cache_runs.get(check);
-            let (Some(line), false) = (&step.run, last.is_some_and(CacheRun::is_recent)) else {
+            let is_busy = self
+                .cache_runs
+                .get_mut(check)
+                .is_some_and(CacheRun::is_busy_or_recent);
+            let (Some(line), false) = (&step.run, is_busy) else {
                 continue;
             };
+            let last = self.cache_runs.get(check);
             if let Some(commit) = main_commit(session)?
                 && last.is_none_or(|last| last.commit != commit)
                 && let Some(slot) = round.slots.take(Priority::Early)
@@ -328,7 +348,7 @@ impl Checks {
                 let run = CacheRun {
                     commit,
                     started: Instant::now(),
-                    _job: job,
+                    job,
                 };
                 self.cache_runs.insert(check.clone(), run);
             }
@@ -360,8 +380,8 @@ impl Run {
 }
 
 impl CacheRun {
-    fn is_recent(&self) -> bool {
-        self.started.elapsed() < CACHE_INTERVAL
+    fn is_busy_or_recent(&mut self) -> bool {
+        self.started.elapsed() < CACHE_INTERVAL || self.job.wait(Duration::ZERO).is_none()
     }
 }
 

@@ -18,7 +18,7 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, Duty};
 use crate::client::reviewer::no_result::{NoResult, Reaction};
 use crate::client::reviewer::program::Program;
-use crate::client::reviewer::prompt::{Assignment, kind_for_person};
+use crate::client::reviewer::prompt::{Assignment, kind_for_person, verdict_key};
 use crate::client::reviewer::reading::Reading;
 use crate::client::runtime::events::EventKind;
 use crate::client::runtime::jobs::Job;
@@ -87,7 +87,7 @@ impl Reviews {
     pub fn collect(&mut self, round: &mut Round<'_>, open: &[&ProposalView]) {
         let tally = &round.session.loaded.tally;
         let changes = open.iter().filter_map(|it| tally.ref_change(it.change_id));
-        let digests: Vec<_> = changes.map(|change| change.change).collect();
+        let digests: Vec<_> = changes.map(verdict_key).collect();
         self.attempts
             .retain(|(digest, _), _| digests.contains(digest));
         // Pauses are in proportion to the wait: 20 s, 5 minutes and 1 minute by default.
@@ -113,7 +113,10 @@ impl Reviews {
                         _ => (attempt.failure.take(), unit),
                     };
                     let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
-                    backoff.fail(round.now, first, unit.saturating_mul(LONGEST_PAUSE));
+                    // Runs that fail side by side count as one failure.
+                    if backoff.left(round.now).is_zero() {
+                        backoff.fail(round.now, first, unit.saturating_mul(LONGEST_PAUSE));
+                    }
                     if let Reaction::WaitForQuota | Reaction::TellPerson = last.reaction {
                         self.pauses.insert(name.clone(), Failure { last, backoff });
                     } else {
@@ -151,7 +154,7 @@ impl Reviews {
             }
             _ => None,
         };
-        let Some(digest) = change.map(|change| change.change) else {
+        let Some(digest) = change.map(verdict_key) else {
             return Ok(());
         };
         let standing = self.standing(round, view, digest, &reviewers);
@@ -162,17 +165,19 @@ impl Reviews {
         lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
         let absent = self.absent(digest, &standing.unread);
         if absent.len() == standing.unread.len() {
-            if absent.is_empty() || can_pass_without(&lacking, &standing.unread) {
+            if !absent.is_empty() && !can_pass_without(&lacking, &standing.unread) {
+                let why = format!("no quorum without {}", with_commas(&absent));
+                round.leave_to_person(speaker, id, &why);
+            } else if !standing.unsigned.is_empty() {
                 for (name, reading) in &standing.unsigned {
                     round.sign(name, Statement::Review(reading.review(id, &absent)));
                 }
                 return Ok(());
             }
-            let why = format!("no quorum without {}", with_commas(&absent));
-            round.leave_to_person(speaker, id, &why);
         }
+        let has_verdict = standing.unread.len() < reviewers.len();
         if is_review_due(view, &lacking, &reviewers, tests)
-            && let Some(why) = self.start(round, view, digest, &standing.unread)?
+            && let Some(why) = self.start(round, view, (digest, has_verdict), &standing.unread)?
         {
             round.leave_to_person(speaker, id, &why);
         }
@@ -251,14 +256,15 @@ impl Reviews {
         &mut self,
         round: &mut Round<'_>,
         view: &ProposalView,
-        digest: Digest,
+        (digest, has_verdict): (Digest, bool),
         unread: &[MemberName],
     ) -> Result<Option<String>> {
         let (id, author, now) = (view.change_id, &view.proposer, round.now);
-        let mut ready = Vec::new();
+        let (mut ready, mut is_begun) = (Vec::new(), has_verdict);
         for name in unread {
             let key = (digest, name.clone());
             if self.attempts.get(&key).is_some_and(|it| it.job.is_some()) {
+                is_begun = true;
                 continue;
             }
             let own = self.attempts.get(&key).and_then(|it| it.failure.as_ref());
@@ -267,7 +273,7 @@ impl Reviews {
             }
             let mut failures = self.pauses.get(name).into_iter().chain(own);
             let Some(pause) = failures.find(|it| !it.backoff.left(now).is_zero()) else {
-                ready.push(name);
+                ready.push((name, own.is_some()));
                 continue;
             };
             round.comment(name, id, format!("{COULD_NOT_REVIEW}{}", pause.last.cause));
@@ -281,15 +287,17 @@ impl Reviews {
         if history.rejected_versions() >= VERSIONS {
             return Ok(Some(too_many_versions()));
         }
-        // The reviewers of one change run all or none, because some verdicts are worth nothing.
-        let is_begun = ready.len() < unread.len();
-        if !is_begun && self.memory.runs_today(author, now) >= self.runs_per_day {
-            let limit = self.runs_per_day;
-            return Ok(Some(format!(
-                "{author} has had the {limit} reviews of a day"
-            )));
+        if self.memory.runs_today(author, now) >= self.runs_per_day {
+            if !is_begun {
+                let limit = self.runs_per_day;
+                return Ok(Some(format!(
+                    "{author} has had the {limit} reviews of a day"
+                )));
+            }
+            // Some verdicts alone are worth nothing, so each other reviewer still gets one run.
+            ready.retain(|(_, is_retry)| !is_retry);
         }
-        for name in ready {
+        for (name, _) in ready {
             let (Some(program), Some(slot)) = (
                 self.programs.get(name).cloned(),
                 round.slot(Priority::Review),

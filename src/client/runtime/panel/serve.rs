@@ -5,7 +5,7 @@ use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Sender, channel};
+use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::time::Duration;
 
 use schemars::JsonSchema;
@@ -29,11 +29,14 @@ use crate::client::runtime::member_loop::{Member, Plan, Step};
 use crate::client::session::Session;
 use crate::client::{Code, Context, Error, Identity, NextStep, Result, WriteOptions, rfc3339};
 use crate::id::EntryId;
+use crate::quote;
 use crate::repo::{Environment, Repo};
-use crate::{interrupt, quote};
 
 /// The longest pause while something waits for a timer of the panel, or for a slot.
 const GLANCE: Duration = Duration::from_secs(1);
+
+/// How often the main thread looks whether the process was asked to end.
+const LOOK: Duration = Duration::from_millis(100);
 
 /// What to serve.
 pub(crate) struct Serve {
@@ -46,6 +49,8 @@ pub(crate) struct Serve {
     pub host: Host,
     /// The environment of `git`.
     pub git: Environment,
+    /// Returns whether the process was asked to end.
+    pub is_interrupted: fn() -> bool,
 }
 
 /// Something that happened in a panel.
@@ -85,14 +90,23 @@ pub(crate) fn serve(
     }
     drop(sender);
     let stop = AtomicBool::new(false);
+    let alarms: Vec<_> = panels.iter().map(|panel| panel.alarm.clone()).collect();
     std::thread::scope(|scope| {
         let threads: Vec<_> = panels
             .into_iter()
             .map(|panel| scope.spawn(|| panel.run(request.interval, &stop)))
             .collect();
-        for item in news {
-            if report(item).is_break() {
+        loop {
+            let goes_on = match news.recv_timeout(LOOK) {
+                Ok(item) => report(item).is_continue(),
+                Err(RecvTimeoutError::Timeout) => true,
+                Err(RecvTimeoutError::Disconnected) => break,
+            };
+            if !goes_on || (request.is_interrupted)() {
                 stop.store(true, Ordering::Relaxed);
+                for alarm in &alarms {
+                    alarm.store(true, Ordering::Relaxed);
+                }
             }
         }
         threads.into_iter().try_for_each(|thread| {
@@ -125,6 +139,8 @@ struct Panel<'a> {
     reviews: Reviews,
     checks: Checks,
     slots: Slots,
+    alarm: Arc<AtomicBool>,
+    is_interrupted: fn() -> bool,
     /// How many entries the ledger had in the last round.
     entries: usize,
     /// The open changes that match their objects.
@@ -174,6 +190,8 @@ impl<'a> Panel<'a> {
             reviews: Reviews::new(settings, programs),
             checks: Checks::new(settings, &host, &isolation)?,
             slots,
+            alarm: Arc::default(),
+            is_interrupted: request.is_interrupted,
             entries: 0,
             bound: BTreeSet::new(),
             failures: BTreeSet::new(),
@@ -191,12 +209,13 @@ impl<'a> Panel<'a> {
             interval,
             lander: self.lands.then(Lander::default),
             is_observer: true,
+            alarm: self.alarm.clone(),
             ..Plan::default()
         };
         let member = Member::open(&self.repo, self.context, &self.options, plan)?;
         let mut moment = Moment::of(&member.session)?;
         let result = member.run(|step| {
-            if stop.load(Ordering::Relaxed) || interrupt::check().is_err() {
+            if stop.load(Ordering::Relaxed) || (self.is_interrupted)() {
                 return Ok(ControlFlow::Break(()));
             }
             let mut failures = BTreeSet::new();
@@ -294,7 +313,7 @@ impl<'a> Panel<'a> {
 
     fn publish(&self, events: impl IntoIterator<Item = Event>) {
         // A signal also makes jobs and git fail. That is no news.
-        if interrupt::check().is_err() {
+        if (self.is_interrupted)() {
             return;
         }
         for event in events {

@@ -35,6 +35,11 @@ impl Slots {
         }
     }
 
+    /// Returns how many slots the early tests of one author may take, so that others get theirs.
+    pub fn share_of_author(&self) -> usize {
+        self.limit.div_ceil(4)
+    }
+
     /// Takes a slot. Returns `None` if none is free for a job of this priority.
     pub fn take(&self, priority: Priority) -> Option<Slot> {
         let mut slot = Slot(Vec::new());
