@@ -47,8 +47,12 @@ fn whenever_a_command_is_killed_nothing_is_lost_or_signed_twice() {
         proposal = open.map_or(proposal, |p| p["id"].as_str().unwrap().to_owned());
     }
     let last = team.seats[0].propose("last");
-    // The due votes may decide an older proposal instead.
-    team.seats.iter().for_each(|seat| seat.approve_rival(&last));
+    // The due votes may decide an older proposal instead. The gate then drops the commit of this
+    // one, and others lack it until its author renews it.
+    for seat in &team.seats {
+        team.seats[0].sync();
+        seat.approve_rival(&last);
+    }
     team.sync(4);
     for (seat, member) in team.seats.iter().zip(FOUR) {
         assert_published(&team, seat, member);
