@@ -16,7 +16,7 @@ use crate::repo::Environment;
 /// How long jobs may take to end and to remove their files after a signal.
 const GRACE: Duration = Duration::from_secs(5);
 
-/// Run reviewer programs and tests, sign for them, vote and land.
+/// Run reviewer programs and tests, sign for them, vote and land
 ///
 /// A panel is a set of members whose judgement comes from commands. A settings file names them.
 /// Its paths start at its own directory:

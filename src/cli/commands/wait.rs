@@ -16,7 +16,8 @@ use crate::client::runtime::wait::{Wait, Waited, wait};
 /// A proposal is settled when it is decided, contained, rejected, withdrawn, stale or superseded.
 /// Meanwhile the command casts the votes that are due; a clone without a member only watches. If the
 /// remote is away, it keeps trying. Exit status 0: it is decided, or its ref has everything that it
-/// would bring. 6: it will not be decided, or not in time.
+/// would bring. 6: it will not be decided, or not in time. Your own change also ends the wait if a
+/// reviewer program rejects it, or leaves it to the person.
 #[derive(Debug, clap::Args)]
 pub struct WaitArgs {
     /// The proposal's id; the first digits are enough.
@@ -89,6 +90,9 @@ fn not_decided(waited: &Waited) -> String {
             "Proposal {id} is {}{objection}, and {obstacle}.",
             proposal.state
         );
+    }
+    if proposal.status.needs_person.is_some() {
+        return format!("Proposal {id} needs the person{objection}.");
     }
     if !proposal.state.is_open() {
         return format!("Proposal {id} is {}{objection}.", proposal.state);

@@ -61,7 +61,10 @@ pub fn event_text(event: &Event) -> String {
         EventKind::Reviewing => format!("review{by} begins: {title}"),
         EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
         EventKind::Unreviewed => format!("no review{by}: {title}: {}", quote::continued(reason)),
-        EventKind::NeedsPerson => format!("needs the person: {title} ({})", quote::line(reason)),
+        EventKind::NeedsPerson => format!(
+            "needs the person: {title} ({}); read it, then approve or reject it with --as and --key: git quorum show {id}",
+            quote::line(reason)
+        ),
         EventKind::Recovered => "works again".to_owned(),
     }
 }

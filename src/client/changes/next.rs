@@ -217,6 +217,15 @@ impl Session {
                 ..Task::of(TaskKind::Comment, proposal, reason, step)
             });
         }
+        // Beside that notice, the author need not read who else had no result.
+        if let Some(why) = &proposal.status.needs_person
+            && *member == proposal.proposer
+        {
+            tasks.truncate(usize::from(proposal.rejections.is_empty()));
+            for task in &mut tasks {
+                (task.reason, task.step) = (person_reason(why), ask_person(proposal.change_id));
+            }
+        }
         tasks
     }
 
@@ -292,10 +301,7 @@ impl Session {
 
     fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
         let (reason, step) = match &proposal.status.needs_person {
-            Some(why) => (
-                format!("needs the person; {why}"),
-                ask_person(proposal.change_id),
-            ),
+            Some(why) => (person_reason(why), ask_person(proposal.change_id)),
             None => (self.objection(proposal.id), step),
         };
         let mut findings = self.findings(proposal.id);
@@ -343,6 +349,10 @@ impl Task {
             comment: None,
         }
     }
+}
+
+fn person_reason(why: &str) -> String {
+    format!("needs the person; {why}")
 }
 
 /// One task for several proposals, because one command serves all of them. `None` if there are

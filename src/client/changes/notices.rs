@@ -1,9 +1,13 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/version-2.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
+use super::proposal::ProposalView;
+use super::status::Blocker;
+use crate::audit::provenance::Provenance;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::id::EntryId;
+use crate::ledger::Verdict;
 
 /// How a notice begins that says that no program takes a change further.
 pub(crate) const NEEDS_PERSON: &str = "needs the person: ";
@@ -13,6 +17,23 @@ pub(crate) const COULD_NOT_REVIEW: &str = "could not review: ";
 
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;
+
+/// Returns what a proposal is if only a person may judge it.
+pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
+    let Some(change) = session.loaded.tally.ref_change(view.id) else {
+        let is_charter = view.subject.is_charter();
+        return Some(if is_charter { "a charter" } else { "an answer" });
+    };
+    if view.accepts.is_some() {
+        Some("a ratification")
+    } else if change.to.is_none() {
+        Some("a deletion")
+    } else if change.rewrite {
+        Some("a rewrite")
+    } else {
+        None
+    }
+}
 
 impl Session {
     /// Returns why a change waits for the person, and who says so. A later review ends that.
@@ -35,6 +56,18 @@ impl Session {
         }
         let (_, member, why) = latest?;
         Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
+    }
+
+    /// Returns whether a panel takes an open change of files no further: one of its programs rejects
+    /// the change, or it waits for the person.
+    pub(crate) fn is_held_by_panel(&self, view: &ProposalView) -> bool {
+        match view.status.blocker {
+            Some(Blocker::Person) => kind_for_person(self, view).is_none(),
+            Some(Blocker::Objection) => self.latest_reviews(view.id).iter().any(|(_, review)| {
+                review.verdict == Verdict::Reject && Provenance::of(&review.evidence).is_some()
+            }),
+            _ => false,
+        }
     }
 
     /// Returns the last notice of a reviewer program that has still not reviewed a change.

@@ -16,6 +16,11 @@ use crate::repo::is_executable;
 /// The largest script whose digest stands for its version, in bytes.
 const SCRIPT_BYTES: usize = 1 << 20;
 
+/// An argument with one of these endings must name a file. Otherwise a proposal could bring it.
+const SCRIPT_ENDINGS: [&str; 13] = [
+    "awk", "bash", "cjs", "jar", "js", "lua", "mjs", "php", "pl", "py", "rb", "sh", "ts",
+];
+
 /// A command whose files were found.
 #[derive(Debug)]
 pub(crate) struct Installation {
@@ -32,11 +37,13 @@ impl Installation {
     pub fn of(words: &Words, base: &Path, host: &Host) -> Result<Self> {
         let program = find_program(&words.program, base, host)?;
         let (mut args, mut files) = (Vec::new(), Vec::new());
-        for arg in &words.args {
+        for (index, arg) in words.args.iter().enumerate() {
             let file = base.join(arg);
-            if arg.contains(['.', '/']) && file.is_file() {
+            if (index == 0 || arg.contains(['.', '/'])) && file.is_file() {
                 args.push(file.clone().into());
                 files.push(file);
+            } else if is_script_name(arg) {
+                return Err(not_found(format!("{} does not exist.", quote::path(&file))));
             } else {
                 args.push(arg.into());
             }
@@ -117,6 +124,15 @@ fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
         Some(file) if name.contains('/') => format!("{} does not exist.", quote::path(file)),
         _ => format!("PATH has no program {}.", quote::line(name)),
     };
+    Err(not_found(message))
+}
+
+fn is_script_name(arg: &str) -> bool {
+    let (_, ending) = arg.rsplit_once('.').unwrap_or_default();
+    SCRIPT_ENDINGS.contains(&ending) && !arg.starts_with('-') && !arg.contains([' ', '*'])
+}
+
+fn not_found(message: String) -> Error {
     let remedy = "install the program, make it executable, or correct the command";
-    Err(Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned())))
+    Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
 }

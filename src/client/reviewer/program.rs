@@ -114,7 +114,7 @@ impl Program {
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
-        let limit = Duration::from_secs(self.settings.timeout.unwrap_or(TIMEOUT));
+        let limit = Duration::from_secs(self.settings.timeout.map_or(TIMEOUT, u64::from));
         let ran = self.run(&workspace, self.args(&workspace)?, Some(input), limit, stop)?;
         write(
             &kept.join("output"),
@@ -206,6 +206,10 @@ impl Program {
                 workspace.root.0.path().into(),
             ),
         ]);
+        if args.iter().any(|arg| arg == "-m" || arg == "-c") {
+            // Python would import the proposed files in place of its own modules.
+            environment.push(("PYTHONSAFEPATH".into(), "1".into()));
+        }
         let program = self.installation.program.clone().into();
         let prefix = self.isolation.prefix(&self.installation.readable)?;
         let request = IsolatedCommand {

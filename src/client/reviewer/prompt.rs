@@ -4,7 +4,6 @@ use super::export::WORD_FILE;
 use super::material::Material;
 use super::no_result::NoResult;
 use crate::client::changes::background::Background;
-use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
 use crate::id::{Digest, EntryId, Oid};
@@ -38,23 +37,6 @@ pub(crate) struct Assignment {
 /// another branch may have laxer instructions, or mark more files as generated.
 pub(crate) fn verdict_key(change: &RefProposal) -> Digest {
     Digest::of(format!("{} {}", change.name, change.change).as_bytes())
-}
-
-/// Returns what a proposal is if only a person may judge it.
-pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
-    let Some(change) = session.loaded.tally.ref_change(view.id) else {
-        let is_charter = view.subject.is_charter();
-        return Some(if is_charter { "a charter" } else { "an answer" });
-    };
-    if view.accepts.is_some() {
-        Some("a ratification")
-    } else if change.to.is_none() {
-        Some("a deletion")
-    } else if change.rewrite {
-        Some("a rewrite")
-    } else {
-        None
-    }
 }
 
 impl Assignment {

@@ -1,5 +1,6 @@
 //! The settings of one reviewer program, as a panel's file or a preset has them.
 
+use std::num::NonZeroU64;
 use std::path::PathBuf;
 
 use serde::Deserialize;
@@ -79,7 +80,7 @@ reviewer_settings! {
     /// Whether the answer must repeat a word from a file.
     reads_files: bool,
     /// How many seconds a review may take.
-    timeout: u64,
+    timeout: NonZeroU64,
     /// The largest patch, in bytes.
     patch_bytes: usize,
     /// Variables, each as `NAME` or `NAME=VALUE`.

@@ -54,7 +54,8 @@ pub struct Waited {
 /// called before each sleep. The wait outlasts an outage.
 ///
 /// The answer is no when the proposal is settled but not decided, and when the time is over. It is yes
-/// when the ref has everything that the proposal would bring.
+/// when the ref has everything that the proposal would bring. For the author it is also no when a
+/// reviewer program rejects the change, or leaves it to the person.
 pub fn wait(
     repo: &Repo,
     context: &Context,
@@ -89,14 +90,16 @@ pub fn wait(
             outage: step.outage,
         };
         let (proposal, state) = (&view.proposal, view.proposal.state);
-        if state.is_open() && !step.is_last {
+        let goes_on = state.is_open()
+            && !(member == Some(&proposal.proposer) && session.is_held_by_panel(proposal));
+        if goes_on && !step.is_last {
             progress(&view);
             return Ok(ControlFlow::Continue(()));
         }
         let next = session.next_step(proposal, member);
         let answer = if state.is_decided() || state == ProposalState::Contained {
             Answer::yes(view).next(next)
-        } else if state.is_open() {
+        } else if goes_on {
             Answer::no(Code::Timeout, view).next(next)
         } else {
             let next = next.unwrap_or(NextStep::Show(proposal.change_id));

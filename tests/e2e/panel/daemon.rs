@@ -94,6 +94,12 @@ fn settings_that_cannot_work_are_refused_with_their_file() {
             "BAD_CONFIG",
             "does not exist",
         ),
+        (
+            "./review.sh",
+            "sh missing.sh",
+            "BAD_CONFIG",
+            "does not exist",
+        ),
         ("./review.sh", "cat | ./review.sh", "BAD_CONFIG", "no shell"),
         ("command = './review.sh'", "", "BAD_CONFIG", "claude, codex"),
         (

@@ -7,7 +7,9 @@ fn one_objection_holds_all_approvals_and_the_revision_gets_its_findings() {
     let panel = Panel::new("");
     let _serving = panel.serve();
     let first = panel.propose("code", "bug for rev-b");
-    panel.is_rejected(&first);
+    panel
+        .ann
+        .no(6, "NOT_DECIDED", &["wait", &first, "--timeout", "120"]);
     panel.wait(|| panel.events("reviewed").len() == 3);
     let next = panel.ann.run(&["next"]).out;
     assert!(
@@ -95,6 +97,11 @@ fn charters_huge_patches_and_a_runaway_author_go_to_the_person_and_stop_nothing_
             .contains("never judge a charter")
     );
     assert!(panel.needs_person(&huge).contains("too large"));
+    let next = panel.ann.run(&["next"]).out;
+    assert!(
+        next.contains("needs the person") && next.contains("ask the person"),
+        "{next}"
+    );
     assert_eq!(panel.runs(), [0, 0, 0]);
     panel.lands(&panel.propose("one", "fine"));
     let third = panel.propose("two", "fine");

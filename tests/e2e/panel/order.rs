@@ -74,3 +74,14 @@ fn confined_jobs_read_no_secret_and_leave_no_file_for_the_next_change() {
     }
     assert_eq!(read(panel.home("rev-a").join("leak")), "");
 }
+
+#[test]
+#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock for sockets")]
+fn a_change_on_a_red_main_lands_after_main_is_fixed() {
+    let panel = Panel::with("", "sh check", &[("check", "false")]);
+    let _serving = panel.serve_with(&[]);
+    let change = panel.propose("code", "fine");
+    panel.until(&change, |proposal| proposal["no_result"].is_string());
+    panel.lands(&panel.propose("check", "true"));
+    panel.lands(&change);
+}

@@ -9,13 +9,14 @@ use super::memory::Memory;
 use super::seats::options_of;
 use super::settings::Settings;
 use crate::charter::MemberName;
+use crate::client::changes::notices::kind_for_person;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::review;
 use crate::client::changes::withdrawn::check_not_withdrawn;
 use crate::client::reviewer::isolation::{Host, Isolation};
 use crate::client::reviewer::no_result::NoResult;
 use crate::client::reviewer::program::{Program, prompt_text};
-use crate::client::reviewer::prompt::{Assignment, kind_for_person};
+use crate::client::reviewer::prompt::Assignment;
 use crate::client::reviewer::settings::ReviewerSettings;
 use crate::client::session::Session;
 use crate::client::{
@@ -108,7 +109,7 @@ impl ByHand {
         );
         let remedy = match kept.filter(|kept| kept.exists()) {
             Some(kept) => format!("its prompt and its output are in {}", quote::path(kept)),
-            None => "read the change yourself with `git quorum diff`".to_owned(),
+            None => "read the change yourself: git quorum diff ID".to_owned(),
         };
         Error::new(Code::NoResult, message).remedied(Some(remedy))
     }

@@ -115,7 +115,8 @@ impl Checks {
         self.runs.retain(|id, run| {
             let mut results = tally.check_results(id.proposal).into_iter();
             let is_open = tally.state(id.proposal) == Some(State::Open)
-                || (early.contains(&id.proposal) && !tally.is_reviewed(id.proposal));
+                || (early.contains(&tally.first_version(id.proposal))
+                    && !tally.is_reviewed(id.proposal));
             is_open
                 && run.charter == tally.charter_in_force()
                 && !results.any(|it| it.check == id.check && it.member == id.tester)
@@ -178,7 +179,13 @@ impl Checks {
         {
             return Ok(Tests::Later);
         }
-        let report = round.session.report(view.change_id)?;
+        // A version whose runs had no result may have a red base, which a renewal leaves behind.
+        let mut versions = tally.versions(view.change_id);
+        let begun = versions.find(|version| {
+            let mut runs = self.runs.iter().filter(|(id, _)| id.proposal == *version);
+            runs.any(|(_, run)| run.is_at_work()) || !tally.check_results(*version).is_empty()
+        });
+        let report = round.session.report(begun.unwrap_or(view.id))?;
         let conditions = report.conditions.iter();
         let mut checks = conditions
             .filter(|it| it.kind == ConditionKind::Check)
@@ -204,10 +211,10 @@ impl Checks {
         for due in due_checks.iter().filter(|due| due.has_command) {
             let mut at_work = 0;
             let mut idle = Vec::new();
-            let mut holders = Vec::from_iter(&due.holders);
-            holders.sort_by_key(|name| !self.testers.contains_key(name));
-            for name in holders {
+            let has_tester = due.holders.iter().any(|it| self.testers.contains_key(it));
+            for name in &due.holders {
                 match self.tester(name) {
+                    _ if has_tester && !self.testers.contains_key(name) => continue,
                     Some(tester) if priority == Priority::Landing || self.runs_early(tester) => {}
                     _ => continue,
                 }
@@ -218,7 +225,7 @@ impl Checks {
                     tester: name.clone(),
                 };
                 match self.runs.get(&id) {
-                    Some(run) if !matches!(run.result, Some(Err(_))) => at_work += 1,
+                    Some(run) if run.is_at_work() => at_work += 1,
                     Some(run) if !run.backoff.left(round.now).is_zero() => round.is_waiting = true,
                     _ => idle.push(id),
                 }
@@ -294,7 +301,9 @@ impl Checks {
         let usual = &self.host.options;
         RunOptions {
             environment: self.host.variables(&tester.env),
-            time_limit: tester.timeout.map_or(usual.time_limit, Duration::from_secs),
+            time_limit: tester
+                .timeout
+                .map_or(usual.time_limit, |it| Duration::from_secs(it.get())),
             scratch: usual.scratch.clone(),
         }
     }
@@ -358,6 +367,11 @@ impl Checks {
 }
 
 impl Run {
+    /// Whether it runs, or has a result to sign.
+    fn is_at_work(&self) -> bool {
+        !matches!(self.result, Some(Err(_)))
+    }
+
     fn end(&mut self, round: &mut Round<'_>, id: &RunId, result: Result<CheckOutcome>) {
         let (kind, text) = match &result {
             Ok(outcome) => (

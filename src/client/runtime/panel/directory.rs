@@ -39,7 +39,7 @@ impl Directory {
         let lock = File::create(&lock_file).map_err(|error| Error::file(&lock_file, error))?;
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             let message = format!("The panel in {} is served already.", quote::path(path));
-            let next = "end the other `git quorum serve` first, and name each file once";
+            let next = "end the other process first, and name each file once";
             return Err(Error::new(Code::Locked, message).next(NextStep::Do(next.to_owned())));
         }
         let note = path.join("temporary");

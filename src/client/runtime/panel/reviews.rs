@@ -13,12 +13,12 @@ use super::slots::Priority;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::changes::notices::COULD_NOT_REVIEW;
+use crate::client::changes::notices::{COULD_NOT_REVIEW, kind_for_person};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, Duty};
 use crate::client::reviewer::no_result::{NoResult, Reaction};
 use crate::client::reviewer::program::Program;
-use crate::client::reviewer::prompt::{Assignment, kind_for_person, verdict_key};
+use crate::client::reviewer::prompt::{Assignment, verdict_key};
 use crate::client::reviewer::reading::Reading;
 use crate::client::runtime::events::EventKind;
 use crate::client::runtime::jobs::Job;
@@ -163,6 +163,7 @@ impl Reviews {
         }
         let mut lacking = round.session.report(view.id)?.conditions;
         lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
+        let speaker = standing.unread.first().unwrap_or(speaker);
         let absent = self.absent(digest, &standing.unread);
         if absent.len() == standing.unread.len() {
             if !absent.is_empty() && !can_pass_without(&lacking, &standing.unread) {
@@ -297,12 +298,16 @@ impl Reviews {
             // Some verdicts alone are worth nothing, so each other reviewer still gets one run.
             ready.retain(|(_, is_retry)| !is_retry);
         }
-        for (name, _) in ready {
-            let (Some(program), Some(slot)) = (
-                self.programs.get(name).cloned(),
-                round.slot(Priority::Review),
-            ) else {
-                break;
+        for (name, is_retry) in ready {
+            let priority = if is_retry {
+                Priority::Early
+            } else {
+                Priority::Review
+            };
+            let (Some(program), Some(slot)) =
+                (self.programs.get(name).cloned(), round.slot(priority))
+            else {
+                continue;
             };
             let assignment = Assignment::of(round.session, id, &history.earlier())?;
             self.memory.count_run(author, now)?;

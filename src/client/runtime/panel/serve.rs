@@ -27,7 +27,9 @@ use crate::client::runtime::events::{Event, EventKind, Moment};
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{Member, Plan, Step};
 use crate::client::session::Session;
-use crate::client::{Code, Context, Error, Identity, NextStep, Result, WriteOptions, rfc3339};
+use crate::client::{
+    Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions, rfc3339,
+};
 use crate::id::EntryId;
 use crate::quote;
 use crate::repo::{Environment, Repo};
@@ -163,7 +165,12 @@ impl<'a> Panel<'a> {
         sender: Sender<PanelNews>,
     ) -> Result<Self> {
         let (repo, isolation) = open_clone(settings, context, &request.host, &request.git)?;
-        check_members(settings, &Session::open(repo.clone(), context)?, context)?;
+        let options = WriteOptions {
+            remote: settings.remote.clone(),
+            ..WriteOptions::default()
+        };
+        let session = fetched_session(&repo, context, &options)?;
+        check_members(settings, &session, context)?;
         let mut host = request.host.clone();
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
@@ -181,10 +188,7 @@ impl<'a> Panel<'a> {
             name: quote::path(settings.file.file_stem().unwrap_or_default()),
             context,
             repo,
-            options: WriteOptions {
-                remote: settings.remote.clone(),
-                ..WriteOptions::default()
-            },
+            options,
             lands: settings.land,
             seats: Seats::new(settings),
             reviews: Reviews::new(settings, programs),
@@ -200,7 +204,11 @@ impl<'a> Panel<'a> {
             sender,
             directory,
         };
-        panel.publish([Event::of_remote(EventKind::Started, isolation.describe())]);
+        let mut reason = isolation.describe();
+        if settings.testers.is_empty() && has_commands(&session)? {
+            reason += ". The panel has no [testers.NAME], so other members must run the checks";
+        }
+        panel.publish([Event::of_remote(EventKind::Started, reason)]);
         Ok(panel)
     }
 
@@ -333,6 +341,21 @@ impl<'a> Panel<'a> {
     }
 }
 
+/// Reads the ledger after a fetch, because the team may just have added a member. A panel also starts
+/// while its remote is away.
+fn fetched_session(repo: &Repo, context: &Context, options: &WriteOptions) -> Result<Session> {
+    match Participant::observe(Session::open(repo.polling(), context)?, options) {
+        Ok(observer) => Ok(observer.into_session()),
+        Err(error) if error.retry() == Retry::Never => Err(error),
+        Err(_) => Session::open(repo.clone(), context),
+    }
+}
+
+fn has_commands(session: &Session) -> Result<bool> {
+    let mut steps = session.charter()?.1.workflow().steps.iter();
+    Ok(steps.any(|step| step.run.is_some()))
+}
+
 /// Fails unless the ledger has comments, and lists each member with its key.
 fn check_members(settings: &Settings, session: &Session, context: &Context) -> Result<()> {
     let (_, charter) = session.charter()?;
@@ -342,7 +365,10 @@ fn check_members(settings: &Settings, session: &Session, context: &Context) -> R
     }
     for name in settings.keys.keys() {
         let identity = Identity::resolve(&session.repo, &options_of(settings, name))?;
-        identity.signer(session, context)?;
+        identity.signer(session, context).map_err(|error| {
+            let next = format!("correct the name and the key of {name} in the file");
+            error.next(NextStep::Do(next))
+        })?;
     }
     Ok(())
 }

@@ -1,6 +1,7 @@
 //! The settings file of a panel (`docs/reviewers.md`, "Settings").
 
 use std::collections::BTreeMap;
+use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -59,7 +60,7 @@ pub(super) struct TesterSettings {
     #[serde(default)]
     pub read: Vec<PathBuf>,
     /// How many seconds a run may take.
-    pub timeout: Option<u64>,
+    pub timeout: Option<NonZeroU64>,
     #[serde(default = "yes")]
     pub confine: bool,
 }

@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 pub(super) enum Priority {
     /// A check of an approved change. It may take the last slot.
     Landing,
-    /// A review.
+    /// The first run of a reviewer on a change.
     Review,
-    /// A check of unread code, or a run that fills a cache. These get half of the slots at most,
-    /// because any member can propose a test that never ends.
+    /// A check of unread code, a further run of a reviewer, or a run that fills a cache. These get
+    /// half of the slots at most, because any member can propose a change on which they never end.
     Early,
 }
 
