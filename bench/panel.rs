@@ -12,10 +12,11 @@ mod crew;
 mod timing;
 
 use std::io::Read as _;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use crew::Crew;
-use timing::{Form, describe_machine};
+use timing::{Form, Task, compare, describe_machine};
 
 const REVIEWERS: [&str; 3] = ["rev-a", "rev-b", "rev-c"];
 const TESTERS: [&str; 2] = ["ci-1", "ci-2"];
@@ -43,6 +44,37 @@ fn main() {
     }
     let form = Form::of_process();
     describe_machine(form);
+    measure_confinement(form);
+    measure_fleet(form);
+}
+
+/// Starts `true` directly, and through the helper with the system and all of `PATH` as readable.
+fn measure_confinement(form: Form) {
+    let (job, path) = (tempfile::tempdir().unwrap(), std::env::var("PATH").unwrap());
+    let mut confined = Command::new(crew::program());
+    confined.args(["--confined-job", "--namespaces"]);
+    let system = [
+        "/usr", "/bin", "/lib", "/lib64", "/etc", "/opt", "/proc", "/sys",
+    ];
+    for directory in path.split(':').chain(system) {
+        confined.args(["--read", directory]);
+    }
+    confined.args(["--", "/bin/true"]);
+    let commands = [
+        ("a job", Command::new("/bin/true")),
+        ("a confined job", confined),
+    ];
+    let tasks = commands.map(|(name, mut command)| {
+        command.current_dir(job.path()).env_clear();
+        Task::new(name, move |_| {
+            assert!(command.output().unwrap().status.success())
+        })
+    });
+    println!("\nstarting a job that does nothing");
+    compare(form.pick(5, 300), tasks.into());
+}
+
+fn measure_fleet(form: Form) {
     let (authors, changes) = (form.pick(10, 100), form.pick(20, 167));
     let authors: Vec<&str> = (0..authors)
         .map(|n| &*format!("author-{n}").leak())

@@ -141,6 +141,7 @@ fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
     let _serving = panel.serve();
     let first = panel.propose("one", "fine");
     panel.until(&first, |proposal| proposal["no_result"].is_string());
+    panel.wait(|| panel.events("reviewed").len() == 2);
     assert!(
         panel
             .needs_person(&panel.propose("two", "fine"))

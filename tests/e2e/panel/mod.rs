@@ -107,6 +107,8 @@ impl Panel {
         std::fs::create_dir_all(self.world.path("tmp")).unwrap();
         command
             .env("GIT_QUORUM_STATE", &self.clone.state)
+            // No day ends during a test of the daily limit.
+            .env("GIT_QUORUM_TIME", "1800000000")
             .env("TMPDIR", self.world.path("tmp"))
             .args(["serve", "panel.toml"]);
         Watching(command.args(options).stdout(Stdio::null()).spawn().unwrap())

@@ -288,7 +288,7 @@ impl Reviews {
         if history.rejected_versions() >= VERSIONS {
             return Ok(Some(too_many_versions()));
         }
-        if self.memory.runs_today(author, now) >= self.runs_per_day {
+        if self.memory.runs_today(author, round.date) >= self.runs_per_day {
             if !is_begun {
                 let limit = self.runs_per_day;
                 return Ok(Some(format!(
@@ -310,7 +310,7 @@ impl Reviews {
                 continue;
             };
             let assignment = Assignment::of(round.session, id, &history.earlier())?;
-            self.memory.count_run(author, now)?;
+            self.memory.count_run(author, round.date)?;
             let record = self.memory.record(digest, name);
             let job = round.start(slot, move |stop| {
                 let result = program.review(&assignment, &record.0, stop);

@@ -20,6 +20,8 @@ pub(super) struct Round<'a> {
     pub session: &'a Session,
     /// Milliseconds since 1970.
     pub now: i64,
+    /// The time that new entries claim, in milliseconds. It decides on which day a run counts.
+    pub date: i64,
     pub slots: &'a Slots,
     /// Wakes the panel's loop.
     pub alarm: &'a Arc<AtomicBool>,

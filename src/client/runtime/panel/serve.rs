@@ -271,6 +271,7 @@ impl<'a> Panel<'a> {
         let mut round = Round {
             session: &member.session,
             now: self.context.clock.now(),
+            date: i64::try_from(self.context.clock.entry_time() * 1000).unwrap_or(0),
             slots: &slots,
             alarm: &member.plan.alarm,
             statements: BTreeMap::new(),
