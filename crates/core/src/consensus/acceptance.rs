@@ -224,6 +224,10 @@ impl<'a> Conditions<'a> {
         approvers
     }
 
+    pub(super) fn judges(&self) -> BTreeSet<&'a MemberName> {
+        self.tally.judges(self.proposal.id)
+    }
+
     pub(super) fn approval_by(&self, member: &Member) -> Support {
         self.tally.approval_by(&member.name, self.proposal.id)
     }

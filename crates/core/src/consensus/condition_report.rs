@@ -106,13 +106,10 @@ impl Conditions<'_> {
     /// Returns whether enough members are left that can satisfy each condition. A member whose last
     /// taking-back is final cannot.
     pub(super) fn can_still_be_satisfied(&self) -> bool {
-        // Few members change their mind twice.
-        if !self
-            .electorate
-            .members()
-            .iter()
-            .any(|member| self.is_over(member))
-        {
+        // Few members change their mind twice, and in a large team few say anything.
+        let judges = self.judges();
+        let mut members = judges.iter().filter_map(|it| self.electorate.member(it));
+        if !members.any(|member| self.is_over(member)) {
             return true;
         }
         self.reports().iter().all(|report| {

@@ -2,7 +2,7 @@
 //! later. Rules of validity count both for ever. Tools do not (`ledger-spec/deciding.md`, section 5,
 //! "The last word").
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::admission::Admission;
 use super::tally::{Proposal, Tally};
@@ -24,6 +24,26 @@ impl Tally {
             Some(check) => self.pass_by(member, check, id).is_over(),
             None => self.approval_by(member, id).is_over(),
         }
+    }
+
+    /// Returns the members that have reviewed or checked a proposal, in whatever version.
+    pub(super) fn judges(&self, proposal: EntryId) -> BTreeSet<&MemberName> {
+        let mut judges = BTreeSet::new();
+        for version in self.versions(proposal) {
+            judges.extend(
+                self.reviews
+                    .get(&version)
+                    .into_iter()
+                    .flat_map(BTreeMap::keys),
+            );
+            let reports = self
+                .checks
+                .get(&version)
+                .into_iter()
+                .flat_map(BTreeMap::keys);
+            judges.extend(reports.map(|(_, member)| member));
+        }
+        judges
     }
 
     /// Returns whether a member still approves a proposal, in whatever version.
