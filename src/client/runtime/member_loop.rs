@@ -36,6 +36,12 @@ const SHORTEST: Duration = Duration::from_millis(20);
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
 const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
 
+/// A member without a vote rests this many times as long as its tick took, up to a limit.
+///
+/// Why: on a busy ledger each entry wakes every waiting author. On one machine their ticks would
+/// slow the voters down, so that ever more authors wait.
+const REST: (u32, Duration) = (15, Duration::from_secs(5));
+
 /// Syncs that failed in a row.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Outage {
@@ -141,7 +147,9 @@ impl<'a> Member<'a> {
                 is_skipped: true,
                 ..Tick::default()
             };
+            let mut rest = Duration::ZERO;
             if until_tick.is_zero() {
+                let begun = Instant::now();
                 let limit = time_left().map(|left| left.max(SHORTEST_DEADLINE));
                 if let Some(end) = limit.and_then(|limit| Instant::now().checked_add(limit)) {
                     self.repo = polling.with_deadline(end);
@@ -150,7 +158,10 @@ impl<'a> Member<'a> {
                 tick = ticker.tick(&mut self, clock.now())?;
                 self.close(tick.failure.is_some());
                 tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
-                until_tick = tick.pause.max(SHORTEST);
+                if !tick.is_skipped && self.only_waits() {
+                    rest = begun.elapsed().saturating_mul(REST.0).min(REST.1);
+                }
+                until_tick = tick.pause.max(SHORTEST).max(rest);
             }
             let is_last = time_left().is_some_and(|left| left.is_zero());
             if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
@@ -159,7 +170,7 @@ impl<'a> Member<'a> {
             let own_timer = self.plan.longest_pause.take().map(|it| it.max(SHORTEST));
             let limits = time_left().into_iter().chain(own_timer);
             let pause = limits.fold(until_tick, Duration::min);
-            match self.sleep(pause, &stamps, ticker.outage.is_none()) {
+            match self.sleep(pause, &stamps, ticker.outage.is_none().then_some(rest)) {
                 Some(slept) => until_tick -= slept,
                 None => {
                     ticker.wake();
@@ -200,6 +211,14 @@ impl<'a> Member<'a> {
         }
     }
 
+    /// Returns whether the member has no vote and runs no checks, so that few wait for its ticks.
+    fn only_waits(&self) -> bool {
+        let (Some(name), Ok((_, charter))) = (&self.name, self.session.charter()) else {
+            return false;
+        };
+        !charter.votes(name) && self.plan.checker.is_none()
+    }
+
     /// Releases the key, and keeps the ledger for readers.
     fn close(&mut self, has_failed: bool) {
         if let Some(participant) = self.participant.take() {
@@ -218,20 +237,21 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Sleeps, and returns for how long. The alarm ends the sleep. With `may_wake` so does news,
+    /// Sleeps, and returns for how long. The alarm ends the sleep. After `wakes_after` so does news,
     /// for which it returns `None`: a check has ended, or a lane on this machine has moved.
     fn sleep(
         &mut self,
         pause: Duration,
         before: &LedgerStamps,
-        may_wake: bool,
+        wakes_after: Option<Duration>,
     ) -> Option<Duration> {
         let mut slept = Duration::ZERO;
         while slept < pause {
             let left = pause - slept;
-            let nap = if may_wake { left.min(GLANCE) } else { left };
+            let nap = wakes_after.map_or(left, |_| left.min(GLANCE));
             self.context.clock.sleep(nap);
             slept += nap;
+            let may_wake = wakes_after.is_some_and(|rest| slept >= rest);
             let has_result = self.plan.checker.as_mut().is_some_and(Checker::has_ended);
             if may_wake && (has_result || before.have_changed()) {
                 return None;

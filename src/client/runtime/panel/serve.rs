@@ -30,6 +30,7 @@ use crate::client::session::Session;
 use crate::client::{
     Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions, rfc3339,
 };
+use crate::consensus::State;
 use crate::id::EntryId;
 use crate::quote;
 use crate::repo::{Environment, Repo};
@@ -299,7 +300,12 @@ impl<'a> Panel<'a> {
             if view.parts.is_empty() && !self.bound.contains(&view.change_id) {
                 if let Err(mut error) = session.check_bound(view.change_id) {
                     error.message = format!("{}: {}", view.change_id.short(), error.message);
-                    errors.push(error);
+                    // A gate drops the commits of a version that has lost its slot. Its renewal
+                    // brings them again.
+                    let is_current = session.loaded.tally.state(view.id) == Some(State::Open);
+                    if is_current || error.code != Code::Incomplete {
+                        errors.push(error);
+                    }
                     continue;
                 }
                 self.bound.insert(view.change_id);
