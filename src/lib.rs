@@ -138,7 +138,7 @@ pub use crate::{
     client::changes::proposal::ProposalView,
     client::changes::propose::{Propose, Proposed, Target, propose},
     client::changes::response::ProposalAnswer,
-    client::changes::review::review,
+    client::changes::review::{ReviewOptions, review, review_with},
     client::changes::status::{Blocker, Duty, ProposalState, Status, Turn},
     client::evidence::verify::{Verified, Verify, verify},
     client::runtime::sync::{Synced, sync},

@@ -327,6 +327,9 @@ impl Oracle {
                 let holds = check.is_some_and(|c| self.holds(member, *charter, report.proposal, c));
                 if holds { Ok(()) } else { Err("NOT_A_REPORTER") }
             }
+            Statement::Override(_) | Statement::Overrule(_) => {
+                unreachable!("no ledger here has one")
+            }
             Statement::Comment(comment) => need_known(comment.proposal).map(|_| ()),
             Statement::Withdraw(withdraw) => {
                 need_known(withdraw.proposal)?;

@@ -353,6 +353,8 @@ fn fingerprint(payload: &Payload, signer: usize) -> u64 {
             // The title names the variation.
             Statement::ProposeCharter(p) => (1, p.base, &p.title).hash(&mut hasher),
             Statement::Review(r) => (2, r.proposal, r.verdict as u8).hash(&mut hasher),
+            Statement::Override(o) => (10, o.proposal).hash(&mut hasher),
+            Statement::Overrule(o) => (11, o.proposal, &o.member).hash(&mut hasher),
             Statement::Comment(c) => (9, c.proposal).hash(&mut hasher),
             Statement::Withdraw(w) => (3, w.proposal).hash(&mut hasher),
             Statement::Prevote(v) => (4, v.proposal, v.round).hash(&mut hasher),

@@ -101,7 +101,7 @@ pub(super) fn is_true_batch(
         let Some(before) = parents.first().copied() else {
             return Ok(false);
         };
-        let is_merge = match RenewalCommit::new(objects, *id, part, before)? {
+        let is_merge = match RenewalCommit::under(carrier.charter, objects, (*id, part), before)? {
             Some(commit) => commit.is(objects, last)?,
             None => false,
         };
@@ -141,7 +141,10 @@ pub fn merged_paths(
     let brought = ChangedPaths::between(objects, before, Some(merge))?;
     let mut paths = Vec::new();
     for file in objects.changed_files(change.from, change.to)? {
-        if brought.file(&file.path) != Some(&file) {
+        if brought
+            .file(&file.path)
+            .is_some_and(|brought| *brought != file)
+        {
             paths.push(file.path);
         }
     }

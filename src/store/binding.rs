@@ -153,7 +153,8 @@ pub fn check_binding_within(
     };
     let bound = compute_binding(tally, objects, proposed)?;
     // A renewal names the change of its first version, whatever was merged.
-    let may_be_merged = proposal.renews.is_some() && !node.charter.workflow().lines.is_empty();
+    let may_be_merged = proposal.renews.is_some()
+        && (node.charter.version().merges_equal_edits || !node.charter.workflow().lines.is_empty());
     if bound.change != proposal.change && !may_be_merged {
         return Err(BindingError::Differs(BoundField::Change));
     }
@@ -196,7 +197,7 @@ fn is_true_renewal(
     else {
         return Ok(false);
     };
-    match RenewalCommit::new(objects, id, first, from)? {
+    match RenewalCommit::under(carrier.charter, objects, (id, first), from)? {
         Some(commit) => Ok(commit.is(objects, to)? && carrier.confirm(first, from, to, digest)?),
         None => Ok(false),
     }

@@ -10,6 +10,7 @@ use super::budget::Budget;
 use super::changed_paths::{ChangedPaths, ChangedSince, folded};
 use super::file_merge::{FileMerge, FileMerger, MergedFile, Versions};
 use super::renewal::RenewalCommit;
+use super::returning::SortedFiles;
 use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
@@ -33,6 +34,8 @@ struct Plan {
     files: Vec<ChangedFile>,
     /// Those that are merged line by line.
     merged: BTreeMap<Vec<u8>, MergedFile>,
+    /// Whether a file is left out, because the ref has its result already.
+    leaves_out: bool,
     conflicts: Vec<FileConflict>,
     /// The bytes that all merges so far have cost, with these.
     cost: usize,
@@ -42,7 +45,7 @@ struct Plan {
 pub struct Carrier<'a> {
     pub(super) tally: &'a Tally,
     pub(super) objects: &'a Objects,
-    charter: &'a Charter,
+    pub(super) charter: &'a Charter,
     since: ChangedSince<'a>,
     merger: FileMerger<'a>,
     /// What each carried change did, in order.
@@ -91,10 +94,22 @@ impl<'a> Carrier<'a> {
         Ok(self.plan(change)?.conflicts)
     }
 
+    /// Returns whether the ref has all edits of a change already, so that a renewal would change no
+    /// file.
+    pub(crate) fn finds_nothing_left(mut self, change: &RefProposal) -> Result<bool, RepoError> {
+        let plan = self.plan(change)?;
+        Ok(plan.conflicts.is_empty() && !self.permits(&plan))
+    }
+
+    fn permits(&self, plan: &Plan) -> bool {
+        let is_empty = plan.files.is_empty() && self.charter.version().merges_equal_edits;
+        plan.conflicts.is_empty() && !is_empty
+    }
+
     /// Carries a change in memory. Returns `false` if it conflicts.
     pub(super) fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;
-        if !plan.conflicts.is_empty() {
+        if !self.permits(&plan) {
             return Ok(false);
         }
         self.apply(plan);
@@ -107,11 +122,12 @@ impl<'a> Carrier<'a> {
         let Some(change) = self.tally.ref_change(id) else {
             return Ok(None);
         };
-        let Some(commit) = RenewalCommit::new(self.objects, id, change, onto)? else {
+        let Some(commit) = RenewalCommit::under(self.charter, self.objects, (id, change), onto)?
+        else {
             return Ok(None);
         };
         let plan = self.plan(change)?;
-        if !plan.conflicts.is_empty() || !self.has_approved_files(change)? {
+        if !self.permits(&plan) || !self.has_approved_files(change)? {
             return Ok(None);
         }
         for merged in plan.merged.values() {
@@ -134,7 +150,7 @@ impl<'a> Carrier<'a> {
         digest: Digest,
     ) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;
-        if !plan.conflicts.is_empty() {
+        if !self.permits(&plan) {
             return Ok(false);
         }
         if self.charter.version().determines_trees
@@ -142,7 +158,7 @@ impl<'a> Carrier<'a> {
         {
             return Ok(false);
         }
-        let is_same = if plan.merged.is_empty() {
+        let is_same = if plan.merged.is_empty() && !plan.leaves_out {
             digest == change.change
         } else {
             self.objects.changed_files(Some(before), Some(after))? == plan.files
@@ -201,11 +217,13 @@ impl<'a> Carrier<'a> {
         };
         let Some(mut later) = self.since.changes(change)? else {
             for file in own {
-                plan.add_conflict(file, Vec::new());
+                plan.add_conflict(file.path, Vec::new());
             }
             return Ok(plan);
         };
         later.extend(&self.carried);
+        let merges_equal_edits = self.charter.version().merges_equal_edits;
+        let mut sorted = SortedFiles::default();
         for file in own {
             let name = folded(&file.path);
             let meeting: Vec<_> = later
@@ -214,25 +232,31 @@ impl<'a> Carrier<'a> {
                 .filter(|paths| paths.meets(&name))
                 .collect();
             if meeting.is_empty() {
-                plan.files.push(file);
-            } else if self.charter.workflow().merges_lines_of(&file.path)
+                plan.files.push(file.clone());
+                sorted.untouched.push(file);
+            } else if merges_equal_edits && has_result(&file, &meeting) {
+                plan.leaves_out = true;
+                sorted.equal.push(file);
+            } else if let Some(merging) = self.charter.merging_of(&file.path)
                 && let Some(versions) = versions(&file, &meeting)
             {
-                match self.merger.merge(&versions, &mut plan.cost)? {
+                match self.merger.merge(merging, &versions, &mut plan.cost)? {
                     FileMerge::Clean(merged) => {
-                        plan.files.push(ChangedFile {
-                            path: file.path.clone(),
-                            old: Some(versions.latest),
-                            new: Some(merged.file),
-                        });
-                        plan.merged.insert(file.path, merged);
+                        plan.add_merged(&file.path, versions.latest, merged);
+                        sorted.merged.push((file, versions.latest));
                     }
-                    FileMerge::Lines(pieces) => plan.add_conflict(file, pieces),
-                    FileMerge::Impossible => plan.add_conflict(file, Vec::new()),
+                    FileMerge::Lines(pieces) => plan.add_conflict(file.path, pieces),
+                    FileMerge::Impossible => plan.add_conflict(file.path, Vec::new()),
                 }
             } else {
-                plan.add_conflict(file, Vec::new());
+                plan.add_conflict(file.path, Vec::new());
             }
+        }
+        if merges_equal_edits
+            && plan.conflicts.is_empty()
+            && let Some(path) = sorted.returning(&mut self.merger, &mut plan.cost)?
+        {
+            plan.add_conflict(path.to_vec(), Vec::new());
         }
         Ok(plan)
     }
@@ -246,12 +270,30 @@ impl Plan {
             .collect()
     }
 
-    fn add_conflict(&mut self, file: ChangedFile, pieces: Vec<lines::Conflict>) {
-        self.conflicts.push(FileConflict {
-            path: file.path,
-            pieces,
-        });
+    fn add_merged(&mut self, path: &[u8], latest: TreeFile, merged: MergedFile) {
+        if merged.file != latest {
+            self.files.push(ChangedFile {
+                path: path.to_vec(),
+                old: Some(latest),
+                new: Some(merged.file),
+            });
+        }
+        self.merged.insert(path.to_vec(), merged);
     }
+
+    fn add_conflict(&mut self, path: Vec<u8>, pieces: Vec<lines::Conflict>) {
+        self.conflicts.push(FileConflict { path, pieces });
+    }
+}
+
+/// Returns whether the later changes that meet a file leave it as its own change would, and no other
+/// path meets it.
+fn has_result(file: &ChangedFile, meeting: &[&ChangedPaths]) -> bool {
+    let later: Option<Vec<_>> = meeting
+        .iter()
+        .map(|paths| paths.sole_file(&file.path))
+        .collect();
+    later.is_some_and(|later| later.last().is_some_and(|last| last.new == file.new))
 }
 
 /// Returns the versions of a file in its change, and in the later changes that meet it. Returns `None`

@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use super::budget::Budget;
 use crate::id::Oid;
-use crate::lines;
+use crate::lines::{self, Merging};
 use crate::repo::{ObjectKind, Objects, RepoError, TreeFile, blob_id};
 
 /// The versions of a file that a merge reads.
@@ -83,6 +83,7 @@ impl<'a> FileMerger<'a> {
     /// Merges a file, and adds its cost to `total`: the bytes that the renewal or batch has cost.
     pub fn merge(
         &mut self,
+        merging: Merging,
         versions: &Versions,
         total: &mut usize,
     ) -> Result<FileMerge, RepoError> {
@@ -122,7 +123,7 @@ impl<'a> FileMerger<'a> {
             return Ok(FileMerge::Impossible);
         }
         let since: Vec<&[u8]> = contents.iter().map(Rc::as_ref).collect();
-        Ok(match lines::merge(&old, &new, &since) {
+        Ok(match lines::merge_as(merging, &old, &new, &since) {
             Ok(content) => {
                 let oid = blob_id(&content, versions.new.oid.format())?;
                 FileMerge::Clean(MergedFile {
@@ -132,6 +133,45 @@ impl<'a> FileMerger<'a> {
             }
             Err(conflicts) => FileMerge::Lines(conflicts),
         })
+    }
+
+    /// Adds the sizes of files to `total`, as a merge does. Returns `false` if that exceeds a limit.
+    pub fn pay_for(
+        &mut self,
+        files: impl Iterator<Item = TreeFile>,
+        total: &mut usize,
+    ) -> Result<bool, RepoError> {
+        let mut cost = 0;
+        for file in files {
+            cost += self.size_of_text(file)?.unwrap_or(0);
+            if *total + cost > lines::TOTAL_BYTES {
+                return Ok(false);
+            }
+        }
+        *total += cost;
+        self.budget.spend(cost);
+        Ok(!self.budget.is_exceeded())
+    }
+
+    /// Returns the content of a file. It is empty if the file is absent, or cannot be merged.
+    pub fn text_of(&self, file: Option<TreeFile>) -> Result<Rc<[u8]>, RepoError> {
+        if let Some(file) = file
+            && self.size_of_text(file)?.is_some()
+            && let content = self.read(file.oid)?
+            && lines::is_mergeable(&content)
+        {
+            return Ok(content);
+        }
+        Ok(Rc::default())
+    }
+
+    /// Returns `None` if the kind or the size of a file rules out a merge.
+    fn size_of_text(&self, file: TreeFile) -> Result<Option<usize>, RepoError> {
+        if !file.is_regular() {
+            return Ok(None);
+        }
+        let size = self.size(file.oid)?;
+        Ok((size <= lines::FILE_BYTES).then_some(size))
     }
 
     fn size(&self, oid: Oid) -> Result<usize, RepoError> {

@@ -24,21 +24,31 @@ pub(crate) enum Claim {
         base: EntryId,
         charter: EntryId,
     },
+    /// Under a charter, the decisions up to `base` have made each edit of a first version.
+    NothingLeft {
+        first: EntryId,
+        base: EntryId,
+        charter: EntryId,
+    },
 }
 
 impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Matches(id) => write!(f, "matches {id}"),
+        let (word, first, base, charter) = match self {
+            Self::Matches(id) => return write!(f, "matches {id}"),
             Self::Conflicts {
                 first,
                 base,
                 charter,
-            } => {
-                let digest = Digest::of(format!("{first} {base} {charter}").as_bytes());
-                write!(f, "conflicts {digest}")
-            }
-        }
+            } => ("conflicts", first, base, charter),
+            Self::NothingLeft {
+                first,
+                base,
+                charter,
+            } => ("contained", first, base, charter),
+        };
+        let digest = Digest::of(format!("{first} {base} {charter}").as_bytes());
+        write!(f, "{word} {digest}")
     }
 }
 
@@ -61,6 +71,18 @@ impl Loaded {
         found
     }
 
+    /// Returns what [`Tally::current_version`](crate::consensus::Tally::current_version) does, or
+    /// the renewal that another member has made since, if it matches its objects.
+    pub(crate) fn current_version(&self, id: EntryId) -> EntryId {
+        let tally = &self.tally;
+        let mut others = tally.renewals_by_others(id);
+        others.retain(|renewal| self.soundness(*renewal) == Soundness::Sound);
+        let furthest = others
+            .into_iter()
+            .min_by_key(|renewal| !tally.is_accepted(*renewal));
+        furthest.unwrap_or_else(|| tally.current_version(id))
+    }
+
     /// Returns whether a claim holds. `None` if that is not remembered.
     pub(crate) fn recall(&self, claim: Claim) -> Option<bool> {
         let text = std::fs::read_to_string(self.findings_path()?).ok()?;
@@ -81,14 +103,14 @@ impl Loaded {
         let _ = sharing.write(&path, text.as_bytes());
     }
 
-    /// `None` if the charter merges no lines. Then findings are cheap.
+    /// `None` if no renewal under the charter reads lines. Then findings are cheap.
     fn findings_path(&self) -> Option<PathBuf> {
         let charter = &self
             .tally
             .dag()
             .charter(self.tally.charter_in_force())?
             .charter;
-        if charter.workflow().lines.is_empty() {
+        if charter.workflow().lines.is_empty() && !charter.version().merges_equal_edits {
             return None;
         }
         // Another version of the program may find something else.

@@ -31,6 +31,7 @@ mod read_ahead;
 mod reading;
 mod refused;
 mod renewal;
+mod returning;
 mod set_back;
 mod snapshot;
 mod soundness;

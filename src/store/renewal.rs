@@ -1,33 +1,39 @@
 //! The commit of a renewal: the first version of a proposal, merged with a later value of its ref
-//! (`ledger-spec/change.md`, "Renewals"). The rules determine every byte of it. So a renewal brings
-//! nothing into the ref that was not in the first version.
+//! or cherry-picked onto it (`ledger-spec/change.md`, "Renewals"). The rules determine every byte
+//! of it. So a renewal brings nothing into the ref that was not in the first version.
 
 use std::collections::BTreeMap;
 
+use crate::charter::{Charter, History};
 use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
+use crate::ledger::{RefProposal, limits};
 use crate::repo::{Carried, ObjectKind, Objects, RepoError, TreeFile};
 
-/// The name of the author and committer.
+/// The name of the committer, and of the author of a merge.
 const NAME: &str = "git-quorum";
 
-/// The address of the author and committer.
+/// Their address.
 const EMAIL: &str = "renewal@git-quorum.invalid";
 
-/// The merge commit that renews a proposal.
+/// The most bytes of the author line that a cherry-pick keeps, without `author` and the blank.
+const AUTHOR_BYTES: usize = 1024;
+
+/// The commit that renews a proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RenewalCommit {
     /// The later value of the ref: the first parent.
     from: Oid,
-    /// The change of the first version. Its last commit is the second parent.
+    /// The change of the first version. Its last commit is the second parent of a merge.
     change: Carried,
-    /// The time of the author and committer, in seconds since 1970.
+    /// The author of a cherry-pick, with its time. `None` for a merge.
+    author: Option<String>,
+    /// The time of the committer, in seconds since 1970.
     seconds: u64,
     message: String,
 }
 
 impl RenewalCommit {
-    /// Returns the commit that renews a proposal on a later value of its ref. Returns `None` if the
+    /// Returns the merge that renews a proposal on a later value of its ref. Returns `None` if the
     /// value does not descend from the one that the proposal started from, or if one of the values
     /// is no commit.
     pub fn new(
@@ -51,9 +57,28 @@ impl RenewalCommit {
                 from: start,
                 to: change,
             },
+            author: None,
             seconds,
             message: format!("Merge: {}\n\nProposal: {id}\n", first.title),
         }))
+    }
+
+    /// The same as [`RenewalCommit::new`], but returns a cherry-pick where the charter asks for one.
+    pub(crate) fn under(
+        charter: &Charter,
+        objects: &Objects,
+        (id, first): (EntryId, &RefProposal),
+        from: Oid,
+    ) -> Result<Option<Self>, RepoError> {
+        let Some(mut commit) = Self::new(objects, id, first, from)? else {
+            return Ok(None);
+        };
+        commit.author = cherry_pick_author(charter, objects, first)?;
+        if commit.author.is_some() {
+            commit.seconds = commit.seconds.max(objects.commit_time(commit.change.to)?);
+            commit.message = commit_message(&first.title, &first.text);
+        }
+        Ok(Some(commit))
     }
 
     /// Stores the commit, and returns its id. Returns `None` if there is nothing to bring: the ref
@@ -77,7 +102,7 @@ impl RenewalCommit {
         }
     }
 
-    /// Returns whether `commit` is this merge. Its files are not looked at.
+    /// Returns whether `commit` is this one. Its files are not looked at.
     pub fn is(&self, objects: &Objects, commit: Oid) -> Result<bool, RepoError> {
         let expected = self.raw(objects.tree_of(commit)?);
         Ok(*objects.expect(commit, ObjectKind::Commit)? == *expected.as_bytes())
@@ -87,10 +112,63 @@ impl RenewalCommit {
     fn raw(&self, tree: Oid) -> String {
         let (from, first, message) = (self.from, self.change.to, &self.message);
         let who = format!("{NAME} <{EMAIL}> {} +0000", self.seconds);
-        format!(
-            "tree {tree}\nparent {from}\nparent {first}\nauthor {who}\ncommitter {who}\n\n{message}"
-        )
+        let middle = match &self.author {
+            Some(author) => format!("author {author}"),
+            None => format!("parent {first}\nauthor {who}"),
+        };
+        format!("tree {tree}\nparent {from}\n{middle}\ncommitter {who}\n\n{message}")
     }
+}
+
+/// Returns the message of a cherry-pick.
+pub(crate) fn commit_message(title: &str, text: &str) -> String {
+    if text.is_empty() {
+        return format!("{title}\n");
+    }
+    format!("{title}\n\n{}\n", text.strip_suffix('\n').unwrap_or(text))
+}
+
+/// Returns the author that the cherry-picks of a first version have under a charter, with its time.
+/// Returns `None` if its renewals are merges.
+pub(crate) fn cherry_pick_author(
+    charter: &Charter,
+    objects: &Objects,
+    first: &RefProposal,
+) -> Result<Option<String>, RepoError> {
+    let (History::Linear, Some(from), Some(to)) = (charter.policy().history, first.from, first.to)
+    else {
+        return Ok(None);
+    };
+    if objects.parents(to)? != [from] {
+        return Ok(None);
+    }
+    let raw = objects.expect(to, ObjectKind::Commit)?;
+    let headers = raw
+        .split(|byte| *byte == b'\n')
+        .take_while(|line| !line.is_empty());
+    let mut authors = headers.filter_map(|line| line.strip_prefix(b"author "));
+    Ok(match (authors.next().map(str::from_utf8), authors.next()) {
+        (Some(Ok(author)), None) if is_well_formed(author) => Some(author.to_owned()),
+        _ => None,
+    })
+}
+
+/// Returns whether a text is `NAME <ADDRESS> SECONDS ZONE`, in a form that `git fsck` accepts.
+fn is_well_formed(author: &str) -> bool {
+    let (name, rest) = author.split_once(" <").unwrap_or_default();
+    let (address, time) = rest.split_once("> ").unwrap_or_default();
+    let (seconds, zone) = time.split_once(' ').unwrap_or_default();
+    let is_text = |text: &str| !text.contains(|c: char| c == '<' || c == '>' || c.is_control());
+    let is_time = seconds
+        .parse()
+        .is_ok_and(|time: u64| time <= limits::TIME && time.to_string() == seconds);
+    let is_zone = matches!(zone.as_bytes(), [b'+' | b'-', digits @ ..] if digits.len() == 4 && digits.iter().all(u8::is_ascii_digit));
+    author.len() <= AUTHOR_BYTES
+        && !name.is_empty()
+        && is_text(name)
+        && is_text(address)
+        && is_time
+        && is_zone
 }
 
 #[cfg(test)]

@@ -34,6 +34,8 @@ pub fn discount_reason(reason: DiscountReason) -> &'static str {
             "the charter does not count approvals from the proposer's own fault domain"
         }
         Code::NotAReporter => "the charter has no such check on which the member may report",
+        Code::NoApproval => "no approval of the proposal comes before it in its entry",
+        Code::NotAnOverrider => "the member does not hold `override` under this charter",
         Code::Frozen => {
             "the member has precommitted a change of this charter: other votes under it are over"
         }
@@ -77,6 +79,8 @@ pub fn discount_detail(discount: &Discount) -> String {
         | Discount::NotAVoter
         | Discount::OwnApproval
         | Discount::NotAReporter
+        | Discount::NoApproval
+        | Discount::NotAnOverrider
         | Discount::Frozen
         | Discount::SlotDecided
         | Discount::SecondVote

@@ -580,6 +580,8 @@ impl World {
             Statement::Check(c) => {
                 format!("check {} {} {}", c.name, c.passed, short(&c.proposal))
             }
+            Statement::Override(o) => format!("override {}", short(&o.proposal)),
+            Statement::Overrule(o) => format!("overrule {} {}", o.member, short(&o.proposal)),
             Statement::Comment(c) => format!("comment {}", short(&c.proposal)),
             Statement::Withdraw(w) => format!("withdraw {}", short(&w.proposal)),
             Statement::Prevote(v) => format!("prevote {} in {}", short(&v.proposal), v.round),

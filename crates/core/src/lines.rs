@@ -2,7 +2,7 @@
 //! section 3). The merge breaks no ties, so every verifier gets the same bytes. Knows nothing of
 //! paths, modes or Git.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
 use crate::mutation::Mutation;
@@ -20,6 +20,18 @@ pub struct Conflict {
     pub lines: Range<usize>,
 }
 
+/// Which edits of one piece a merge reconciles.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Merging {
+    /// None: only one side may change a piece.
+    SeparateEdits,
+    /// An edit that both sides have made is taken once.
+    EqualEdits,
+    /// Equal edits, and insertions at one place: both stay, the change's first.
+    List,
+}
+
 /// Returns whether a file can be merged: it has no NUL byte, and is small enough.
 pub fn is_mergeable(file: &[u8]) -> bool {
     file.len() <= FILE_BYTES && !file.contains(&0)
@@ -30,6 +42,16 @@ pub fn is_mergeable(file: &[u8]) -> bool {
 /// `since` has each content that the file had after `old`. Only the place of the last one matters.
 /// Returns all conflicts if there is one.
 pub fn merge(old: &[u8], new: &[u8], since: &[&[u8]]) -> Result<Vec<u8>, Vec<Conflict>> {
+    merge_as(Merging::SeparateEdits, old, new, since)
+}
+
+/// The same as [`merge`], and also reconciles the edits that `merging` names.
+pub fn merge_as(
+    merging: Merging,
+    old: &[u8],
+    new: &[u8],
+    since: &[&[u8]],
+) -> Result<Vec<u8>, Vec<Conflict>> {
     let Some((latest, between)) = since.split_last() else {
         return Ok(new.to_vec());
     };
@@ -38,6 +60,7 @@ pub fn merge(old: &[u8], new: &[u8], since: &[&[u8]]) -> Result<Vec<u8>, Vec<Con
         files.extend(between);
     }
     let anchors = anchors(old, &files);
+    let takes_equal = merging != Merging::SeparateEdits;
     let mut merged = Vec::new();
     let mut conflicts = Vec::new();
     let mut line = 1;
@@ -51,21 +74,110 @@ pub fn merge(old: &[u8], new: &[u8], since: &[&[u8]]) -> Result<Vec<u8>, Vec<Con
             break;
         };
         let end = line + lines(changed).count();
-        if changed == before {
+        if changed == before || (takes_equal && changed == now) {
             merged.extend_from_slice(now);
         } else if now == before && earlier.iter().all(|piece| piece == before) {
             merged.extend_from_slice(changed);
+        } else if merging == Merging::List
+            && let Some(both) = both_insertions(before, changed, now, earlier)
+        {
+            merged.extend(both);
         } else {
             conflicts.push(Conflict { lines: line..end });
         }
         merged.extend_from_slice(anchor);
         line = end + 1;
     }
+    if takes_equal && conflicts.is_empty() && !Mutation::MovedLines.is_active() {
+        conflicts = moved_lines([old, new, latest, &merged]);
+    }
     if conflicts.is_empty() {
         Ok(merged)
     } else {
         Err(conflicts)
     }
+}
+
+/// Returns the lines of a file that both other files lack, without white space around them.
+/// Leaves out those that have nothing else.
+pub fn lines_only_in<'a>(file: &'a [u8], others: [&[u8]; 2]) -> Vec<&'a [u8]> {
+    let elsewhere: HashSet<_> = others.into_iter().flat_map(lines).collect();
+    lines(file)
+        .filter(|line| !elsewhere.contains(line))
+        .map(<[u8]>::trim_ascii)
+        .filter(|line| !line.is_empty())
+        .collect()
+}
+
+/// Returns a piece with the insertion of the change, and after it that of the decisions since.
+/// Returns `None` unless all of them only insert into `before`, at one place.
+fn both_insertions(
+    before: &[u8],
+    changed: &[u8],
+    now: &[u8],
+    earlier: &[&[u8]],
+) -> Option<Vec<u8>> {
+    let later = || earlier.iter().copied().chain([now]);
+    let head_bytes = later()
+        .chain([changed])
+        .map(|piece| common_start(before, piece))
+        .min()?;
+    let (head, tail) = before.split_at(head_bytes);
+    let own = insertion(changed, head, tail)?;
+    // Its last line would be glued to the next one.
+    if !own.ends_with(b"\n") {
+        return None;
+    }
+    let own_lines: HashSet<_> = lines(own)
+        .filter(|line| !matches!(*line, b"\n" | b"\r\n"))
+        .collect();
+    for piece in later() {
+        // Such a line would come twice, or come back after a revert.
+        let is_known = lines(insertion(piece, head, tail)?).any(|line| own_lines.contains(line));
+        if is_known && !Mutation::NewListLines.is_active() {
+            return None;
+        }
+    }
+    Some([head, own, insertion(now, head, tail)?, tail].concat())
+}
+
+/// Returns the bytes of the lines with which two pieces both begin.
+fn common_start(one: &[u8], other: &[u8]) -> usize {
+    let equal = lines(one).zip(lines(other)).take_while(|(a, b)| a == b);
+    equal.map(|(line, _)| line.len()).sum()
+}
+
+/// Returns the whole lines between `head` and `tail`. Returns `None` if the piece has another form.
+fn insertion<'a>(piece: &'a [u8], head: &[u8], tail: &[u8]) -> Option<&'a [u8]> {
+    let inserted = piece.strip_prefix(head)?.strip_suffix(tail)?;
+    let is_whole = inserted.is_empty() || tail.is_empty() || inserted.ends_with(b"\n");
+    is_whole.then_some(inserted)
+}
+
+/// Returns the lines that a change keeps, and that its merge would bring back, double or drop.
+///
+/// A moved line is a deletion and an insertion. If a decision since has deleted it too, only the
+/// insertion would be left.
+fn moved_lines(files @ [_, new, ..]: [&[u8]; 4]) -> Vec<Conflict> {
+    let [in_old, in_new, in_latest, in_merged] = files.map(count_lines);
+    let mut conflicts = Vec::new();
+    for (number, line) in (1..).zip(lines(new)) {
+        let is_kept = in_old.get(line) == Some(&1) && in_new.get(line) == Some(&1);
+        if is_kept && in_merged.get(line) != in_latest.get(line) {
+            conflicts.push(Conflict {
+                lines: number..number + 1,
+            });
+        }
+    }
+    conflicts
+}
+
+fn count_lines(file: &[u8]) -> HashMap<&[u8], usize> {
+    let mut counts = HashMap::new();
+    for line in lines(file) {
+        *counts.entry(line).or_default() += 1;
+    }
+    counts
 }
 
 fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
@@ -87,10 +199,7 @@ fn take_piece<'a>(rest: &mut &'a [u8], anchor: &[u8]) -> &'a [u8] {
 fn common_lines<'a>(old: &'a [u8], files: &[&[u8]]) -> Vec<&'a [u8]> {
     let mut common: Vec<_> = lines(old).collect();
     for file in files {
-        let mut counts: HashMap<&[u8], usize> = HashMap::new();
-        for line in lines(file) {
-            *counts.entry(line).or_default() += 1;
-        }
+        let counts = count_lines(file);
         common.retain(|line| counts.get(line) == Some(&1));
     }
     common

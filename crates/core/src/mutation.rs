@@ -59,6 +59,41 @@ pub enum Mutation {
     EarlierAuthors,
     /// Version 2: a merge looks at each decision since. Without this rule, it looks at the last one.
     EachDecisionSince,
+    /// The author of a renewal is the proposer of its first version. Without this rule, the member
+    /// that renews is.
+    AuthorOfVersions,
+    /// Only the author's withdrawal takes approvals back.
+    AuthorsWithdrawal,
+    /// An override counts only if its member also holds `override` under the vote's charter.
+    OverrideUnderBoth,
+    /// An override is taken back like an approval.
+    StandingOverride,
+    /// A proposal with an objection is not backed.
+    Objections,
+    /// A prevote quorum ends all doubt.
+    PastDoubt,
+    /// A tool relays a rejection that keeps it from voting.
+    RelayingObjections,
+    /// After its fifth rejection of a change, a member cannot end its objection.
+    FinalObjection,
+    /// An objection passes to the same change, and to a replacement.
+    PassingObjections,
+    /// Overrulings end an objection.
+    Overruling,
+    /// It takes more than f overrulings. Without this rule, one is enough.
+    OverrulingByMany,
+    /// Overrulings from the author's fault domain do not count.
+    OverrulingByOthers,
+    /// An overruling must know a rejection.
+    OverrulingKnows,
+    /// An overruled member cannot object again.
+    OverruledForGood,
+    /// A holder of `override` cannot be overruled.
+    OverridersObjection,
+    /// A line that a change keeps occurs in a merged file as often as in the latest one.
+    MovedLines,
+    /// An insertion into a list shares no line with the insertions since.
+    NewListLines,
     /// Section 6: the agreement statement names its round.
     RoundInStatement,
     /// Rule 2: a precommit carries its author's agreement signature. Tests that need only speed
@@ -105,19 +140,19 @@ mod switch {
 
     thread_local! {
         /// One bit for each active mutation.
-        pub(super) static ACTIVE: Cell<u32> = const { Cell::new(0) };
+        pub(super) static ACTIVE: Cell<u64> = const { Cell::new(0) };
     }
 
     /// Keeps a mutation active on its thread until it is dropped.
     #[must_use = "the rule holds again as soon as this is dropped"]
     #[derive(Debug)]
     pub struct ActiveMutation {
-        before: u32,
+        before: u64,
         of_this_thread: PhantomData<*const ()>,
     }
 
     impl Mutation {
-        pub(super) fn bit(self) -> u32 {
+        pub(super) fn bit(self) -> u64 {
             1 << self as u32
         }
 

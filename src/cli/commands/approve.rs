@@ -1,6 +1,6 @@
 //! `git quorum approve`: the short form of an approving review.
 
-use super::review::{JudgementArgs, judge};
+use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::response::ProposalAnswer;
@@ -9,23 +9,29 @@ use crate::ledger::Verdict;
 /// Approve a proposal and push. Short for `git quorum review ID --approve`.
 ///
 /// If its author has withdrawn or replaced the proposal, nothing is signed, and the exit status
-/// is 6. The same holds if you have taken your approval back twice.
+/// is 6. The same holds if you have taken your approval back twice, and if a member objects: then
+/// the output shows the objection.
 #[derive(Debug, clap::Args)]
 pub struct ApproveArgs {
-    /// Approve the proposal even if its author has withdrawn or replaced it.
-    #[arg(long)]
-    anyway: bool,
+    #[command(flatten)]
+    approval: ApprovalArgs,
     #[command(flatten)]
     judgement: JudgementArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum approve 1f3a -m 'It says hello.'",
-    "Approve what you have checked, and say why.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum approve 1f3a -m 'It says hello.'",
+        "Approve what you have checked, and say why.",
+    ),
+    (
+        "git quorum approve 1f3a --overrule dave -m 'The list is never empty: see line 12.'",
+        "Approve it, and answer an objection that you have checked.",
+    ),
+];
 
 pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: ApproveArgs) -> CommandResult {
-    judge(args.judgement, Verdict::Approve, args.anyway)
+    judge(args.judgement, Verdict::Approve, args.approval)
 }

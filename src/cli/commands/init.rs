@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::man;
-use crate::charter::{Charter, Member, MemberKind, Version};
+use super::policy_args::PolicyArgs;
+use crate::charter::{Charter, Member, MemberKind, Policy, Version};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
-use crate::client::charter::file::{CharterFile, RulesInput, assemble, in_version, parse_pattern};
+use crate::client::charter::file::{
+    CharterFile, RulesInput, assemble, broken_rule, in_version, parse_pattern,
+};
 use crate::client::charter::first_check::{note_on_lines, with_tests};
 use crate::client::charter::workflow::parse_paths;
 use crate::client::setup::init::{Founded, Init, init};
@@ -65,6 +68,8 @@ pub struct InitArgs {
     /// .gitignore. Repeat for each.
     #[arg(long, value_name = "PATTERN", requires = "check", conflicts_with_all = ["charter", "no_carry_over"])]
     lines: Vec<String>,
+    #[command(flatten)]
+    policy: PolicyArgs,
     /// Read the first charter from a TOML file, instead of the options above.
     #[arg(long, value_name = "FILE.toml")]
     charter: Option<PathBuf>,
@@ -120,6 +125,12 @@ pub fn run(args: InitArgs) -> CommandResult {
         charter = with_tests(&charter, command, parse_paths(&args.lines)?)?;
         advice = note_on_lines(&repo, &charter)?;
     }
+    let policy = args.policy.policy()?;
+    if policy != Policy::default() {
+        charter = charter
+            .with_policy(policy)
+            .map_err(|error| broken_rule(&error))?;
+    }
     let request = Init {
         charter,
         founder: parse_name(&args.founder)?,
@@ -146,7 +157,7 @@ fn parse_version(text: &str) -> std::result::Result<Version, String> {
     version.ok_or_else(|| {
         format!(
             "this program knows the versions 1 to {}",
-            Version::LATEST.number
+            Version::HIGHEST.number
         )
     })
 }

@@ -32,6 +32,7 @@ mod land;
 mod log;
 mod man;
 mod next;
+mod policy_args;
 mod prime;
 mod propose;
 mod questions;

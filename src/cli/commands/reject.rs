@@ -1,6 +1,6 @@
 //! `git quorum reject`: the short form of a rejecting review.
 
-use super::review::{JudgementArgs, judge};
+use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::response::ProposalAnswer;
@@ -23,5 +23,5 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: RejectArgs) -> CommandResult {
-    judge(args.judgement, Verdict::Reject, false)
+    judge(args.judgement, Verdict::Reject, ApprovalArgs::default())
 }

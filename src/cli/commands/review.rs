@@ -15,7 +15,8 @@ use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, Reply, texts};
 use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::{note_on_renewal, review, review_anyway};
+use crate::client::changes::review::{ReviewOptions, note_on_renewal, review_with};
+use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use crate::client::runtime::panel::{ByHand, review_by_program};
 use crate::ledger::{Review, Verdict};
@@ -35,23 +36,39 @@ pub struct ReviewArgs {
     #[arg(long)]
     approve: bool,
     /// The change is not good.
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["overrule", "overrides"])]
     reject: bool,
     /// No judgement.
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["overrule", "overrides"])]
     abstain: bool,
-    /// Approve the proposal even if its author has withdrawn or replaced it.
-    #[arg(long)]
-    anyway: bool,
+    #[command(flatten)]
+    approval: ApprovalArgs,
     #[command(flatten)]
     program: ProgramArgs,
     #[command(flatten)]
     judgement: JudgementArgs,
 }
 
+/// What an approval says beyond its verdict.
+#[derive(Debug, Default, clap::Args)]
+pub struct ApprovalArgs {
+    /// Approve the proposal even if its author has withdrawn or replaced it, or a member objects.
+    /// The objection stays.
+    #[arg(long)]
+    anyway: bool,
+    /// Answer this member's objection, with the reason in -m. More than f voters must do so. Repeat
+    /// for each.
+    #[arg(long, value_name = "MEMBER")]
+    overrule: Vec<String>,
+    /// Replace the approvals of a quorum and end all objections, with the reason in -m. Only for
+    /// members that hold `override`.
+    #[arg(long = "override", conflicts_with = "overrule")]
+    overrides: bool,
+}
+
 /// The program that judges in the member's place.
 #[derive(Debug, clap::Args)]
-#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "run", "text", "file", "evidence", "seen"])]
+#[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen"])]
 struct ProgramArgs {
     /// Let a reviewer program judge, and sign its verdict: claude, codex, or NAME=COMMAND.
     #[arg(long, value_name = "REVIEWER")]
@@ -135,7 +152,7 @@ pub fn run(args: ReviewArgs) -> CommandResult {
     } else {
         Verdict::Approve
     };
-    judge(args.judgement, verdict, args.anyway)
+    judge(args.judgement, verdict, args.approval)
 }
 
 fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) -> CommandResult {
@@ -155,8 +172,14 @@ fn judge_by_program(reviewer: &str, program: &ProgramArgs, args: JudgementArgs) 
     reply(answer, text, never)
 }
 
-/// Signs a review. With `anyway`, also an approval of a withdrawn proposal.
-pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResult {
+/// Signs a review.
+pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> CommandResult {
+    let said = ReviewOptions {
+        seen: args.seen,
+        anyway: approval.anyway,
+        overrules: parse_names(&approval.overrule)?,
+        overrides: approval.overrides,
+    };
     let text = text_input(args.text, args.file.as_deref())?;
     let context = shell::context();
     let session = shell::open_session(&context)?;
@@ -174,14 +197,14 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, anyway: bool) -> CommandResu
             request.proposal = writer.session().change(&args.id)?;
             let trial = args.trial.of(shell_command(line));
             let mut tried = TriedReview::new(request, line, trial.options.clone());
-            (tried.trial, tried.seen, tried.anyway) = (trial, args.seen, anyway);
+            (tried.trial, tried.seen, tried.anyway) = (trial, said.seen, said.anyway);
+            (tried.overrules, tried.overrides) = (said.overrules, said.overrides);
             let mut output = QuotedOutput::default();
             let print = &mut |piece: &[u8]| output.print(piece);
             review_after_trial(writer, (&context, &options), tried, print, &mut notes)
                 .map_err(|error| Failure::from(error).with_notes(notes.iter().map(describe)))?
         }
-        None if anyway => review_anyway(&mut writer, request, args.seen.as_deref())?,
-        None => review(&mut writer, request, args.seen.as_deref())?,
+        None => review_with(&mut writer, request, &said)?,
     };
     reply(answer.notes(notes), text_of, never)
 }

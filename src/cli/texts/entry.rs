@@ -93,6 +93,8 @@ pub fn statement_text(statement: &Statement) -> String {
             )
         }
         Statement::Comment(s) => format!("comments on {}{}", s.proposal.short(), indented(&s.text)),
+        Statement::Override(s) => format!("overrides the quorum on {}", s.proposal.short()),
+        Statement::Overrule(s) => format!("overrules {} on {}", s.member, s.proposal.short()),
         Statement::Withdraw(s) => format!("withdraws {}", s.proposal.short()),
         Statement::Prevote(s) => format!("prevotes {} in round {}", s.proposal.short(), s.round),
         Statement::Precommit(s) => {

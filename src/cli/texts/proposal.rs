@@ -7,7 +7,7 @@ use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
 use crate::client::changes::lost::LostProposal;
-use crate::client::changes::objection::FailedCheck;
+use crate::client::changes::objection::{FailedCheck, ObjectionView};
 use crate::client::changes::proposal::{ForcedMove, ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
 use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
@@ -36,9 +36,18 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         ));
     }
     text.push_str(&format!("\n    by {}, ", proposal.proposer));
+    if let Some(renewer) = &status.renewed_by {
+        text.push_str(&format!("renewed by {renewer}, "));
+    }
     text.push_str(&approval_count(approvals.len(), proposal.quorum));
     if !approvals.is_empty() {
         text.push_str(&format!(" ({})", names(approvals)));
+    }
+    if !status.overridden_by.is_empty() {
+        text.push_str(&format!(
+            ", overridden by {}",
+            with_commas(&status.overridden_by)
+        ));
     }
     if !rejections.is_empty() {
         text.push_str(&format!(", rejected by {}", names(rejections)));
@@ -61,6 +70,9 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     if let Some(words) = waits_for(proposal) {
         text.push_str(&format!("; {words}"));
     }
+    for objection in &status.objections {
+        text.push_str(&objection_line(objection));
+    }
     if let Some(notice) = &status.no_result {
         text.push_str(&format!("\n    {}", quote::line(notice)));
     }
@@ -68,6 +80,37 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         text.push_str(&format!("\n    rivals: {}", ids(&proposal.rival_changes)));
     }
     text
+}
+
+/// Who objects and why, and what else than a new review by that member ends the objection.
+fn objection_line(objection: &ObjectionView) -> String {
+    let ObjectionView {
+        member,
+        reason,
+        overruled_by,
+        may_overrule,
+        ..
+    } = objection;
+    let mut line = if objection.is_about_this_change {
+        format!("\n    {member} objects")
+    } else {
+        format!(
+            "\n    {member} objected to {}, and has not reviewed this",
+            objection.rejected.short()
+        )
+    };
+    line += &match objection.needed {
+        Some(needed) if overruled_by.len() + may_overrule.len() >= needed => {
+            let missing = needed.saturating_sub(overruled_by.len());
+            let more = if overruled_by.is_empty() { "" } else { " more" };
+            format!(" ({missing}{more} of {} can overrule)", names(may_overrule))
+        }
+        _ => " (cannot be overruled)".to_owned(),
+    };
+    if !reason.is_empty() {
+        line += &format!(": {}", quote::line(reason));
+    }
+    line
 }
 
 /// The id and the state of a proposal, as the start of a line.

@@ -165,6 +165,14 @@ impl Page {
                 quote::indented(&comment.text),
                 TEXT_CHARS,
             ),
+            Statement::Override(_) => {
+                ("overrides the quorum".to_owned(), String::new(), TEXT_CHARS)
+            }
+            Statement::Overrule(overrule) => (
+                format!("overrules {}", overrule.member),
+                String::new(),
+                TEXT_CHARS,
+            ),
             Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new(), TEXT_CHARS),
             Statement::Propose(_)
             | Statement::ProposeCharter(_)

@@ -57,7 +57,7 @@ impl Session {
         found.retain(|weakening| weakening.holders.contains(member));
         let is_author = tally
             .proposal(charter)
-            .is_some_and(|it| it.proposer == *member);
+            .is_some_and(|it| it.author == *member);
         if found.is_empty() || is_author || tally.opinion(member, charter) == Some(Verdict::Approve)
         {
             return Vec::new();

@@ -155,7 +155,7 @@ impl Session {
             id: won.id,
             change_id: self.change_id(won.id),
             title: tally.content(won).title().to_owned(),
-            proposer: won.proposer.clone(),
+            proposer: won.author.clone(),
         });
         // Members would object to the same commit again, whatever else became of it.
         let needs_revision = view.status.due_from(&Duty::Revise).next().is_some();

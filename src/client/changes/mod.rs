@@ -19,6 +19,7 @@ pub(crate) mod no_result;
 pub(crate) mod notices;
 pub mod objection;
 pub mod open_steps;
+pub(crate) mod overruling;
 pub mod overview;
 mod own_merge;
 pub mod pending;

@@ -252,7 +252,7 @@ impl Session {
 
     fn review_task(&self, proposal: &ProposalView, member: &MemberName) -> Task {
         let mut reasons = Vec::new();
-        if !proposal.rejections.is_empty() {
+        if !proposal.rejections.is_empty() || proposal.status.blocker == Some(Blocker::Objection) {
             reasons.push(self.objection(proposal.id));
         }
         if let Some(first) = self.loaded.tally.proposal(proposal.change_id)

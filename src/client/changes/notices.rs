@@ -39,7 +39,7 @@ impl Session {
     /// Returns why a change waits for the person, and who says so. A later review ends that.
     pub(crate) fn needs_person(&self, id: EntryId) -> Option<String> {
         let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let author = &tally.proposal(id)?.proposer;
+        let author = &tally.proposal(id)?.author;
         let mut latest = None;
         for (entry, comment) in tally.versions(id).flat_map(|it| tally.comments(it)) {
             if let Some(why) = comment.text.strip_prefix(NEEDS_PERSON)

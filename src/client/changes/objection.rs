@@ -1,12 +1,14 @@
 //! Why a proposal does not go on: who rejects it, or which check failed, and the reason.
 
+use std::collections::BTreeSet;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{CheckResult, ConditionKind, ProposalReport, State};
+use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 
@@ -17,6 +19,27 @@ pub struct FailedCheck {
     pub check: MemberName,
     /// Who reported the failure.
     pub member: MemberName,
+}
+
+/// A rejection that stops a change, under a charter with objections.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct ObjectionView {
+    /// Who objects.
+    pub member: MemberName,
+    /// The change id of the proposal that the member rejected.
+    pub rejected: EntryId,
+    /// Whether that is this very change. Otherwise this one replaces it, and waits for the member's
+    /// review.
+    pub is_about_this_change: bool,
+    /// The start of the member's reasons.
+    pub reason: String,
+    /// The members whose overruling counts.
+    pub overruled_by: BTreeSet<MemberName>,
+    /// The other members whose overruling would count.
+    pub may_overrule: BTreeSet<MemberName>,
+    /// How many overrulings end the objection. `None` if nobody can overrule the member.
+    pub needed: Option<usize>,
 }
 
 /// Returns the last reports that say that a check failed. Leaves out checks that the proposal does
@@ -49,10 +72,35 @@ pub(crate) fn failed_checks(report: &ProposalReport) -> Vec<FailedCheck> {
 }
 
 impl Session {
+    pub(super) fn objection_view(&self, objection: &Objection) -> ObjectionView {
+        ObjectionView {
+            member: objection.member.clone(),
+            rejected: objection.rejected,
+            is_about_this_change: objection.is_about_this_change,
+            reason: start_of(self.reasons_of(objection), REASON),
+            overruled_by: objection.overruled_by.clone(),
+            may_overrule: objection.may_overrule.clone(),
+            needed: objection.needed,
+        }
+    }
+
+    /// The text of the rejection behind an objection.
+    pub(super) fn reasons_of(&self, objection: &Objection) -> &str {
+        let entry = self.loaded.tally.dag().entry(objection.place.entry);
+        match entry.statements.get(objection.place.statement) {
+            Some(Statement::Review(review)) => &review.text,
+            _ => "",
+        }
+    }
+
     /// Who speaks against a proposal, and the start of the latest reason that was given. Empty if
     /// nobody does. A rejection comes before a failed check.
     pub(crate) fn objection(&self, id: EntryId) -> String {
-        let rejected = self.why_rejected(id);
+        let objections = self.loaded.tally.objections(id);
+        let rejected = match objections.iter().find(|it| it.is_about_this_change) {
+            Some(objection) => rejection_in_words(&objection.member, self.reasons_of(objection)),
+            None => self.why_rejected(id),
+        };
         if !rejected.is_empty() {
             return rejected;
         }
@@ -123,10 +171,14 @@ impl Session {
         else {
             return String::new();
         };
-        if text.is_empty() {
-            format!("rejected by {by}")
-        } else {
-            start_of(&format!("{by}: {text}"), REASON)
-        }
+        rejection_in_words(&by, text)
+    }
+}
+
+fn rejection_in_words(by: &MemberName, text: &str) -> String {
+    if text.is_empty() {
+        format!("rejected by {by}")
+    } else {
+        start_of(&format!("{by}: {text}"), REASON)
     }
 }

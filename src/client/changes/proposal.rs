@@ -30,7 +30,7 @@ pub struct ProposalView {
     pub subject: Subject,
     /// The title.
     pub title: String,
-    /// Who made it.
+    /// Its author: who proposed its first version.
     pub proposer: MemberName,
     /// How far it is.
     pub state: ProposalState,
@@ -140,7 +140,7 @@ impl Session {
             change_id: self.change_id(id),
             subject: proposal.slot.subject.clone(),
             title: content.title().to_owned(),
-            proposer: proposal.proposer.clone(),
+            proposer: proposal.author.clone(),
             state: status.state,
             from: change.and_then(|change| change.from),
             to: change.and_then(|change| change.to),
@@ -210,8 +210,11 @@ impl Session {
         };
         // The state of an old proposal takes a look at objects, so the ledger is asked first.
         let is_in_play = matches!(in_ledger, State::Open | State::Approved | State::Decided)
-            || (tally.slot_for_renewal(id).is_some() && tally.current_version(id) == id);
-        if !is_in_play {
+            || (tally.slot_for_renewal(id).is_some() && self.loaded.current_version(id) == id);
+        // Several members can renew a change at once, and one can do so wrongly.
+        let is_spare =
+            proposal.proposer != proposal.author && self.loaded.current_version(id) != id;
+        if !is_in_play || is_spare {
             return false;
         }
         match self.proposal_state(id, in_ledger, standing) {
@@ -237,8 +240,8 @@ impl Session {
         let mut lost = Vec::new();
         for proposal in tally.unsettled() {
             let id = proposal.id;
-            if author.is_none_or(|author| *author == proposal.proposer)
-                && tally.current_version(id) == id
+            if author.is_none_or(|author| *author == proposal.author)
+                && self.loaded.current_version(id) == id
                 && tally.parts(id).is_empty()
             {
                 let status = self.status(proposal, &self.report(id)?, &standing);

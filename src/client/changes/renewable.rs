@@ -1,12 +1,12 @@
-//! What becomes of a proposal that lost its slot: the ref has its change already, its author's next
-//! command carries it to the latest decision, or its author must propose it again.
+//! What becomes of a proposal that lost its slot: the ref has its change already, a tool
+//! carries it to the latest decision, or its author must propose it again.
 
 use super::status::Blocker;
 use crate::charter::{MemberName, RefName};
 use crate::client::error::Error;
 use crate::client::session::Session;
 use crate::consensus::{Slot, Subject, Tally};
-use crate::id::{EntryId, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
 use crate::store::Claim;
@@ -76,11 +76,41 @@ impl Session {
             Some(Blocker::Conflict)
         } else if next_move(tally, &base.name, value) != Some(as_decided)
             || matches!(self.history_permits_renewal(id, base), Ok(false))
+            || self.has_nothing_left(id)
         {
             Some(Blocker::Outdated)
         } else {
             None
         }
+    }
+
+    /// Returns whether a renewal is due, and the decisions since have made each of its edits.
+    fn has_nothing_left(&self, id: EntryId) -> bool {
+        let tally = &self.loaded.tally;
+        let (first, charter) = (tally.first_version(id), tally.charter_in_force());
+        if !tally.dag().version(charter).merges_equal_edits {
+            return false;
+        }
+        let (Some(slot), Some(change)) = (tally.slot_for_renewal(id), tally.ref_change(first))
+        else {
+            return false;
+        };
+        let claim = Claim::NothingLeft {
+            first,
+            base: slot.base,
+            charter,
+        };
+        if let Some(known) = self.loaded.recall(claim) {
+            return known;
+        }
+        let Ok(Ok(found)) = self
+            .carrier(slot.base)
+            .map(|it| it.finds_nothing_left(change))
+        else {
+            return false;
+        };
+        self.loaded.remember(claim, found);
+        found
     }
 
     /// Returns whether the commits are here that it takes to carry a change into a slot.
@@ -163,7 +193,10 @@ impl Session {
             Some(next) => next.from,
             None => value,
         };
+        // A proposal that changes no file is about history, which the ref lacks.
+        let changes_files = change.change != Digest::of(b"");
         expected.is_some_and(|value| matches!(self.brings_nothing(change, value), Ok(true)))
+            || (changes_files && self.has_nothing_left(id))
     }
 
     /// Returns whether a ref with this value has everything that a change would bring.

@@ -2,19 +2,34 @@
 
 use super::comment::repeats_last_comment;
 use super::last_word::check_may_still_count;
+use super::overruling::amendments;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::withdrawn::check_not_withdrawn;
-use crate::charter::ProposedCharter;
+use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::{ConditionKind, State};
+use crate::consensus::{ConditionKind, Draft, State, parents_for};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
+
+/// What an approval says beyond its verdict. Other reviews ignore it.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ReviewOptions {
+    /// For a change of the charter: the first digits of the digest that comes with the changes.
+    pub seen: Option<String>,
+    /// Whether to approve although the author has withdrawn the proposal, or a member objects.
+    pub anyway: bool,
+    /// The members whose objections the approval answers.
+    pub overrules: Vec<MemberName>,
+    /// Whether the approval replaces those of a quorum.
+    pub overrides: bool,
+}
 
 /// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
 /// nothing.
@@ -24,41 +39,79 @@ use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
 /// the proposal ([`Code::Withdrawn`]). It is also refused when the member has taken its approval
 /// back twice ([`Code::TakenBack`]). To approve a change of the charter, `seen` must hold the
 /// first digits of the digest that comes with the changes ([`Code::NotSeen`]).
+///
+/// Under a charter with objections, it is refused while another member objects ([`Code::Objected`]).
 pub fn review(
     writer: &mut Writer,
     review: Review,
     seen: Option<&str>,
 ) -> Result<Answer<ProposalAnswer>> {
-    if review.verdict == Verdict::Approve {
-        check_not_withdrawn(writer, review.proposal)?;
-    }
-    review_anyway(writer, review, seen)
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
 }
 
-/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn.
+/// The same as [`review()`], also for an approval of a proposal that its author has withdrawn, or
+/// to which a member objects.
 pub fn review_anyway(
     writer: &mut Writer,
     review: Review,
     seen: Option<&str>,
 ) -> Result<Answer<ProposalAnswer>> {
+    let options = ReviewOptions {
+        seen: seen.map(str::to_owned),
+        anyway: true,
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options)
+}
+
+/// The same as [`review()`], and an approval can overrule objections or override the quorum.
+pub fn review_with(
+    writer: &mut Writer,
+    review: Review,
+    options: &ReviewOptions,
+) -> Result<Answer<ProposalAnswer>> {
     let id = review.proposal;
-    if review.verdict == Verdict::Approve {
+    let approves = review.verdict == Verdict::Approve;
+    let mut statements = Vec::new();
+    if approves {
+        if !options.anyway {
+            check_not_withdrawn(writer, id)?;
+        }
         check_may_still_count(writer, id, None)?;
+        statements = amendments(writer, &review, options)?;
     }
-    if !repeats_latest_review(writer, &review)? {
-        if review.verdict == Verdict::Approve {
+    if !statements.is_empty() || !repeats_latest_review(writer, &review)? {
+        statements.insert(0, Statement::Review(review));
+        if approves {
             // An approval of a proposal that lost its slot still counts for its renewal.
-            if !can_be_renewed(writer, id) {
+            if !can_be_renewed(writer, id) && !revives(writer, id, &statements) {
                 // An approval of an earlier version counts for its renewal.
                 check_not_superseded(writer, writer.session().latest_version(id))?;
             }
             check_objects(writer, id)?;
-            check_seen(writer, id, seen)?;
+            check_seen(writer, id, options.seen.as_deref())?;
         }
-        writer.append(vec![Statement::Review(review)], None)?;
+        writer.append(statements, None)?;
     }
     writer.finish(&[])?;
     ProposalAnswer::of(writer, id)
+}
+
+/// Whether these statements permit the renewal of a proposal that was rejected. Before format
+/// version 3, servers do not keep its commit.
+fn revives(writer: &Writer, id: EntryId, statements: &[Statement]) -> bool {
+    let (tally, member) = (&writer.session().loaded.tally, writer.member());
+    let charter = tally.charter_in_force();
+    if !tally.dag().version(charter).lets_anybody_renew {
+        return false;
+    }
+    let mut draft = Draft::new(tally, member, charter, &parents_for(tally, member));
+    statements.iter().all(|it| draft.add(it.clone()).is_ok())
+        && draft.tally().slot_for_renewal(id).is_some()
 }
 
 /// Returns a note if the id that was typed is that of an earlier version. Then a judgement is about
@@ -66,7 +119,7 @@ pub fn review_anyway(
 pub fn note_on_renewal(session: &Session, typed: &str) -> Result<Option<Note>> {
     let tally = &session.loaded.tally;
     let asked = session.proposal(typed)?;
-    let latest = tally.current_version(asked);
+    let latest = session.loaded.current_version(asked);
     let is_renewed = latest != asked && tally.first_version(latest) == tally.first_version(asked);
     if !is_renewed {
         return Ok(None);
@@ -169,7 +222,15 @@ pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<
     let is_taken_back = review.verdict == Verdict::Approve
         && tally.is_withdrawn(review.proposal)
         && !approval_stands(writer, review.proposal);
-    Ok(!is_taken_back && entry.charter == charter && entry.statements.contains(&said))
+    let objections = tally.objections(review.proposal);
+    let answers_objection = review.verdict != Verdict::Reject
+        && objections
+            .iter()
+            .any(|it| !tally.has_reviewed_since(writer.member(), review.proposal, it));
+    Ok(!is_taken_back
+        && !answers_objection
+        && entry.charter == charter
+        && entry.statements.contains(&said))
 }
 
 /// Whether the member's approval counts for the quorum or for a requirement.
@@ -180,7 +241,7 @@ fn approval_stands(writer: &Writer, proposal: EntryId) -> bool {
     approvals.any(|condition| condition.by.contains(writer.member()))
 }
 
-/// Whether its author can renew a proposal that lost its slot.
+/// Whether a proposal that lost its slot can be renewed.
 fn can_be_renewed(writer: &Writer, id: EntryId) -> bool {
     let tally = &writer.session().loaded.tally;
     tally.slot_for_renewal(id).is_some()

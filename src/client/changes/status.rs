@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::objection::ObjectionView;
 use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
 use crate::client::session::Session;
@@ -33,8 +34,8 @@ pub enum ProposalState {
     Withdrawn,
     /// Its ref has moved on, or is no longer protected.
     Stale,
-    /// Everybody has approved it who must, and a rival was decided. Its author's next command
-    /// renews it when its turn comes.
+    /// Everybody has approved it who must, and a rival was decided. Tools renew it when its
+    /// turn comes.
     Queued,
     /// Another change was decided first, and no renewal can follow. `blocker` says why.
     Superseded,
@@ -168,6 +169,17 @@ pub struct Status {
     /// The change id of the proposal that its author made in its place.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<EntryId>,
+    /// The objections that stop it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub objections: Vec<ObjectionView>,
+    /// The members whose override replaces the approvals of a quorum.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: Vec<MemberName>,
+    /// The member that renewed it in place of its author.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub renewed_by: Option<MemberName>,
     /// Who could not run a check or a review that is due, and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub no_result: Option<String>,
@@ -226,6 +238,13 @@ impl Session {
             turns: Vec::new(),
             open_batch: None,
             replaced_by: None,
+            objections: Vec::new(),
+            overridden_by: tally
+                .overriders(report.charter, id)
+                .into_keys()
+                .cloned()
+                .collect(),
+            renewed_by: (proposal.proposer != proposal.author).then(|| proposal.proposer.clone()),
             no_result: None,
             needs_person: None,
             lacks: (Need::Nothing, BTreeSet::new()),
@@ -260,7 +279,7 @@ impl Session {
                     self.add_objection(&mut status, proposal, report);
                     if status.blocker.is_none() {
                         status.blocker = self.why_not_renewed(id, standing.value(proposal));
-                        status.ask([proposal.proposer.clone()], &Duty::ProposeAgain);
+                        status.ask([proposal.author.clone()], &Duty::ProposeAgain);
                     }
                 }
             }
@@ -279,8 +298,19 @@ impl Session {
     /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
     fn add_objection(&self, status: &mut Status, proposal: &Proposal, report: &ProposalReport) {
         let tally = &self.loaded.tally;
-        // A queued change has a quorum behind it, whoever else rejects it.
-        let is_rejected = status.state != ProposalState::Queued && !rejections(report).is_empty();
+        let objections = tally.objections(proposal.id);
+        let is_rejected = if self.charter().is_ok_and(|(_, it)| it.policy().objections) {
+            objections.iter().any(|it| it.is_about_this_change)
+        } else {
+            // A queued change has a quorum behind it, whoever else rejects it.
+            status.state != ProposalState::Queued
+                && status.overridden_by.is_empty()
+                && !rejections(report).is_empty()
+        };
+        status.objections = objections
+            .iter()
+            .map(|it| self.objection_view(it))
+            .collect();
         status.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
             Some(Blocker::FailedCheck)
         } else if is_rejected || status.state == ProposalState::Rejected {
@@ -290,7 +320,7 @@ impl Session {
         };
         // Nobody revises a batch: its parts go on without it.
         if tally.parts(proposal.id).is_empty() {
-            status.ask([proposal.proposer.clone()], &Duty::Revise);
+            status.ask([proposal.author.clone()], &Duty::Revise);
         }
     }
 
@@ -308,7 +338,9 @@ impl Session {
                     status.ask(check.holders, &Duty::Check { name, has_command });
                 }
             } else {
-                status.lacks = (Need::Approvals, missing_approvers(report));
+                let mut missing = missing_approvers(report);
+                missing.extend(status.objections.iter().map(|it| it.member.clone()));
+                status.lacks = (Need::Approvals, missing);
             }
             match status.lacks {
                 (Need::Checks, _) => Blocker::Checks,
@@ -320,8 +352,12 @@ impl Session {
             status.lacks = (batch.needs, batch.missing);
             Blocker::Batch
         } else {
-            status.lacks = (Need::Renewal, BTreeSet::from([proposal.proposer.clone()]));
-            status.ask([proposal.proposer.clone()], &Duty::Renew);
+            let mut renewers = BTreeSet::from([proposal.author.clone()]);
+            if let Some(slot) = tally.slot_for_renewal(proposal.id) {
+                renewers.extend(tally.renewers(&slot).into_iter().cloned());
+            }
+            status.lacks = (Need::Renewal, renewers.clone());
+            status.ask(renewers, &Duty::Renew);
             Blocker::Queue
         };
         status.blocker.get_or_insert(blocker);
@@ -343,7 +379,7 @@ impl Session {
     fn is_work_of_a_member(&self, proposal: &Proposal) -> bool {
         let is_member = self
             .charter()
-            .is_ok_and(|(_, charter)| charter.member(&proposal.proposer).is_some());
+            .is_ok_and(|(_, charter)| charter.member(&proposal.author).is_some());
         is_member
             && !matches!(proposal.slot.subject, Subject::Question(_))
             && self.loaded.tally.parts(proposal.id).is_empty()
@@ -358,7 +394,7 @@ impl Session {
     ) -> ProposalState {
         let tally = &self.loaded.tally;
         // What becomes of a change shows in its latest version, or in the batch that brought it.
-        let latest = tally.current_version(id);
+        let latest = self.loaded.current_version(id);
         if latest != id
             && let Some(state) = tally.state(latest)
         {

@@ -36,7 +36,7 @@ pub(crate) fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
 
 /// The refusal to support `asked`, which is `withdrawn` or a batch that carries it.
 fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
-    let author = &withdrawn.proposer;
+    let author = &withdrawn.author;
     let mut short = session.change_id(withdrawn.id).short();
     if asked != withdrawn.id {
         short = format!("{short}, which the batch {} carries", asked.short());
@@ -82,7 +82,7 @@ fn open_proposals(session: &Session, withdrawn: &Proposal) -> Vec<EntryId> {
     let mut open: Vec<_> = tally
         .unsettled()
         .filter(|other| {
-            other.proposer == withdrawn.proposer
+            other.author == withdrawn.author
                 && other.slot.subject == withdrawn.slot.subject
                 && !tally.is_withdrawn(other.id)
                 && tally.current_version(other.id) == other.id

@@ -202,7 +202,7 @@ pub fn in_version(charter: Charter, version: Version) -> Result<Charter> {
     with_workflow(charter, version, workflow)
 }
 
-pub(super) fn broken_rule(error: &CharterError) -> Error {
+pub(crate) fn broken_rule(error: &CharterError) -> Error {
     let message = format!("The charter breaks a rule: {error}.");
     let failure = Error::new(Code::BadCharter, message);
     if matches!(error, CharterError::Concentrated { .. }) {
@@ -238,6 +238,7 @@ fn remedy(error: &CharterError) -> Option<String> {
         | CharterError::Condition(_)
         | CharterError::Unsatisfiable { .. }
         | CharterError::Workflow(_)
+        | CharterError::Policy(_)
         | CharterError::Patience(_) => return None,
     };
     Some(remedy)

@@ -217,7 +217,8 @@ fn progress(session: &Session, old: Option<&ProposalView>, new: &ProposalView) -
     match old {
         None => add(EventKind::Proposed, Some(&new.proposer), ""),
         Some(old) if old.id != new.id && new.renews.is_some() => {
-            add(EventKind::Proposed, Some(&new.proposer), "renewed");
+            let renewer = new.status.renewed_by.as_ref().unwrap_or(&new.proposer);
+            add(EventKind::Proposed, Some(renewer), "renewed");
         }
         Some(_) => {}
     }

@@ -36,7 +36,7 @@ pub trait Merges: Workspace {
 /// What a member has carried over, and what it waits for.
 #[derive(Debug, Default)]
 pub(crate) struct Renewals {
-    /// The batches that it made, and the renewals of its own changes.
+    /// The batches and renewals that it made.
     pub made: Vec<EntryId>,
     /// The slots that it leaves to another member's batch or renewal, and for how much longer.
     pub awaited: BTreeMap<Slot, Duration>,
@@ -95,20 +95,63 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
             }
             turns += makers;
         }
-        // Without a batch, each change needs its author.
-        for id in own_in_order(writer, group.changes) {
-            if let Some((renewal, _)) = writer.workspace().renewal(id, slot)? {
-                return Ok(Move::Made(append_proposal(writer, renewal, None)?));
-            }
+        // Without a batch, the authors renew. Where the rules permit it, the others follow in turns.
+        if let Some(renewal) =
+            renew_first(writer, own_in_order(writer, group.changes.clone()), slot)?
+        {
+            return Ok(Move::Made(renewal));
         }
-        if group.is_awaited {
-            turns += 1;
-            if let Some(left) = time_until(writer, slot, turns)? {
-                return Ok(Move::Wait(left));
+        let tally = writer.workspace().tally();
+        let (renewers, own_turn) = (
+            tally.renewers(slot).len(),
+            tally.turn_for_renewal(slot, writer.member()),
+        );
+        // Only its author can mend a change on which a check cannot pass.
+        let mut passable = group.changes;
+        passable.retain(|id| tally.version_that_cannot_pass(*id).is_none());
+        if renewers > 0 && !passable.is_empty() {
+            if let Some(own_turn) = own_turn {
+                if let Some(left) = time_until(writer, slot, turns + own_turn)? {
+                    return Ok(Move::Wait(left));
+                }
+                if let Some(renewal) = renew_first(writer, passable, slot)? {
+                    return Ok(Move::Made(renewal));
+                }
             }
+            turns += 1 + renewers;
+        } else if group.is_awaited {
+            turns += 1;
+        } else {
+            continue;
+        }
+        if let Some(left) = time_until(writer, slot, turns)? {
+            return Ok(Move::Wait(left));
         }
     }
     Ok(Move::Nothing)
+}
+
+/// Renews the first of these changes whose commit can be made.
+fn renew_first<W: Merges, R: Remote<W>>(
+    writer: &mut Writer<W, R>,
+    changes: Vec<EntryId>,
+    slot: &Slot,
+) -> Result<Option<EntryId>> {
+    for id in changes {
+        if let Some((renewal, _)) = writer.workspace().renewal(id, slot)? {
+            return append_proposal(writer, renewal, None).map(Some);
+        }
+    }
+    Ok(None)
+}
+
+/// Returns whether a change can be renewed, and no other member has renewed it already.
+fn needs_renewal(workspace: &impl Merges, change: EntryId, slot: &Slot) -> Result<bool> {
+    let others = workspace.tally().renewals_by_others(change);
+    Ok(!others
+        .into_iter()
+        .any(|renewal| workspace.is_sound(renewal))
+        && workspace.can_renew(change, slot)?)
 }
 
 /// Returns the groups of changes that can go into a slot. There are none while the slot is taken.
@@ -122,7 +165,7 @@ fn waiting_groups<W: Merges, R: Remote<W>>(
     }
     let mut renewable = Vec::new();
     for id in waiting {
-        if writer.workspace().can_renew(id, slot)? {
+        if needs_renewal(writer.workspace(), id, slot)? {
             renewable.push(id);
         }
     }
@@ -167,7 +210,7 @@ fn renew_unreviewed<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>) -> Resul
         let workspace = writer.workspace();
         if let Some(slot) = workspace.tally().slot_for_renewal(id)
             && !workspace.tally().is_reviewed(id)
-            && workspace.can_renew(id, &slot)?
+            && needs_renewal(workspace, id, &slot)?
             && let Some((renewal, cost)) = workspace.renewal(id, &slot)?
         {
             made.push(append_proposal(writer, renewal, None)?);

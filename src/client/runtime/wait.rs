@@ -90,8 +90,11 @@ pub fn wait(
             outage: step.outage,
         };
         let (proposal, state) = (&view.proposal, view.proposal.state);
-        let goes_on = state.is_open()
-            && !(member == Some(&proposal.proposer) && session.is_held_by_panel(proposal));
+        let is_stopped = || {
+            let mut objections = proposal.status.objections.iter();
+            objections.any(|it| it.is_about_this_change) || session.is_held_by_panel(proposal)
+        };
+        let goes_on = state.is_open() && !(member == Some(&proposal.proposer) && is_stopped());
         if goes_on && !step.is_last {
             progress(&view);
             return Ok(ControlFlow::Continue(()));

@@ -411,8 +411,7 @@ impl Session {
 
     /// Like [`Session::proposal`], but returns the current version, which judgements refer to.
     pub fn current_proposal(&self, typed: &str) -> Result<EntryId> {
-        let tally = &self.loaded.tally;
-        Ok(tally.current_version(self.proposal(typed)?))
+        Ok(self.loaded.current_version(self.proposal(typed)?))
     }
 
     /// The latest version of a change, by the first digits of any of its versions.
@@ -426,7 +425,7 @@ impl Session {
         let tally = &self.loaded.tally;
         match tally.deciding_batch(id) {
             Some(_) => id,
-            None => tally.current_version(id),
+            None => self.loaded.current_version(id),
         }
     }
 

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
 use super::{
-    CharterRules, Condition, Member, MemberName, RefPattern, Removal, Threshold, Version, Workflow,
-    WorkflowError, limits,
+    CharterRules, Condition, Member, MemberName, Policy, PolicyError, RefPattern, Removal,
+    Threshold, Version, Workflow, WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
@@ -15,6 +15,8 @@ use super::{
 #[serde(deny_unknown_fields)]
 pub(super) struct RawCharter {
     pub(super) members: Vec<Member>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) policy: Option<Policy>,
     pub(super) protect: Vec<RefPattern>,
     pub(super) removed: Vec<Removal>,
     pub(super) rules: CharterRules,
@@ -27,7 +29,7 @@ pub(super) struct RawCharter {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CharterError {
     /// The charter has another format version.
-    #[error("format version {0}: this git-quorum knows versions up to {latest}", latest = Version::LATEST.number)]
+    #[error("format version {0}: this git-quorum knows versions up to {latest}", latest = Version::HIGHEST.number)]
     Version(u64),
     /// A list is too long.
     #[error("too many {what}: {count}, the limit is {limit}")]
@@ -109,6 +111,9 @@ pub enum CharterError {
     /// The workflow is refused.
     #[error(transparent)]
     Workflow(#[from] WorkflowError),
+    /// The policy is refused.
+    #[error(transparent)]
+    Policy(#[from] PolicyError),
 }
 
 impl RawCharter {
@@ -120,9 +125,19 @@ impl RawCharter {
         let threshold = self.check_quorum()?;
         self.check_domains(threshold)?;
         self.check_patience()?;
+        self.check_policy(version)?;
         self.check_conditions(threshold)?;
         self.check_workflow(version, threshold)?;
         Ok(threshold)
+    }
+
+    fn check_policy(&self, version: Version) -> Result<(), PolicyError> {
+        match (&self.policy, version.has_policy) {
+            (Some(policy), true) => policy.validate(&self.members),
+            (Some(_), false) => Err(PolicyError::NeedsUpgrade),
+            (None, true) => Err(PolicyError::Form),
+            (None, false) => Ok(()),
+        }
     }
 
     fn check_workflow(&self, version: Version, threshold: Threshold) -> Result<(), WorkflowError> {
@@ -258,7 +273,9 @@ impl RawCharter {
         }
         // A member that alone could satisfy a requirement on the charter could block its own
         // removal. So f members, and at least one, may be silent without blocking the requirement.
-        let silent = if condition.charter {
+        // Holders of `override` are trusted beyond f.
+        let overriders = self.policy.as_ref().and_then(|it| it.overriders.as_ref());
+        let silent = if condition.charter && overriders != Some(&condition.by) {
             threshold.f.max(1)
         } else {
             0

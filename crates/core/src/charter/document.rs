@@ -10,14 +10,16 @@ use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
 use super::pattern_set::covers_any;
 use super::{
-    CharterError, CharterRules, Condition, DomainLoad, FORMAT_VERSION, Member, MemberName, RefName,
-    RefPattern, Removal, Threshold, Version, Workflow,
+    CharterError, CharterRules, Condition, DomainLoad, FORMAT_VERSION, Member, MemberName, Policy,
+    RefName, RefPattern, Removal, Threshold, Version, Workflow,
 };
+use crate::lines::Merging;
 
 /// A charter: members, protected refs and rules.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Charter {
     members: Vec<Member>,
+    policy: Policy,
     protect: Vec<RefPattern>,
     removed: Vec<Removal>,
     rules: CharterRules,
@@ -48,6 +50,7 @@ impl TryFrom<RawCharter> for Charter {
         let threshold = raw.validate(version)?;
         Ok(Self {
             members: raw.members,
+            policy: raw.policy.unwrap_or_default(),
             protect: raw.protect,
             removed: raw.removed,
             rules: raw.rules,
@@ -61,8 +64,10 @@ impl TryFrom<RawCharter> for Charter {
 impl From<Charter> for RawCharter {
     fn from(charter: Charter) -> Self {
         let has_workflow = charter.version.has_workflow || charter.workflow != Workflow::default();
+        let has_policy = charter.version.has_policy || charter.policy != Policy::default();
         Self {
             members: charter.members,
+            policy: has_policy.then_some(charter.policy),
             protect: charter.protect,
             removed: charter.removed,
             rules: charter.rules,
@@ -82,6 +87,7 @@ impl Charter {
     ) -> Result<Self, CharterError> {
         let raw = RawCharter {
             members,
+            policy: None,
             protect,
             removed,
             rules,
@@ -89,6 +95,37 @@ impl Charter {
             workflow: None,
         };
         raw.try_into()
+    }
+
+    /// Checks the parts of a charter of any format version together. Some rules are valid only with
+    /// a policy, such as a requirement on the charter that one holder of `override` satisfies.
+    pub fn in_version(
+        version: Version,
+        (members, protect, removed): (Vec<Member>, Vec<RefPattern>, Vec<Removal>),
+        (rules, workflow, policy): (CharterRules, Workflow, Policy),
+    ) -> Result<Self, CharterError> {
+        let unchecked = Self {
+            threshold: Threshold::of(members.len()),
+            members,
+            policy,
+            protect,
+            removed,
+            rules,
+            version,
+            workflow,
+        };
+        RawCharter::from(unchecked).try_into()
+    }
+
+    /// Returns this charter with another policy, and in a format version that has one.
+    pub fn with_policy(self, policy: Policy) -> Result<Self, CharterError> {
+        let version = self.version.max(Version::THREE);
+        RawCharter::from(Self {
+            version,
+            policy,
+            ..self
+        })
+        .try_into()
     }
 
     /// Returns this charter with another format version and workflow, if it passes its checks.
@@ -101,12 +138,20 @@ impl Charter {
         .try_into()
     }
 
-    /// Returns the same charter in the latest format version.
+    /// Returns the same charter in [`Version::LATEST`], unless its version is higher.
     pub fn upgraded(&self) -> Self {
         Self {
-            version: Version::LATEST,
+            version: self.version.max(Version::LATEST),
             ..self.clone()
         }
+    }
+
+    /// Returns the same charter in the next format version. Returns `None` if there is none.
+    pub fn next_upgrade(&self) -> Option<Self> {
+        Some(Self {
+            version: self.version.next()?,
+            ..self.clone()
+        })
     }
 
     /// Returns the format version.
@@ -117,6 +162,38 @@ impl Charter {
     /// Returns the workflow. It is empty if the format version has none.
     pub fn workflow(&self) -> &Workflow {
         &self.workflow
+    }
+
+    /// Returns the policy. It is the default one if the format version has none.
+    pub fn policy(&self) -> &Policy {
+        &self.policy
+    }
+
+    /// Returns whether the member with this name holds `override`.
+    pub fn may_override(&self, name: &MemberName) -> bool {
+        self.member(name)
+            .is_some_and(|member| self.policy.may_override(member))
+    }
+
+    /// Returns how the file at this path is merged. Returns `None` if its lines are not merged.
+    pub fn merging_of(&self, path: &[u8]) -> Option<Merging> {
+        let Policy {
+            lines_except,
+            lists,
+            ..
+        } = &self.policy;
+        // An exception guards a file, so it also covers other spellings of its path.
+        let is_excepted = !lines_except.is_empty()
+            && covers_any(lines_except, &[SplitPath::new(path, self.version)]);
+        if is_excepted || !self.workflow.merges_lines_of(path) {
+            None
+        } else if lists.iter().any(|pattern| pattern.covers(path)) {
+            Some(Merging::List)
+        } else if self.version.merges_equal_edits {
+            Some(Merging::EqualEdits)
+        } else {
+            Some(Merging::SeparateEdits)
+        }
     }
 
     /// Returns all members, by name.
@@ -220,6 +297,8 @@ impl Charter {
                 .all(|condition| condition.paths.is_empty());
         match_paths_alike
             && self.workflow.lines == other.workflow.lines
+            && self.policy.lines_except == other.policy.lines_except
+            && self.policy.lists == other.policy.lists
             && self
                 .workflow
                 .asking_for_answer()
@@ -237,7 +316,7 @@ fn have_same_scopes(ours: &[Condition], theirs: &[Condition]) -> bool {
             .all(|(a, b)| a.is_for_the_same_as(b))
 }
 
-/// The bytes of a snapshot name no fields. So a snapshot has the workflow of every version.
+/// The bytes of a snapshot name no fields. So a snapshot has the fields of every version.
 type StoredCharter = (
     Vec<Member>,
     Vec<RefPattern>,
@@ -245,6 +324,7 @@ type StoredCharter = (
     CharterRules,
     u64,
     Option<Workflow>,
+    Option<Policy>,
 );
 
 impl Serialize for Charter {
@@ -260,6 +340,7 @@ impl Serialize for Charter {
             raw.rules,
             raw.v,
             raw.workflow,
+            raw.policy,
         );
         stored.serialize(serializer)
     }
@@ -270,10 +351,11 @@ impl<'de> Deserialize<'de> for Charter {
         let raw = if deserializer.is_human_readable() {
             RawCharter::deserialize(deserializer)?
         } else {
-            let (members, protect, removed, rules, v, workflow) =
+            let (members, protect, removed, rules, v, workflow, policy) =
                 StoredCharter::deserialize(deserializer)?;
             RawCharter {
                 members,
+                policy,
                 protect,
                 removed,
                 rules,

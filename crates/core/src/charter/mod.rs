@@ -11,6 +11,7 @@ mod name;
 mod name_matcher;
 mod paths;
 mod pattern_set;
+mod policy;
 mod refs;
 mod rules;
 #[cfg(test)]
@@ -32,6 +33,7 @@ pub use member::{Member, MemberKind, Removal};
 pub use name::{MemberName, NameError};
 pub use paths::wildcard;
 pub use paths::{PathPattern, PathPatternError};
+pub use policy::{History, Policy, PolicyError};
 pub use refs::{RefName, RefNameError, RefPattern};
 pub use rules::CharterRules;
 pub use succession::SuccessionError;

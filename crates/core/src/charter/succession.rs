@@ -23,7 +23,7 @@ pub enum SuccessionError {
     #[error("{0} is listed as removed but was no member")]
     WasNoMember(MemberName),
     /// The format version goes down, or goes up together with other changes.
-    #[error("the format version only goes up, in a change of its own")]
+    #[error("the format version only goes up by one, in a change of its own")]
     Version,
 }
 
@@ -39,7 +39,7 @@ impl Charter {
 
     /// Checks that this charter may follow `before`.
     pub fn check_follows(&self, before: &Charter) -> Result<(), SuccessionError> {
-        if self.version() != before.version() && *self != before.upgraded() {
+        if self.version() != before.version() && Some(self) != before.next_upgrade().as_ref() {
             return Err(SuccessionError::Version);
         }
         for removal in before.removed() {

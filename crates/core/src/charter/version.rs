@@ -22,6 +22,12 @@ pub struct Version {
     /// Whether the commits of a first version determine the whole tree of its merge. Otherwise its
     /// `change` determines the files.
     pub determines_trees: bool,
+    /// Whether a charter has a policy, and an entry may have overrides and overrulings.
+    pub has_policy: bool,
+    /// Whether every member may renew a change. Otherwise only its author may.
+    pub lets_anybody_renew: bool,
+    /// Whether an edit that the ref has already is taken once. Otherwise it is a conflict.
+    pub merges_equal_edits: bool,
 }
 
 impl Version {
@@ -35,6 +41,9 @@ impl Version {
         folds_paths: false,
         names_tags: false,
         determines_trees: false,
+        has_policy: false,
+        lets_anybody_renew: false,
+        merges_equal_edits: false,
     };
 
     /// The version that merges lines.
@@ -47,18 +56,38 @@ impl Version {
         folds_paths: true,
         names_tags: true,
         determines_trees: true,
+        ..Self::ONE
     };
 
-    /// The version of new ledgers.
+    /// The version with linear history, objections and override.
+    pub const THREE: Self = Self {
+        number: 3,
+        has_policy: true,
+        lets_anybody_renew: true,
+        merges_equal_edits: true,
+        ..Self::TWO
+    };
+
+    /// The version of new ledgers whose charter needs no later one.
     pub const LATEST: Self = Self::TWO;
 
-    /// All known versions, the oldest first.
+    /// The versions up to [`Version::LATEST`], the oldest first.
     pub const ALL: [Self; 2] = [Self::ONE, Self::TWO];
+
+    /// The highest version that this program knows.
+    pub const HIGHEST: Self = Self::THREE;
+
+    /// All versions that this program knows, the oldest first.
+    pub const KNOWN: &[Self] = &[Self::ONE, Self::TWO, Self::THREE];
 
     /// Returns the version with this number. Returns `None` if this program does not know it.
     pub fn of(number: u64) -> Option<Self> {
-        Self::ALL
-            .into_iter()
-            .find(|version| version.number == number)
+        let mut known = Self::KNOWN.iter().copied();
+        known.find(|version| version.number == number)
+    }
+
+    /// Returns the version to which an upgrade leads. Returns `None` for the highest one.
+    pub fn next(self) -> Option<Self> {
+        Self::of(self.number + 1)
     }
 }

@@ -12,7 +12,7 @@ use super::weakened::version_unless_mutated;
 use super::words::Support;
 use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::id::EntryId;
-use crate::ledger::{Content, Place};
+use crate::ledger::{CharterNode, Content, Place};
 
 /// What a condition of acceptance asks for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -30,14 +30,15 @@ pub enum ConditionKind {
 /// A charter, and what it asks of one proposal.
 #[derive(Clone, Copy)]
 pub(super) struct Conditions<'a> {
-    tally: &'a Tally,
-    charter: EntryId,
+    pub(super) tally: &'a Tally,
+    pub(super) charter: EntryId,
     pub(super) electorate: &'a Charter,
-    proposal: &'a Proposal,
+    pub(super) proposal: &'a Proposal,
     /// The fault domain of the proposal's author. `None` if its charter does not list the author.
-    author: Option<&'a MemberName>,
-    /// Whether approvals and passed checks that were taken back are left out.
-    must_stand: bool,
+    pub(super) author: Option<&'a MemberName>,
+    /// Whether approvals and passed checks that were taken back are left out, and whether
+    /// objections count.
+    pub(super) must_stand: bool,
 }
 
 /// A requirement or check of the charter that the proposal touches.
@@ -84,8 +85,8 @@ impl Tally {
 }
 
 impl<'a> Conditions<'a> {
-    /// Leaves out approvals and passed checks that were taken back. Tools do so, rules of validity
-    /// do not.
+    /// Leaves out approvals and passed checks that were taken back, and respects objections. Tools
+    /// do so, rules of validity do not.
     pub fn that_stand(self) -> Self {
         Self {
             must_stand: true,
@@ -122,8 +123,10 @@ impl<'a> Conditions<'a> {
         };
         let mut asked = touched.into_iter();
         self.can_be_met()
-            && self.approvers(at).len() >= self.electorate.threshold().q
+            && (self.approvers(at).len() >= self.electorate.threshold().q
+                || !self.overrides(at).is_empty())
             && asked.all(|touched| Some(touched.kind) == left_out || self.is_met(touched, at))
+            && self.objections().is_empty()
     }
 
     fn are_met_by_batch(&self, left_out: Option<ConditionKind>, at: Option<Place>) -> bool {
@@ -337,22 +340,13 @@ impl<'a> Conditions<'a> {
     /// over, adds those of other versions and those under earlier charters.
     fn approvals(&self) -> Vec<CastsFor<'a>> {
         let (tally, own) = (self.tally, self.proposal.id);
-        let carries_over = self.electorate.rules().carry_over;
-        let versions: Vec<_> = if carries_over {
+        let versions: Vec<_> = if self.electorate.rules().carry_over {
             tally.versions(own).collect()
         } else {
             vec![own]
         };
-        // Nobody approved the proposal under a charter that is older than its first version.
-        let first = tally.proposal(tally.first_version(own));
-        let made_under = first.and_then(|first| tally.dag.charter(first.charter));
-        let oldest = made_under.map_or(0, |node| node.depth);
         let mut approvals = Vec::new();
-        for (charter, node) in tally.dag.lineage(self.charter) {
-            let is_earlier = charter != self.charter;
-            if is_earlier && (!carries_over || node.depth < oldest) {
-                break;
-            }
+        for (charter, node) in self.carried_charters() {
             for version in &versions {
                 if let Some(casts) = tally.approvals.get(&(charter, *version)) {
                     approvals.push(CastsFor {
@@ -364,6 +358,20 @@ impl<'a> Conditions<'a> {
             }
         }
         approvals
+    }
+
+    /// Returns the charters under which an approval can have been made that counts here.
+    pub(super) fn carried_charters(
+        &self,
+    ) -> impl Iterator<Item = (EntryId, &'a CharterNode)> + use<'a> {
+        let (tally, own) = (self.tally, self.charter);
+        let carries_over = self.electorate.rules().carry_over;
+        // Nobody approved the proposal under a charter that is older than its first version.
+        let first = tally.proposal(tally.first_version(self.proposal.id));
+        let made_under = first.and_then(|first| tally.dag.charter(first.charter));
+        let oldest = made_under.map_or(0, |node| node.depth);
+        let lineage = tally.dag.lineage(own);
+        lineage.take_while(move |(id, node)| *id == own || (carries_over && node.depth >= oldest))
     }
 
     /// Returns the reports that a check has passed on this version of the proposal. Other versions

@@ -6,12 +6,21 @@ use super::tally::{Proposal, Tally};
 use crate::charter::MemberName;
 use crate::id::{Digest, EntryId};
 use crate::ledger::Place;
+use crate::mutation::Mutation;
 
 impl Tally {
-    /// Returns the fault domain of the proposer, as the proposal's own charter has it.
+    /// Returns the fault domain of the author, as the proposal's own charter has it. If the author
+    /// has left before a renewal, the charter of the first version gives the domain.
     pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&MemberName> {
-        let charter = &self.dag.charter(proposal.charter)?.charter;
-        Some(&charter.member(&proposal.proposer)?.domain)
+        let author = if Mutation::AuthorOfVersions.is_active() {
+            &proposal.proposer
+        } else {
+            &proposal.author
+        };
+        let under = |charter| self.dag.charter(charter)?.charter.member(author);
+        let member = under(proposal.charter)
+            .or_else(|| under(self.proposal(self.first_version(proposal.id))?.charter))?;
+        Some(&member.domain)
     }
 
     /// Returns whether a fault domain wrote a change: it proposed the change, now or earlier. The

@@ -171,9 +171,16 @@ impl Tally {
     }
 
     /// Returns the voting members that have made no batch in a slot, in the order of their turns.
+    pub fn batch_makers(&self, slot: &Slot) -> Vec<&MemberName> {
+        let mut voters = self.voters_in_turns(slot);
+        voters.retain(|name| self.batches_by(slot, name).next().is_none());
+        voters
+    }
+
+    /// Returns the voting members in the order in which they carry changes into a slot.
     ///
     /// Members that precommitted the base come first, because they are likely to be active still.
-    pub fn batch_makers(&self, slot: &Slot) -> Vec<&MemberName> {
+    pub(super) fn voters_in_turns(&self, slot: &Slot) -> Vec<&MemberName> {
         let charter = self.dag.charter(self.charter_in_force());
         let (Some(node), Some(decision)) = (charter, self.decision(slot.base)) else {
             return Vec::new();
@@ -182,7 +189,6 @@ impl Tally {
         let count = voters.len();
         voters.rotate_left(slot.guide_place(Round::FIRST, count).min(count));
         voters.sort_by_key(|name| !decision.precommits.contains_key(*name));
-        voters.retain(|name| self.batches_by(slot, name).next().is_none());
         voters
     }
 

@@ -74,7 +74,7 @@ impl Conditions<'_> {
             needed,
             missing,
             taken_back: &owned(self.ever_given().approvers(None)) - &by,
-            satisfied: by.len() >= needed,
+            satisfied: by.len() >= needed || !self.overrides(None).is_empty(),
             by,
         }
     }
@@ -123,7 +123,7 @@ impl Conditions<'_> {
                     ConditionKind::Requirement | ConditionKind::Check => &member.domain,
                 });
             }
-            able.len() >= report.needed
+            report.satisfied || able.len() >= report.needed
         })
     }
 

@@ -66,6 +66,8 @@ discounts! {
     "NOT_A_VOTER" NotAVoter,
     "OWN_APPROVAL" OwnApproval,
     "NOT_A_REPORTER" NotAReporter,
+    "NO_APPROVAL" NoApproval,
+    "NOT_AN_OVERRIDER" NotAnOverrider,
     "FROZEN" Frozen,
     "SLOT_DECIDED" SlotDecided,
     "ROUND_WENT_BACK" RoundWentBack {

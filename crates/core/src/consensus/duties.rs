@@ -45,8 +45,8 @@ pub struct Due {
     pub start: Vec<Timer>,
     /// What the member waits for, in slots without a vote that is due.
     pub waiting: Vec<Waiting>,
-    /// Whether an entry is due even if it has no statements. The entry relays a decision, or votes
-    /// that let the member go on (rule 5e).
+    /// Whether an entry is due even if it has no statements. The entry relays a decision, votes
+    /// that let the member go on, or a rejection (rule 5e).
     pub relay: bool,
 }
 
@@ -74,6 +74,7 @@ impl Draft {
                 patience,
             };
             due.vote = duties.next_vote(&mut due);
+            due.relay |= self.owes_rejection(&duties.slot);
             if due.vote.is_some() {
                 break;
             }

@@ -95,7 +95,9 @@ impl FaultKind {
             | Code::NotASuccessor
             | Code::NotTheProposer
             | Code::OwnApproval
-            | Code::NotAReporter => return None,
+            | Code::NotAReporter
+            | Code::NoApproval
+            | Code::NotAnOverrider => return None,
         })
     }
 }

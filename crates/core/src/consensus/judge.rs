@@ -8,7 +8,9 @@ use super::tally::{Proposal, Tally};
 use super::weakened::unless_mutated;
 use crate::charter::{Charter, ProposedCharter};
 use crate::id::EntryId;
-use crate::ledger::{CharterProposal, CheckReport, Content, Place, RefProposal, Statement};
+use crate::ledger::{
+    CharterProposal, CheckReport, Content, Place, RefProposal, Statement, Verdict,
+};
 
 impl Tally {
     /// Returns the valid proposal with this id, if it is among the ancestors of `at`. Returns
@@ -58,9 +60,15 @@ impl Tally {
             Content::Answer(_) => self.check_chain(&slot, root, at)?,
             Content::Charter(change) => check_charter_proposal(electorate, change)?,
         }
+        let renewed = content
+            .as_ref_change()
+            .and_then(|change| self.proposal(change.renews?));
         Ok(Proposal {
             id: entry.id,
             proposer: entry.member.clone(),
+            author: renewed
+                .map_or(&entry.member, |first| &first.proposer)
+                .clone(),
             charter: entry.charter,
             root,
             height: self.height(&slot),
@@ -94,12 +102,12 @@ impl Tally {
         self.electorate(charter, at).map(|_| ())
     }
 
-    /// Checks a withdrawal. Only the proposer may withdraw a proposal.
+    /// Checks a withdrawal. Only the proposer or the author may withdraw a proposal.
     pub(super) fn judge_withdrawal(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
         let entry = self.dag.entry(at.entry);
         self.electorate(entry.charter, at)?;
         let proposed = self.known_proposal(proposal, at)?;
-        if proposed.proposer != entry.member {
+        if proposed.proposer != entry.member && proposed.author != entry.member {
             return Err(Discount::NotTheProposer);
         }
         Ok(())
@@ -111,8 +119,42 @@ impl Tally {
         self.known_proposal(proposal, at).map(|_| ())
     }
 
-    /// Checks what an approval needs beyond a review: it counts for the quorum, or for a
-    /// requirement that the proposal touches.
+    /// Checks an override or overruling: its entry approves the same proposal before it.
+    pub(super) fn judge_amendment(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
+        self.judge_review(proposal, at)?;
+        for statement in self
+            .dag
+            .entry(at.entry)
+            .statements
+            .iter()
+            .take(at.statement)
+        {
+            if let Statement::Review(review) = statement
+                && review.proposal == proposal
+                && review.verdict == Verdict::Approve
+            {
+                return Ok(());
+            }
+        }
+        Err(Discount::NoApproval)
+    }
+
+    /// Checks an override: it follows an approval, and its member holds `override`.
+    pub(super) fn judge_override(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
+        self.judge_amendment(proposal, at)?;
+        let entry = self.dag.entry(at.entry);
+        if self
+            .electorate(entry.charter, at)?
+            .may_override(&entry.member)
+        {
+            Ok(())
+        } else {
+            Err(Discount::NotAnOverrider)
+        }
+    }
+
+    /// Checks what an approval needs beyond a review: it counts for the quorum or for a
+    /// requirement that the proposal touches, or its member holds `override`.
     pub(super) fn judge_approval(&self, proposal: EntryId, at: Place) -> Result<(), Discount> {
         let entry = self.dag.entry(at.entry);
         let electorate = self.electorate(entry.charter, at)?;
@@ -123,7 +165,10 @@ impl Tally {
         let Some(conditions) = self.conditions(entry.charter, proposed) else {
             return Err(Discount::CharterNotDecided);
         };
-        if conditions.counts_for_quorum(member) || conditions.counts_for_requirement(member) {
+        if conditions.counts_for_quorum(member)
+            || conditions.counts_for_requirement(member)
+            || electorate.policy().may_override(member)
+        {
             return Ok(());
         }
         if member.vote {

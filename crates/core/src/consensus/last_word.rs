@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::admission::Admission;
 use super::tally::{Proposal, Tally};
-use super::words::{Rank, Support};
+use super::words::{Rank, Support, Word, Words};
 use crate::charter::MemberName;
 use crate::id::EntryId;
 use crate::ledger::{Place, Verdict};
+use crate::mutation::Mutation;
 
 impl Tally {
     /// Returns whether a member took back its approval of a proposal for good, or its report that
@@ -48,20 +49,40 @@ impl Tally {
 
     /// Returns whether a member still approves a proposal, in whatever version.
     pub(super) fn approval_by(&self, member: &MemberName, proposal: EntryId) -> Support {
-        let mut words = BTreeMap::new();
-        for version in self.versions(proposal) {
-            let reviews = self.reviews.get(&version);
-            if let Some(reviews) = reviews.and_then(|reviews| reviews.get(member)) {
-                for word in reviews.iter() {
-                    words.insert(word.rank, word.said == Verdict::Approve);
-                }
-            }
-        }
+        let words = self.supporting_words(member, proposal);
         let mut support = self.support_after(&words);
-        if support.has_last_word && self.is_given_up(proposal, &words) {
+        let last = words.last_key_value().and_then(|(rank, _)| self.at(*rank));
+        if support.has_last_word && last.is_some_and(|last| self.is_given_up(proposal, last)) {
             support.has_last_word = false;
         }
         support
+    }
+
+    /// Returns whether an override or overruling stands: its member's approval stands, and was not
+    /// taken back in between.
+    pub(super) fn amendment_stands(&self, proposal: EntryId, at: Place) -> bool {
+        let member = &self.dag.entry(at.entry).member;
+        self.approval_by(member, proposal).stands()
+            && self.answers_all(&self.supporting_words(member, proposal), at)
+            && !self.is_given_up(proposal, at)
+    }
+
+    /// Returns the reviews of a member on all versions of a proposal, in no particular order.
+    pub(super) fn reviews_by(
+        &self,
+        member: &MemberName,
+        proposal: EntryId,
+    ) -> impl Iterator<Item = &Word<Verdict>> {
+        self.versions(proposal)
+            .filter_map(move |version| self.reviews.get(&version)?.get(member))
+            .flat_map(Words::iter)
+    }
+
+    fn supporting_words(&self, member: &MemberName, proposal: EntryId) -> BTreeMap<Rank, bool> {
+        let reviews = self.reviews_by(member, proposal);
+        reviews
+            .map(|word| (word.rank, word.said == Verdict::Approve))
+            .collect()
     }
 
     /// Returns whether a member still reports that a check has passed on this version of a
@@ -114,21 +135,22 @@ impl Tally {
         };
         // A member that works on two machines may approve on one and reject on the other. Then the
         // approval does not know the rejection, and does not answer it.
-        let mut against = words.iter().rev().filter(|(_, supports)| !**supports);
-        support.has_last_word = against.all(|(rank, _)| {
-            let word = self.at(*rank);
-            word.is_some_and(|word| self.dag.precedes(word, last))
-        });
+        support.has_last_word = self.answers_all(words, last);
         support
     }
 
-    /// Returns whether the author has withdrawn a proposal, and the last of a member's words does not
+    /// Returns whether the statement at `at` knows each of these words that does not support.
+    fn answers_all(&self, words: &BTreeMap<Rank, bool>, at: Place) -> bool {
+        let mut against = words.iter().rev().filter(|(_, supports)| !**supports);
+        against.all(|(rank, _)| {
+            self.at(*rank)
+                .is_some_and(|word| self.dag.precedes(word, at))
+        })
+    }
+
+    /// Returns whether the author has withdrawn a proposal, and the statement at `last` does not
     /// know it: it was given to a change that the author answered for.
-    fn is_given_up(&self, proposal: EntryId, words: &BTreeMap<Rank, bool>) -> bool {
-        let last = words.last_key_value();
-        let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
-            return false;
-        };
+    fn is_given_up(&self, proposal: EntryId, last: Place) -> bool {
         let mut unknown: Vec<&Place> = Vec::new();
         for version in self.versions(proposal) {
             if let Some(withdrawals) = self.withdrawals.get(&version) {
@@ -143,13 +165,13 @@ impl Tally {
         unknown.iter().any(|place| admission.admits(place.entry))
     }
 
-    fn at(&self, (_, entry, statement): Rank) -> Option<Place> {
+    pub(super) fn at(&self, (_, entry, statement): Rank) -> Option<Place> {
         let entry = self.dag.find(entry)?;
         Some(Place { entry, statement })
     }
 
     /// Returns whether standing approvals and reports alone make a proposal accepted under the
-    /// charter in force.
+    /// charter in force, and nobody objects to it.
     pub(super) fn is_backed(&self, proposal: &Proposal) -> bool {
         let conditions = self.conditions(self.charter_in_force(), proposal);
         conditions.is_some_and(|conditions| conditions.that_stand().are_met(None))
@@ -161,10 +183,11 @@ impl Tally {
         let Some(ballots) = self.ballots.get(&proposal.slot) else {
             return false;
         };
-        ballots.iter().any(|(charter, ballot)| {
-            let quorum = self.quorum(*charter);
-            let mut rounds = ballot.values();
-            rounds.any(|votes| votes.prevotes.supporters(proposal.id).count() >= quorum)
-        })
+        !Mutation::PastDoubt.is_active()
+            && ballots.iter().any(|(charter, ballot)| {
+                let quorum = self.quorum(*charter);
+                let mut rounds = ballot.values();
+                rounds.any(|votes| votes.prevotes.supporters(proposal.id).count() >= quorum)
+            })
     }
 }

@@ -7,7 +7,7 @@ use super::slot::Slot;
 use super::tally::{Proposal, Tally};
 use crate::charter::MemberName;
 use crate::id::EntryId;
-use crate::ledger::{Place, RefProposal, limits};
+use crate::ledger::{Entry, Place, RefProposal, limits};
 
 impl Tally {
     /// Returns the first version of a proposal: the one that it renews, or the proposal itself.
@@ -24,24 +24,72 @@ impl Tally {
     }
 
     /// Returns the version of a proposal that was decided, or the decided batch that carries it, or
-    /// else the version that was made last.
+    /// else the version that its author made last.
+    ///
+    /// Anybody can sign a renewal with wrong commits. So those of other members count only after a
+    /// look at their objects: see [`Tally::renewals_by_others`].
     pub fn current_version(&self, id: EntryId) -> EntryId {
         if let Some(batch) = self.deciding_batch(id) {
             return batch;
         }
-        let current = self.versions(id).max_by_key(|version| {
-            let seq = self
-                .dag
-                .find(*version)
-                .map(|index| self.dag.entry(index).seq);
-            (self.is_decided(*version), seq, *version)
-        });
-        current.unwrap_or(id)
+        let current = self
+            .versions(id)
+            .filter_map(|version| self.proposal(version))
+            .filter(|it| it.proposer == it.author || self.is_decided(it.id))
+            .max_by_key(|it| {
+                (
+                    self.is_decided(it.id),
+                    self.dag.entry(it.place.entry).seq,
+                    it.id,
+                )
+            });
+        current.map_or(id, |version| version.id)
     }
 
-    /// Returns the open slot to which the author of a proposal can carry it with a renewal. Returns
+    /// Returns the renewals that other members than the author have made in the open slot, and that
+    /// can be accepted there. The list is empty if the change needs none of them.
+    pub fn renewals_by_others(&self, id: EntryId) -> Vec<EntryId> {
+        let mut renewals: Vec<_> = self
+            .versions(id)
+            .filter_map(|version| self.proposal(version))
+            .filter(|version| version.proposer != version.author)
+            .collect();
+        let Some(open) = renewals
+            .first()
+            .and_then(|it| self.next_slot(&it.slot.subject))
+        else {
+            return Vec::new();
+        };
+        if self.deciding_batch(id).is_some()
+            || self
+                .versions(id)
+                .any(|version| self.needs_no_renewal(version, &open))
+        {
+            return Vec::new();
+        }
+        renewals.retain(|it| it.slot == open && self.can_be_accepted(self.charter_in_force(), it));
+        renewals.into_iter().map(|version| version.id).collect()
+    }
+
+    /// Returns how many turns a member waits before it renews the change of another one. The author
+    /// has the first turn. Returns `None` if the member renews only its own changes.
+    pub fn turn_for_renewal(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
+        let renewers = self.renewers(slot);
+        Some(renewers.iter().position(|name| *name == member)? + 1)
+    }
+
+    /// Returns the members that renew changes of others in a slot, in the order of their turns.
+    pub fn renewers(&self, slot: &Slot) -> Vec<&MemberName> {
+        if self.dag.version(self.charter_in_force()).lets_anybody_renew {
+            self.voters_in_turns(slot)
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Returns the open slot to which a renewal can carry a proposal. Returns
     /// `None` if the proposal can be accepted where it is, if it is settled otherwise, or if the
-    /// rules permit no renewal. Does not look at objects.
+    /// rules permit no renewal. Does not look at objects, nor at [`Tally::renewals_by_others`].
     pub fn slot_for_renewal(&self, id: EntryId) -> Option<Slot> {
         let first = self.proposal(self.first_version(id))?;
         let change = self.ref_change(first.id)?;
@@ -63,13 +111,15 @@ impl Tally {
         may_carry.then_some(next)
     }
 
-    /// Returns whether a version is decided, or can still be accepted in the open slot.
+    /// Returns whether a version is decided, or is the author's and can be accepted in the open slot.
     fn needs_no_renewal(&self, version: EntryId, open: &Slot) -> bool {
         let Some(proposal) = self.proposal(version) else {
             return false;
         };
         self.is_decided(version)
-            || (proposal.slot == *open && self.can_be_accepted(self.charter_in_force(), proposal))
+            || (proposal.slot == *open
+                && proposal.proposer == proposal.author
+                && self.can_be_accepted(self.charter_in_force(), proposal))
     }
 
     /// Returns whether everybody has approved a proposal who must, and only a renewal is missing.
@@ -105,7 +155,8 @@ impl Tally {
             .is_some_and(|node| node.charter.rules().carry_over);
         let known = self.known_proposal(first, at).ok();
         let is_renewal = known.is_some_and(|first| {
-            self.is_same(first, renewal, &entry.member)
+            (first.proposer == entry.member || self.dag.version(entry.charter).lets_anybody_renew)
+                && self.is_same(first, renewal)
                 && first.root == root
                 && self.starts_at_its_base(renewal)
                 && self.is_only_version(first, slot, at)
@@ -126,12 +177,10 @@ impl Tally {
         conditions.is_some_and(|conditions| conditions.can_be_met())
     }
 
-    /// Returns whether a renewal is by the same member, and proposes the same change in the same
-    /// words.
-    fn is_same(&self, first: &Proposal, renewal: &RefProposal, member: &MemberName) -> bool {
+    /// Returns whether a renewal proposes the same change in the same words.
+    fn is_same(&self, first: &Proposal, renewal: &RefProposal) -> bool {
         self.ref_change(first.id).is_some_and(|change| {
-            first.proposer == *member
-                && change.name == renewal.name
+            change.name == renewal.name
                 && change.change == renewal.change
                 && change.title == renewal.title
                 && change.text == renewal.text
@@ -142,16 +191,18 @@ impl Tally {
         })
     }
 
-    /// Returns whether the statement at `at` knows no version of a proposal in this slot that its
-    /// charter could still accept.
+    /// Returns whether the statement at `at` knows no version by its own member in this slot that
+    /// its charter could still accept.
     ///
     /// Why: each renewal is accepted without new approvals. Many of them would split the votes.
     fn is_only_version(&self, first: &Proposal, slot: &Slot, at: Place) -> bool {
-        let charter = self.dag.entry(at.entry).charter;
+        let Entry {
+            charter, member, ..
+        } = self.dag.entry(at.entry);
         let others = self.versions(first.id).filter_map(|id| self.proposal(id));
-        let mut in_slot = others.filter(|other| other.slot == *slot);
+        let mut in_slot = others.filter(|other| other.slot == *slot && other.proposer == *member);
         !in_slot.any(|version| {
-            self.dag.precedes(version.place, at) && self.can_be_accepted(charter, version)
+            self.dag.precedes(version.place, at) && self.can_be_accepted(*charter, version)
         })
     }
 
@@ -190,7 +241,7 @@ impl Tally {
     }
 
     /// Returns whether a version of a proposal was decided, or a batch that carries it.
-    fn was_decided(&self, id: EntryId) -> bool {
+    pub(super) fn was_decided(&self, id: EntryId) -> bool {
         self.versions(id).any(|version| self.is_decided(version))
             || self.deciding_batch(id).is_some()
     }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::acceptance::ConditionKind;
 use super::casts::Casts;
 use super::condition_report::ConditionReport;
+use super::objections::Objection;
 use super::slot::Slot;
 use super::tally::{CheckResult, Tally};
 use super::words::Word;
@@ -171,7 +172,8 @@ impl Tally {
         opinions
     }
 
-    /// Returns whether so many voting members reject a proposal that a quorum cannot approve it.
+    /// Returns whether so many voting members reject a proposal that a quorum cannot approve it, and
+    /// nobody overrides them.
     pub fn is_rejected(&self, charter: EntryId, proposal: EntryId) -> bool {
         let Some(node) = self.dag.charter(charter) else {
             return false;
@@ -186,14 +188,20 @@ impl Tally {
             }
         }
         let threshold = node.charter.threshold();
-        against + threshold.q > threshold.n
+        against + threshold.q > threshold.n && self.overriders(charter, proposal).is_empty()
     }
 
-    /// Returns whether the proposer has withdrawn the proposal in any version, whatever became of
+    /// Returns whether the author has withdrawn the proposal in any version, whatever became of
     /// it.
     pub fn is_withdrawn(&self, proposal: EntryId) -> bool {
         let mut versions = self.versions(proposal);
         versions.any(|version| self.withdrawals.contains_key(&version))
+    }
+
+    /// Returns whether the member that renewed the change of another one has withdrawn this renewal.
+    /// That takes no approval back. It only frees the member from publishing the commit.
+    pub fn is_abandoned(&self, renewal: EntryId) -> bool {
+        self.abandoned.contains_key(&renewal)
     }
 
     /// Returns whether rules of validity permit to decide a proposal under the charter in force.
@@ -260,9 +268,9 @@ impl Tally {
         let rounds = self.round_reports(&proposal.slot, charter);
         let voters: BTreeSet<_> = electorate.voters().map(|m| m.name.clone()).collect();
         let (needs, missing) = match state {
-            State::Open => still_needed(&conditions),
+            State::Open => still_needed(&conditions, self.objections(id)),
             State::Approved => votes_missing(id, &rounds, &voters, electorate.threshold().q),
-            State::Queued => (Need::Renewal, BTreeSet::from([proposal.proposer.clone()])),
+            State::Queued => (Need::Renewal, BTreeSet::from([proposal.author.clone()])),
             _ => (Need::Nothing, BTreeSet::new()),
         };
         Some(ProposalReport {
@@ -309,7 +317,10 @@ fn voters_by_proposal(casts: &Casts) -> BTreeMap<EntryId, BTreeSet<MemberName>> 
 }
 
 /// Returns what an open proposal needs next, and from whom: approvals, or else checks.
-fn still_needed(conditions: &[ConditionReport]) -> (Need, BTreeSet<MemberName>) {
+fn still_needed(
+    conditions: &[ConditionReport],
+    objections: Vec<Objection>,
+) -> (Need, BTreeSet<MemberName>) {
     let (mut approvals, mut checks) = (BTreeSet::new(), BTreeSet::new());
     for condition in conditions.iter().filter(|condition| !condition.satisfied) {
         match condition.kind {
@@ -317,6 +328,7 @@ fn still_needed(conditions: &[ConditionReport]) -> (Need, BTreeSet<MemberName>) 
             _ => approvals.extend(condition.missing.clone()),
         }
     }
+    approvals.extend(objections.into_iter().map(|objection| objection.member));
     if approvals.is_empty() {
         (Need::Checks, checks)
     } else {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use super::acceptance::ConditionKind;
 use super::condition_report::ConditionReport;
-use super::report::{ProposalReport, State};
+use super::report::{Opinion, ProposalReport, State};
 use super::slot::Slot;
 use super::tally::Tally;
 use crate::charter::{Charter, MemberName, Workflow};
@@ -63,7 +63,7 @@ pub fn is_step_open(
 }
 
 impl ProposalReport {
-    /// Returns whether a quorum approves the proposal.
+    /// Returns whether a quorum approves the proposal, or a member overrides it.
     pub fn has_quorum(&self) -> bool {
         let mut conditions = self.conditions.iter();
         conditions.any(|condition| condition.kind == ConditionKind::Quorum && condition.satisfied)
@@ -130,9 +130,45 @@ impl Tally {
             }
         }
         if report.opinions.is_empty() && reviewers.len() > 1 {
-            reviewers.remove(&proposal.proposer);
+            reviewers.remove(&proposal.author);
+        }
+        if self.parts(report.id).is_empty() {
+            reviewers.extend(self.due_about_objections(report, &proposal.author));
         }
         reviewers
+    }
+
+    /// Returns the members that should look at a proposal because of an objection: its member, if
+    /// it has rejected another proposal; approvers that signed before it; and voters that can
+    /// overrule it, if the quorum does not ask them anyway.
+    fn due_about_objections(
+        &self,
+        report: &ProposalReport,
+        author: &MemberName,
+    ) -> BTreeSet<MemberName> {
+        let mut due = BTreeSet::new();
+        for objection in self.objections(report.id) {
+            if objection.rejected != self.first_version(report.id) && !objection.is_final {
+                due.insert(objection.member.clone());
+            }
+            if !objection.is_about_this_change {
+                continue;
+            }
+            for Opinion {
+                member, verdict, ..
+            } in &report.opinions
+            {
+                let is_uninformed = !self.has_reviewed_since(member, report.id, &objection);
+                if *verdict == Verdict::Approve && is_uninformed && member != author {
+                    due.insert(member.clone());
+                }
+            }
+            if report.has_quorum() {
+                let voters = objection.may_overrule.into_iter();
+                due.extend(voters.filter(|voter| self.opinion(voter, report.id).is_none()));
+            }
+        }
+        due
     }
 
     /// Returns the open checks of a proposal that can still pass.

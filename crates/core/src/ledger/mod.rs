@@ -38,8 +38,8 @@ pub use reject::{Reject, RejectReason};
 pub use round::Round;
 pub use sshsig::{armour, signed_data, unarmour};
 pub use statement::{
-    AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content, Phase, Precommit, Prevote,
-    RefProposal, Review, Statement, Verdict, VoteStatement, Withdraw,
+    AnswerProposal, Ask, CharterProposal, CheckReport, Comment, Content, Override, Overrule, Phase,
+    Precommit, Prevote, RefProposal, Review, Statement, Verdict, VoteStatement, Withdraw,
 };
 pub use succession::{LastDecision, Succession};
 

@@ -3,9 +3,10 @@
 use super::command::{RunOptions, shell_command};
 use super::log::RunLog;
 use super::trial::{Trial, try_proposal};
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::review::{review, review_anyway};
+use crate::client::changes::review::{ReviewOptions, review_with};
 use crate::client::error::{Error, Result};
 use crate::client::{Code, Context, Note, WriteOptions, Writer};
 use crate::ledger::{Review, Verdict};
@@ -20,10 +21,14 @@ pub struct TriedReview {
     pub line: String,
     /// How the command runs.
     pub trial: Trial,
-    /// The digest of a proposed charter, as for [`review()`].
+    /// The digest of a proposed charter, as in [`ReviewOptions`].
     pub seen: Option<String>,
-    /// Whether to approve a proposal that its author has withdrawn.
+    /// Whether to approve a proposal that its author has withdrawn, or to which a member objects.
     pub anyway: bool,
+    /// The members whose objections an approval answers.
+    pub overrules: Vec<MemberName>,
+    /// Whether an approval replaces those of a quorum.
+    pub overrides: bool,
 }
 
 impl TriedReview {
@@ -40,6 +45,8 @@ impl TriedReview {
             },
             seen: None,
             anyway: false,
+            overrules: Vec::new(),
+            overrides: false,
         }
     }
 }
@@ -80,14 +87,19 @@ pub fn review_after_trial(
         .review
         .evidence
         .extend(tried.view.evidence(&request.line));
-    let sign = if request.anyway {
-        review_anyway
-    } else {
-        review
+    let TriedReview {
+        review,
+        seen,
+        anyway,
+        overrules,
+        overrides,
+        ..
+    } = request;
+    let said = ReviewOptions {
+        seen,
+        anyway,
+        overrules,
+        overrides,
     };
-    sign(
-        &mut Writer::open(session, context, options)?,
-        request.review,
-        request.seen.as_deref(),
-    )
+    review_with(&mut Writer::open(session, context, options)?, review, &said)
 }

@@ -249,9 +249,9 @@ impl Checks {
     /// Returns whether the tests of a change's author take as many slots as one author may.
     fn has_used_share(&self, round: &Round<'_>, change: EntryId) -> bool {
         let tally = &round.session.loaded.tally;
-        let author = tally.proposal(change).map(|it| &it.proposer);
+        let author = tally.proposal(change).map(|it| &it.author);
         let own = self.runs.iter().filter(|(id, run)| {
-            run.job.is_some() && tally.proposal(id.proposal).map(|it| &it.proposer) == author
+            run.job.is_some() && tally.proposal(id.proposal).map(|it| &it.author) == author
         });
         own.count() >= round.slots.share_of_author()
     }

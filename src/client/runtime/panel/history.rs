@@ -96,7 +96,7 @@ fn is_same_work(session: &Session, old: EntryId, new: EntryId) -> bool {
     let tally = &session.loaded.tally;
     let [old, new] = [old, new].map(|id| {
         let proposal = tally.proposal(id)?;
-        Some((&proposal.proposer, tally.content(proposal).title()))
+        Some((&proposal.author, tally.content(proposal).title()))
     });
     old == new
 }
@@ -109,7 +109,7 @@ fn has_landed(session: &Session, old: EntryId) -> bool {
         return false;
     };
     let seq = tally.dag().entry(proposal.place.entry).seq;
-    tally.proposals_by(&proposal.proposer, seq).any(|later| {
+    tally.proposals_by(&proposal.author, seq).any(|later| {
         is_same_work(session, proposal.id, later.id)
             && tally.is_decided(tally.current_version(later.id))
     })
@@ -135,7 +135,7 @@ pub(super) fn is_disputed(session: &Session, change: EntryId, rejection: EntryId
     session
         .comments_on(change)
         .iter()
-        .filter(|comment| comment.entry.member == proposal.proposer)
+        .filter(|comment| comment.entry.member == proposal.author)
         .filter_map(|comment| dag.find(comment.entry.id))
         .any(|comment| dag.reaches(rejection, comment))
 }

@@ -18,6 +18,8 @@ pub struct Proposal {
     pub id: EntryId,
     /// The member whose entry makes the proposal.
     pub proposer: MemberName,
+    /// The member that answers for the change: the proposer of its first version.
+    pub author: MemberName,
     /// The charter under which the proposal is made.
     pub charter: EntryId,
     /// The slot in which the proposal competes with its rivals.

@@ -91,11 +91,19 @@ tally! {
     pub(super) checks: LazyMap<EntryId, BTreeMap<(MemberName, MemberName), Words<bool>>>,
     /// The reviews of each member on each proposal.
     pub(super) reviews: LazyMap<EntryId, BTreeMap<MemberName, Words<Verdict>>>,
+    /// The first versions that a member has rejected, by their change and ref.
+    pub(super) rejected: LazyMap<(Digest, RefName), BTreeSet<EntryId>>,
+    /// The valid overrides of each proposal, by its first version, in the order of insertion.
+    pub(super) overrides: LazyMap<EntryId, Vec<Place>>,
+    /// The same for overrulings.
+    pub(super) overrulings: LazyMap<EntryId, Vec<Place>>,
     /// The entries that review or check each proposal, whether or not that counts, in the order of
     /// insertion.
     judging: LazyMap<EntryId, Vec<EntryIndex>>,
     /// The withdrawals of each proposal by its author.
     pub(super) withdrawals: LazyMap<EntryId, Marks<Place>>,
+    /// The renewals that were withdrawn by the member that made them, who is not their author.
+    pub(super) abandoned: LazyMap<EntryId, ()>,
     pub(super) ballots: LazyMap<Slot, BTreeMap<EntryId, Ballot>>,
     /// Every vote whose slot is known, by member, charter and slot. Evidence consists of these
     /// votes, whether or not they count.

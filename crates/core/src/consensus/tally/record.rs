@@ -14,6 +14,7 @@ use crate::ledger::{
     CheckReport, Dag, EntryIndex, ParsedEntry, Payload, Phase, Place, Precommit, Reject, Review,
     Statement, Verdict, VoteStatement,
 };
+use crate::mutation::Mutation;
 
 /// Whether the agreement signatures of an entry's precommits are already checked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,6 +105,18 @@ impl Tally {
                 self.comments.or_default(comment.proposal).push(place);
                 Ok(())
             }
+            Statement::Override(statement) => {
+                self.judge_override(statement.proposal, place)?;
+                let first = self.first_version(statement.proposal);
+                self.overrides.or_default(first).push(place);
+                Ok(())
+            }
+            Statement::Overrule(statement) => {
+                self.judge_amendment(statement.proposal, place)?;
+                let first = self.first_version(statement.proposal);
+                self.overrulings.or_default(first).push(place);
+                Ok(())
+            }
             Statement::Withdraw(withdraw) => self.record_withdrawal(withdraw.proposal, place),
             Statement::Prevote(vote) => {
                 let verdict = self.judge_prevote(&vote, place);
@@ -157,6 +170,13 @@ impl Tally {
 
     fn record_withdrawal(&mut self, proposal: EntryId, place: Place) -> Result<(), Discount> {
         self.judge_withdrawal(proposal, place)?;
+        let author = self.proposal(proposal).map(|it| &it.author);
+        if author != Some(&self.dag.entry(place.entry).member)
+            && !Mutation::AuthorsWithdrawal.is_active()
+        {
+            self.abandoned.insert(proposal, ());
+            return Ok(());
+        }
         let withdrawals = self.withdrawals.or_default(proposal);
         // Whoever knows the new one also knows the earlier one.
         if !self.dag.knows(place, withdrawals, |_| true) {
@@ -173,6 +193,12 @@ impl Tally {
         let proposal = review.proposal;
         self.judge_review(proposal, place)?;
         self.record_word(review, place);
+        if review.verdict == Verdict::Reject
+            && let Some(change) = self.key_of_change(proposal)
+        {
+            let first = self.first_version(proposal);
+            self.rejected.or_default(change).insert(first);
+        }
         if review.verdict == Verdict::Approve {
             self.judge_approval(proposal, place)?;
             let entry = self.dag.entry(place.entry);

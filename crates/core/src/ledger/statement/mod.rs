@@ -7,6 +7,8 @@ mod check;
 mod comment;
 mod content;
 mod form;
+mod override_quorum;
+mod overrule;
 mod precommit;
 mod prevote;
 mod propose;
@@ -29,6 +31,8 @@ pub use ask::Ask;
 pub use check::CheckReport;
 pub use comment::Comment;
 pub use content::Content;
+pub use override_quorum::Override;
+pub use overrule::Overrule;
 pub use precommit::Precommit;
 pub use prevote::Prevote;
 pub use propose::RefProposal;
@@ -99,6 +103,10 @@ statement_kinds! {
     Precommit(Precommit),
     /// Says something about a proposal, without a verdict.
     Comment(Comment),
+    /// Makes the approval before it replace the approvals of a quorum.
+    Override(Override),
+    /// Makes the approval before it answer an objection.
+    Overrule(Overrule),
 }
 
 impl Statement {
@@ -145,6 +153,8 @@ impl Statement {
             | Self::Check(_)
             | Self::Withdraw(_)
             | Self::Comment(_)
+            | Self::Override(_)
+            | Self::Overrule(_)
             | Self::Prevote(_)
             | Self::Precommit(_) => None,
         }
