@@ -104,6 +104,11 @@ impl Crew {
         }
     }
 
+    /// Leaves a member out of those that [`Crew::watch`] starts.
+    pub fn send_away(&mut self, member: &str) {
+        self.members.retain(|name| *name != member);
+    }
+
     /// Lets all members vote from now on.
     pub fn watch(&mut self, options: &[&str]) {
         self.watch_with(&[&["--interval", "1"], options].concat());

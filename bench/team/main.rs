@@ -9,6 +9,7 @@
     missing_docs
 )]
 
+mod absent;
 mod carry;
 mod crew;
 mod idle;
@@ -17,6 +18,7 @@ mod month;
 mod one_file;
 mod reading;
 mod record;
+mod stack;
 #[path = "../timing.rs"]
 mod timing;
 mod traffic;
@@ -32,11 +34,14 @@ const MEMBERS: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
 const REVIEWERS: usize = 3;
 
 type Part = (&'static str, fn(Form));
-const PARTS: [Part; 9] = [
+const PARTS: [Part; 12] = [
     ("team", compare_charters),
     ("queue", count_decisions),
     ("trial", trial::measure),
     ("one-file", one_file::measure),
+    ("changelog", one_file::measure_changelog),
+    ("stack", stack::measure),
+    ("absent", absent::measure),
     ("reading", reading::measure),
     ("carry", carry::measure),
     ("idle", idle::measure),

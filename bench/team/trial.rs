@@ -1,4 +1,4 @@
-//! Replays a trial of four coding agents under both format versions. The record supplies files,
+//! Replays a trial of four coding agents under each format version. The record supplies files,
 //! verdicts and their order. The program's answers decide which steps a member must still take.
 
 use std::collections::BTreeMap;
@@ -10,16 +10,26 @@ use super::crew::{Crew, FOUR, STUCK, proposal_in};
 use super::record::{self, Event, Proposal, Review};
 use super::timing::Form;
 
-/// Replays the trial twice, and prints what it cost.
+/// Replays the trial three times, and prints what it cost.
 pub fn measure(form: Form) {
     let all = record::proposals();
     let proposals = &all[..form.pick(6, all.len())];
-    let new = replay(proposals, &["--check", "true", "--lines", "**"]);
+    let merging = ["--check", "true", "--lines", "**"];
     let old = replay(proposals, &["--format", "1"]);
+    let merged = replay(proposals, &merging);
+    let linear = replay(
+        proposals,
+        &[&merging[..], &["--history", "linear"]].concat(),
+    );
     println!("\n{} recorded proposals of four members", proposals.len());
-    println!("  {:<48} {:>10} {:>10}", "", "version 1", "version 2");
-    for ((name, old), (_, new)) in old.rows().into_iter().zip(new.rows()) {
-        println!("  {name:<48} {old:>10} {new:>10}");
+    println!(
+        "  {:<48} {:>10} {:>10} {:>10}",
+        "", "version 1", "version 2", "3, linear"
+    );
+    for (((name, old), (_, merged)), (_, linear)) in
+        old.rows().into_iter().zip(merged.rows()).zip(linear.rows())
+    {
+        println!("  {name:<48} {old:>10} {merged:>10} {linear:>10}");
     }
     println!("\naudit --reviewers, of version 1\n{}", old.reviewers);
 }
@@ -49,6 +59,7 @@ fn replay(proposals: &[Proposal], rules: &[&str]) -> Cost {
         }
     }
     replay.cost.seconds = start.elapsed().as_secs().try_into().unwrap();
+    replay.count_commits(&proposals[0].base);
     replay.finish()
 }
 
@@ -67,6 +78,10 @@ enum Cause {
 #[derive(Default)]
 struct Cost {
     decisions: usize,
+    commits: usize,
+    merges: usize,
+    /// The commits on the first-parent line with the title and the author of a change.
+    under_own_name: usize,
     proposals: usize,
     by_tools: usize,
     overtaken: usize,
@@ -87,6 +102,12 @@ impl Cost {
     fn rows(&self) -> Vec<(&'static str, usize)> {
         vec![
             ("decisions", self.decisions),
+            ("commits in main", self.commits),
+            ("  merges", self.merges),
+            (
+                "  first parents under their author's name",
+                self.under_own_name,
+            ),
             ("proposals by members", self.proposals),
             ("renewals and batches by tools", self.by_tools),
             ("proposals that another one overtook", self.overtaken),
@@ -196,7 +217,17 @@ impl<'a> Replay<'a> {
         let (author, main) = (&recorded.author, self.main());
         assert_eq!(self.tree(author, &main), self.tree(author, &recorded.base));
         let tree = self.tree(author, &recorded.commit);
-        let commit_tree = ["commit-tree", &tree, "-p", &main, "-m", &recorded.title];
+        let name = format!("user.name={author}");
+        let commit_tree = [
+            "-c",
+            &name,
+            "commit-tree",
+            &tree,
+            "-p",
+            &main,
+            "-m",
+            &recorded.title,
+        ];
         let commit = self.crew.git(&self.crew.path(author), &commit_tree);
         self.cost.proposals += 1;
         let propose = [&["propose", commit.as_str()], options].concat();
@@ -291,6 +322,23 @@ impl<'a> Replay<'a> {
             change.is_pending = false;
         }
         self.changes = changes;
+    }
+
+    fn count_commits(&mut self, start: &str) {
+        let range = format!("{start}..main");
+        let log = |option| {
+            let log = ["log", "--format=%an:%s", option, &range];
+            self.crew.git(&self.crew.path("server"), &log)
+        };
+        let is_own = |line: &&str| {
+            let (author, title) = line.split_once(':').unwrap();
+            self.changes
+                .get(title)
+                .is_some_and(|change| change.author == author)
+        };
+        self.cost.under_own_name = log("--first-parent").lines().filter(is_own).count();
+        self.cost.merges = log("--merges").lines().count();
+        self.cost.commits = log("--topo-order").lines().count();
     }
 
     /// Verifies the ledger, and counts what tools have proposed in it.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
-use crate::charter::Workflow;
+use crate::charter::{Charter, Workflow};
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
@@ -42,10 +42,18 @@ impl ChangedPaths {
 
     /// Leaves out edits of files that are merged line by line. Their paths alone show no conflict.
     #[must_use]
-    pub fn without_edits_merged_by(mut self, workflow: &Workflow) -> Self {
-        self.files.retain(|file| {
-            file.old.is_none() || file.new.is_none() || !workflow.merges_lines_of(&file.path)
-        });
+    pub fn without_edits_merged_by(self, workflow: &Workflow) -> Self {
+        self.without_edits_of(|path| workflow.merges_lines_of(path))
+    }
+
+    /// The same, and respects the exceptions in the charter's policy.
+    pub(crate) fn without_edits_merged_under(self, charter: &Charter) -> Self {
+        self.without_edits_of(|path| charter.merging_of(path).is_some())
+    }
+
+    fn without_edits_of(mut self, is_merged: impl Fn(&[u8]) -> bool) -> Self {
+        self.files
+            .retain(|file| file.old.is_none() || file.new.is_none() || !is_merged(&file.path));
         Self::of(self.files)
     }
 

@@ -1,5 +1,6 @@
 //! `git quorum queue`: the changes in line for each protected ref.
 
+use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -84,7 +85,7 @@ fn proposal_text(proposal: &ProposalView) -> Text {
         Some(Blocker::Votes) => "members vote on it".to_owned(),
         Some(Blocker::Queue) => format!(
             "goes on after the vote, with the next command of {}",
-            proposal.proposer
+            Vec::from_iter(proposal.missing.iter().map(MemberName::as_str)).join(" or ")
         ),
         _ => texts::proposal::waits_for(proposal).unwrap_or("nobody is left to ask".to_owned()),
     };

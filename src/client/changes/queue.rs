@@ -135,7 +135,7 @@ fn in_line(session: &Session, mut proposals: Vec<ProposalView>) -> Result<Vec<Qu
             // A batch has the files of its parts, which are in line themselves.
             Ok(_) if !proposal.parts.is_empty() => Some(Bounded::default()),
             Ok(all) => {
-                let paths = all.without_edits_merged_by(session.charter()?.1.workflow());
+                let paths = all.without_edits_merged_under(session.charter()?.1);
                 let apart = before
                     .iter()
                     .filter(|(id, _)| !stacks.are_stacked(id, &proposal.id));

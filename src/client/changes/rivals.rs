@@ -94,7 +94,7 @@ impl Session {
         let (Ok(paths), Ok((_, charter))) = (paths, self.charter()) else {
             return Claim::UnknownFiles;
         };
-        Claim::Files(paths.without_edits_merged_by(charter.workflow()))
+        Claim::Files(paths.without_edits_merged_under(charter))
     }
 
     /// Whether a change can be carried to a later decision, if it touches other files.

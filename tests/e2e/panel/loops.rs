@@ -165,3 +165,29 @@ fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
         proposal["approvals"][0] == "rev-a"
     });
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn under_format_3_a_revision_waits_for_the_objector_and_an_override_lands_a_rejected_change() {
+    let rules = [
+        "--check",
+        "true",
+        "--history",
+        "linear",
+        "--objections",
+        "--override",
+        "ann",
+    ];
+    let panel = Panel::under(&rules, "wait_for_reviewer = 1", &[]);
+    let _serving = panel.serve();
+    let rejected = panel.propose("code", "bug for rev-a");
+    panel.is_rejected(&rejected);
+    panel.before("rev-a", "exit 1");
+    let revised = panel.propose_with(&[("code", "fine")], &["--replaces", &rejected]);
+    assert!(panel.needs_person(&revised).contains("rev-a"));
+
+    panel
+        .ann
+        .ok(&["approve", &revised, "--override", "-m", "I have read it."]);
+    panel.lands(&revised);
+}

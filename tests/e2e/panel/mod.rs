@@ -46,6 +46,11 @@ impl Panel {
 
     /// `settings` are lines for the top of the file. `files` are on main.
     fn with(settings: &str, check: &str, files: &[(&str, &str)]) -> Self {
+        Self::under(&["--check", check], settings, files)
+    }
+
+    /// `rules` are options of `init`.
+    fn under(rules: &[&str], settings: &str, files: &[(&str, &str)]) -> Self {
         let world = World::new();
         let server = world.server("server.git");
         let ann = world.seat("ann", server.to_str().unwrap());
@@ -67,7 +72,7 @@ impl Panel {
             format!("--member={name}={}.pub{rest}", world.key(name).display())
         }));
         let key = world.key("rev-a");
-        let mut init = vec!["init", "--protect", "main", "--check", check];
+        let mut init = [&["init", "--protect", "main"], rules].concat();
         init.extend(["--as", "rev-a", "--key", key.to_str().unwrap()]);
         init.extend(flags.iter().map(String::as_str));
         let clone = world.seat("panel", server.to_str().unwrap());

@@ -166,7 +166,9 @@ impl Reviews {
         let speaker = standing.unread.first().unwrap_or(speaker);
         let absent = self.absent(digest, &standing.unread);
         if absent.len() == standing.unread.len() {
-            if !absent.is_empty() && !can_pass_without(&lacking, &standing.unread) {
+            let is_needed = !can_pass_without(&lacking, &standing.unread)
+                || standing.unread.iter().any(|name| objects(view, name));
+            if !absent.is_empty() && is_needed {
                 let why = format!("no quorum without {}", with_commas(&absent));
                 round.leave_to_person(speaker, id, &why);
             } else if !standing.unsigned.is_empty() {
@@ -195,12 +197,19 @@ impl Reviews {
         reviewers: &[MemberName],
     ) -> Standing {
         let mut standing = Standing::default();
+        let has_objections = round
+            .session
+            .charter()
+            .is_ok_and(|(_, it)| it.policy().objections);
         for name in reviewers {
             let signed = round.session.loaded.tally.opinion(name, view.change_id);
-            // An approval is due again if a new charter has ended it.
-            let is_due = view.status.duties_of(name).any(|it| *it == Duty::Review);
+            // An approval is due again if a new charter has ended it. The objection of another
+            // member is no reason: a program neither reads nor overrules one.
+            let is_due = view.status.duties_of(name).any(|it| *it == Duty::Review)
+                && !view.approvals.contains(name);
             if signed.is_some() && !is_due {
-                standing.is_rejected |= signed == Some(Verdict::Reject);
+                let is_answered = has_objections && !objects(view, name);
+                standing.is_rejected |= signed == Some(Verdict::Reject) && !is_answered;
                 continue;
             }
             let attempt = self.attempts.get(&(digest, name.clone()));
@@ -361,6 +370,10 @@ impl Attempt {
     }
 }
 
+fn objects(view: &ProposalView, member: &MemberName) -> bool {
+    view.status.objections.iter().any(|it| it.member == *member)
+}
+
 fn too_many_versions() -> String {
     format!("{VERSIONS} versions were rejected")
 }
@@ -378,7 +391,10 @@ fn is_review_due(
         _ if view.status.blocker == Some(Blocker::FailedCheck) => false,
         Tests::Pending => false,
         // The charter's order of steps is about the latest version, which may not be tested yet.
-        Tests::Passed => asked.any(|member| reviewers.contains(member)),
+        Tests::Passed => {
+            asked.any(|member| reviewers.contains(member))
+                || reviewers.iter().any(|name| objects(view, name))
+        }
         Tests::Later => {
             let mut due = view.status.due_from(&Duty::Review);
             due.any(|member| reviewers.contains(member))
