@@ -98,18 +98,13 @@ impl<'a> Carrier<'a> {
     /// file.
     pub(crate) fn finds_nothing_left(mut self, change: &RefProposal) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;
-        Ok(plan.conflicts.is_empty() && !self.permits(&plan))
-    }
-
-    fn permits(&self, plan: &Plan) -> bool {
-        let is_empty = plan.files.is_empty() && self.charter.version().merges_equal_edits;
-        plan.conflicts.is_empty() && !is_empty
+        Ok(plan.conflicts.is_empty() && plan.has_nothing_left())
     }
 
     /// Carries a change in memory. Returns `false` if it conflicts.
     pub(super) fn take(&mut self, change: &RefProposal) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;
-        if !self.permits(&plan) {
+        if !plan.is_permitted() {
             return Ok(false);
         }
         self.apply(plan);
@@ -127,7 +122,7 @@ impl<'a> Carrier<'a> {
             return Ok(None);
         };
         let plan = self.plan(change)?;
-        if !self.permits(&plan) || !self.has_approved_files(change)? {
+        if !plan.is_permitted() || !self.has_approved_files(change)? {
             return Ok(None);
         }
         for merged in plan.merged.values() {
@@ -150,7 +145,7 @@ impl<'a> Carrier<'a> {
         digest: Digest,
     ) -> Result<bool, RepoError> {
         let plan = self.plan(change)?;
-        if !self.permits(&plan) {
+        if !plan.is_permitted() {
             return Ok(false);
         }
         if self.charter.version().determines_trees
@@ -242,8 +237,8 @@ impl<'a> Carrier<'a> {
             {
                 match self.merger.merge(merging, &versions, &mut plan.cost)? {
                     FileMerge::Clean(merged) => {
-                        plan.add_merged(&file.path, versions.latest, merged);
-                        sorted.merged.push((file, versions.latest));
+                        plan.add_merged(&file.path, versions.latest, merged.clone());
+                        sorted.merged.push((file, versions.latest, merged));
                     }
                     FileMerge::Lines(pieces) => plan.add_conflict(file.path, pieces),
                     FileMerge::Impossible => plan.add_conflict(file.path, Vec::new()),
@@ -263,6 +258,15 @@ impl<'a> Carrier<'a> {
 }
 
 impl Plan {
+    fn is_permitted(&self) -> bool {
+        self.conflicts.is_empty() && !self.has_nothing_left()
+    }
+
+    /// Whether the change has files, and the ref has all their edits.
+    fn has_nothing_left(&self) -> bool {
+        self.files.is_empty() && (self.leaves_out || !self.merged.is_empty())
+    }
+
     fn merged_files(&self) -> BTreeMap<&[u8], TreeFile> {
         self.merged
             .iter()

@@ -35,7 +35,7 @@ pub struct RenewalCommit {
 impl RenewalCommit {
     /// Returns the merge that renews a proposal on a later value of its ref. Returns `None` if the
     /// value does not descend from the one that the proposal started from, or if one of the values
-    /// is no commit.
+    /// is no commit or has no time.
     pub fn new(
         objects: &Objects,
         id: EntryId,
@@ -50,7 +50,10 @@ impl RenewalCommit {
             return Ok(None);
         }
         // The time must not depend on who makes the commit.
-        let seconds = objects.commit_time(from)?.saturating_add(1);
+        let seconds = match objects.commit_time(from) {
+            Err(RepoError::Malformed { .. }) => return Ok(None),
+            time => time?.saturating_add(1),
+        };
         Ok(Some(Self {
             from,
             change: Carried {
@@ -75,7 +78,9 @@ impl RenewalCommit {
         };
         commit.author = cherry_pick_author(charter, objects, first)?;
         if commit.author.is_some() {
-            commit.seconds = commit.seconds.max(objects.commit_time(commit.change.to)?);
+            let raw = objects.expect(commit.change.to, ObjectKind::Commit)?;
+            let committed = sole_header(&raw, b"committer ").and_then(time_of);
+            commit.seconds = commit.seconds.max(committed.unwrap_or(0));
             commit.message = commit_message(&first.title, &first.text);
         }
         Ok(Some(commit))
@@ -143,32 +148,35 @@ pub(crate) fn cherry_pick_author(
         return Ok(None);
     }
     let raw = objects.expect(to, ObjectKind::Commit)?;
+    let author = sole_header(&raw, b"author ").filter(|author| time_of(author).is_some());
+    Ok(author.map(str::to_owned))
+}
+
+/// Returns the rest of the only header line of a commit that begins with `start`, if it is UTF-8.
+fn sole_header<'a>(raw: &'a [u8], start: &[u8]) -> Option<&'a str> {
     let headers = raw
         .split(|byte| *byte == b'\n')
         .take_while(|line| !line.is_empty());
-    let mut authors = headers.filter_map(|line| line.strip_prefix(b"author "));
-    Ok(match (authors.next().map(str::from_utf8), authors.next()) {
-        (Some(Ok(author)), None) if is_well_formed(author) => Some(author.to_owned()),
+    let mut found = headers.filter_map(|line| line.strip_prefix(start));
+    match (found.next(), found.next()) {
+        (Some(rest), None) => str::from_utf8(rest).ok(),
         _ => None,
-    })
+    }
 }
 
-/// Returns whether a text is `NAME <ADDRESS> SECONDS ZONE`, in a form that `git fsck` accepts.
-fn is_well_formed(author: &str) -> bool {
+/// Returns the seconds in `NAME <ADDRESS> SECONDS ZONE`. Returns `None` for every other text, so
+/// also for all that `git fsck` refuses.
+fn time_of(author: &str) -> Option<u64> {
     let (name, rest) = author.split_once(" <").unwrap_or_default();
     let (address, time) = rest.split_once("> ").unwrap_or_default();
     let (seconds, zone) = time.split_once(' ').unwrap_or_default();
     let is_text = |text: &str| !text.contains(|c: char| c == '<' || c == '>' || c.is_control());
-    let is_time = seconds
-        .parse()
-        .is_ok_and(|time: u64| time <= limits::TIME && time.to_string() == seconds);
+    let time: u64 = seconds.parse().ok()?;
+    let is_time = time <= limits::TIME && time.to_string() == seconds;
     let is_zone = matches!(zone.as_bytes(), [b'+' | b'-', digits @ ..] if digits.len() == 4 && digits.iter().all(u8::is_ascii_digit));
-    author.len() <= AUTHOR_BYTES
-        && !name.is_empty()
-        && is_text(name)
-        && is_text(address)
-        && is_time
-        && is_zone
+    let is_person =
+        author.len() <= AUTHOR_BYTES && !name.is_empty() && is_text(name) && is_text(address);
+    (is_person && is_time && is_zone).then_some(time)
 }
 
 #[cfg(test)]
@@ -219,5 +227,36 @@ mod tests {
         let undone = sandbox.commit_text(&repo, &[to], &[("a", "1")]);
         let contained = renewal(undone).unwrap();
         assert_eq!(contained.store(&objects).unwrap(), None);
+    }
+
+    #[test]
+    fn only_one_strict_author_line_is_kept() {
+        let time = |headers: &str| sole_header(headers.as_bytes(), b"author ").and_then(time_of);
+        assert_eq!(
+            time("author Ü b <> 0 -0130\n\nauthor in the message"),
+            Some(0)
+        );
+        assert_eq!(time("author a <b> 253370764799 +0000"), Some(limits::TIME));
+        for rest in [
+            " <b> 1 +0000",
+            "a<b> 1 +0000",
+            "a <b>> 1 +0000",
+            "a\0 <b> 1 +0000",
+            "a <b> 01 +0000",
+            "a <b> +1 +0000",
+            "a <b> 253370764800 +0000",
+            "a <b> 1 +000",
+            "a <b> 1 +0000 x",
+            "a <b> 1 +0000\nauthor a <b> 1 +0000",
+            &format!("{} <b> 1 +0000", "a".repeat(1013)),
+        ] {
+            assert_eq!(time(&format!("author {rest}")), None, "{rest}");
+        }
+    }
+
+    #[test]
+    fn a_message_ends_with_one_added_line_end_at_most() {
+        let messages = ["", "b", "b\n", "b\n\n"].map(|text| commit_message("a", text));
+        assert_eq!(messages, ["a\n", "a\n\nb\n", "a\n\nb\n", "a\n\nb\n\n"]);
     }
 }

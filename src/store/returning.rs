@@ -6,8 +6,8 @@
 
 use std::collections::HashSet;
 
-use super::file_merge::FileMerger;
-use crate::lines::lines_only_in;
+use super::file_merge::{FileMerger, MergedFile};
+use crate::lines::{added, deleted_twice};
 use crate::repo::{ChangedFile, RepoError, TreeFile};
 
 /// The files of a change, by what the ref has done to them since.
@@ -17,8 +17,8 @@ pub(super) struct SortedFiles {
     pub untouched: Vec<ChangedFile>,
     /// The ref has the result of these already.
     pub equal: Vec<ChangedFile>,
-    /// These are merged line by line, each with the version that the ref has now.
-    pub merged: Vec<(ChangedFile, TreeFile)>,
+    /// These are merged line by line, each with the version that the ref has now and the result.
+    pub merged: Vec<(ChangedFile, TreeFile, MergedFile)>,
 }
 
 impl SortedFiles {
@@ -38,22 +38,26 @@ impl SortedFiles {
             return Ok(Some(&deleted.path));
         }
 
-        let merged = || {
-            self.merged
-                .iter()
-                .map(|(file, latest)| (file, Some(*latest)))
-        };
-        let mut dropped = HashSet::new();
         if !merger.pay_for(both_sides(&self.equal), cost)? {
             return Ok(self.equal.first().map(|file| file.path.as_slice()));
         }
-        for (file, latest) in self
-            .equal
-            .iter()
-            .map(|file| (file, file.new))
-            .chain(merged())
-        {
-            dropped.extend(only_in(merger, file.old, [file.new, latest])?);
+        let mut dropped = HashSet::new();
+        for file in &self.equal {
+            let (old, new) = (merger.text_of(file.old)?, merger.text_of(file.new)?);
+            dropped.extend(
+                deleted_twice(&old, [&new, &new, &new])
+                    .into_iter()
+                    .map(<[u8]>::to_vec),
+            );
+        }
+        for (file, latest, result) in &self.merged {
+            let (old, new) = (merger.text_of(file.old)?, merger.text_of(file.new)?);
+            let latest = merger.text_of(Some(*latest))?;
+            dropped.extend(
+                deleted_twice(&old, [&new, &latest, &result.content])
+                    .into_iter()
+                    .map(<[u8]>::to_vec),
+            );
         }
         if dropped.is_empty() {
             return Ok(None);
@@ -62,14 +66,18 @@ impl SortedFiles {
         if !merger.pay_for(both_sides(&self.untouched), cost)? {
             return Ok(self.untouched.first().map(|file| file.path.as_slice()));
         }
-        for (file, latest) in self
-            .untouched
-            .iter()
-            .map(|file| (file, None))
-            .chain(merged())
-        {
-            let added = only_in(merger, file.new, [file.old, latest])?;
-            if added.iter().any(|line| dropped.contains(line)) {
+        let brings_back = |before: &[u8], after: &[u8]| {
+            added(before, after)
+                .into_iter()
+                .any(|line| dropped.contains(line))
+        };
+        for file in &self.untouched {
+            if brings_back(&merger.text_of(file.old)?, &merger.text_of(file.new)?) {
+                return Ok(Some(&file.path));
+            }
+        }
+        for (file, latest, result) in &self.merged {
+            if brings_back(&merger.text_of(Some(*latest))?, &result.content) {
                 return Ok(Some(&file.path));
             }
         }
@@ -79,20 +87,4 @@ impl SortedFiles {
 
 fn both_sides(files: &[ChangedFile]) -> impl Iterator<Item = TreeFile> {
     files.iter().flat_map(|file| [file.old, file.new]).flatten()
-}
-
-fn only_in(
-    merger: &FileMerger<'_>,
-    file: Option<TreeFile>,
-    [one, other]: [Option<TreeFile>; 2],
-) -> Result<Vec<Vec<u8>>, RepoError> {
-    let (text, one, other) = (
-        merger.text_of(file)?,
-        merger.text_of(one)?,
-        merger.text_of(other)?,
-    );
-    Ok(lines_only_in(&text, [&one, &other])
-        .into_iter()
-        .map(<[u8]>::to_vec)
-        .collect())
 }

@@ -132,3 +132,31 @@ fn nobody_overrules_a_holder_of_override_and_no_override_waives_a_check() {
         Value::Null
     );
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_overruling_covers_no_later_finding_and_a_rejected_copy_stops_no_original() {
+    let team = Team::with_options(&FOUR[..3], &["--objections", "--check", "true"]);
+    let [alice, bob, carol] = [0, 1, 2].map(|n| &team.seats[n]);
+    let first = alice.propose("sum");
+    carol.ok(&["reject", &first, "-m", "A typo."]);
+    alice.commit("sum", "revised");
+    let revised = id(&alice.ok(&["propose", "--replaces", &first]));
+    let overruled = bob.ok(&[
+        "approve",
+        &revised,
+        "--overrule",
+        "carol",
+        "-m",
+        "She is away.",
+    ]);
+    assert_eq!(overruled["proposal"]["blocker"], "checks");
+    let rejected = carol.ok(&["reject", &revised, "-m", "A bug."]);
+    assert_eq!(rejected["proposal"]["blocker"], "objection");
+
+    let original = alice.propose("other");
+    carol.approve(&original);
+    let copy = bob.propose("other");
+    carol.ok(&["reject", &copy, "-m", "A duplicate."]);
+    assert_eq!(status(carol, &original)["blocker"], "checks");
+}

@@ -98,14 +98,34 @@ pub fn merge_as(
     }
 }
 
-/// Returns the lines of a file that both other files lack, without white space around them.
-/// Leaves out those that have nothing else.
-pub fn lines_only_in<'a>(file: &'a [u8], others: [&[u8]; 2]) -> Vec<&'a [u8]> {
-    let elsewhere: HashSet<_> = others.into_iter().flat_map(lines).collect();
-    lines(file)
-        .filter(|line| !elsewhere.contains(line))
-        .map(<[u8]>::trim_ascii)
-        .filter(|line| !line.is_empty())
+/// Returns the lines that a change deletes in vain, because the latest file has none of them left.
+/// Each comes without the white space around it. Lines without a letter or digit are left out.
+pub fn deleted_twice<'a>(old: &'a [u8], [new, latest, result]: [&[u8]; 3]) -> Vec<&'a [u8]> {
+    let counts = [new, latest, result].map(count_lines);
+    let mut deleted = Vec::new();
+    for (line, in_old) in count_lines(old) {
+        let [in_new, in_latest, in_result] = counts
+            .each_ref()
+            .map(|it| it.get(line).copied().unwrap_or(0));
+        let has_words = line
+            .iter()
+            .any(|byte| byte.is_ascii_alphanumeric() || !byte.is_ascii());
+        // Without an equal deletion, the result would have `in_new - in_old` of them.
+        if has_words && in_latest == 0 && in_result + in_old > in_new {
+            deleted.push(line.trim_ascii());
+        }
+    }
+    deleted
+}
+
+/// Returns the lines that occur more often in `after` than in `before`, without the white space
+/// around them.
+pub fn added<'a>(before: &[u8], after: &'a [u8]) -> Vec<&'a [u8]> {
+    let in_before = count_lines(before);
+    count_lines(after)
+        .into_iter()
+        .filter(|(line, count)| in_before.get(line) < Some(count))
+        .map(|(line, _)| line.trim_ascii())
         .collect()
 }
 

@@ -6,7 +6,7 @@ use crate::charter::{MemberName, RefName};
 use crate::client::error::Error;
 use crate::client::session::Session;
 use crate::consensus::{Slot, Subject, Tally};
-use crate::id::{Digest, EntryId, Oid};
+use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
 use crate::store::Claim;
@@ -193,10 +193,9 @@ impl Session {
             Some(next) => next.from,
             None => value,
         };
-        // A proposal that changes no file is about history, which the ref lacks.
-        let changes_files = change.change != Digest::of(b"");
+
         expected.is_some_and(|value| matches!(self.brings_nothing(change, value), Ok(true)))
-            || (changes_files && self.has_nothing_left(id))
+            || self.has_nothing_left(id)
     }
 
     /// Returns whether a ref with this value has everything that a change would bring.

@@ -185,7 +185,7 @@ pub(crate) fn withdraw_because(
 ) -> Result<Answer<ProposalAnswer>> {
     let session = writer.session();
     let (mut statements, mut note) = (Vec::new(), None);
-    if !session.loaded.tally.is_withdrawn(id) {
+    if !session.loaded.tally.is_withdrawn(id) && !session.loaded.tally.is_abandoned(id) {
         statements.push(Statement::Withdraw(Withdraw { proposal: id }));
     }
     let comment = Comment {

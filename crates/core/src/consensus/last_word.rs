@@ -58,13 +58,22 @@ impl Tally {
         support
     }
 
-    /// Returns whether an override or overruling stands: its member's approval stands, and was not
-    /// taken back in between.
-    pub(super) fn amendment_stands(&self, proposal: EntryId, at: Place) -> bool {
-        let member = &self.dag.entry(at.entry).member;
-        self.approval_by(member, proposal).stands()
-            && self.answers_all(&self.supporting_words(member, proposal), at)
-            && !self.is_given_up(proposal, at)
+    /// Returns whether one of these overrides or overrulings by a member stands: its approval
+    /// stands, and was not taken back in between.
+    pub(super) fn has_standing_amendment(
+        &self,
+        member: &MemberName,
+        proposal: EntryId,
+        places: &[Place],
+    ) -> bool {
+        if places.is_empty() || !self.approval_by(member, proposal).stands() {
+            return false;
+        }
+        let mut against = self.supporting_words(member, proposal);
+        against.retain(|_, supports| !*supports);
+        places
+            .iter()
+            .any(|at| self.answers_all(&against, *at) && !self.is_given_up(proposal, *at))
     }
 
     /// Returns the reviews of a member on all versions of a proposal, in no particular order.

@@ -24,7 +24,7 @@ pub struct Objection {
     pub member: MemberName,
     /// The first version that it rejected. This is another proposal if the objection has passed on.
     pub rejected: EntryId,
-    /// Whether it rejected this very change. Otherwise it has not reviewed this replacement yet.
+    /// Whether that is the same change. Otherwise the member has not reviewed this replacement yet.
     pub is_about_this_change: bool,
     /// The position of its latest rejection that is not answered.
     pub place: Place,
@@ -50,20 +50,24 @@ pub struct Overruling {
     pub place: Place,
 }
 
-/// The rejections of one change by one member, each with the first version that it is about.
-type Rejections = Vec<(EntryId, Place)>;
+/// The rejections by one member that bear on a first version, each with the first version that it
+/// is about.
+#[derive(Default)]
+struct Rejections {
+    /// Those of this proposal, and of its author's other proposals of the same change.
+    own: Vec<(EntryId, Place)>,
+    /// Those that hold until the member reviews it: of the proposals that it replaces, and of the
+    /// same changes by anybody.
+    passed: Vec<(EntryId, Place)>,
+}
 
 impl Tally {
     /// Returns the objections to a proposal that stand under the charter in force, by member. Those
     /// to a batch are those to its parts.
     pub fn objections(&self, id: EntryId) -> Vec<Objection> {
-        let changes = match self.parts(id) {
-            [] => std::slice::from_ref(&id),
-            parts => parts,
-        };
-        changes
-            .iter()
-            .filter_map(|id| self.conditions(self.charter_in_force(), self.proposal(*id)?))
+        self.changes_in(id)
+            .into_iter()
+            .filter_map(|id| self.conditions(self.charter_in_force(), self.proposal(id)?))
             .flat_map(|conditions| conditions.that_stand().objections())
             .collect()
     }
@@ -101,6 +105,14 @@ impl Tally {
         overrulings
     }
 
+    /// Returns the parts of a batch, or the first version of another proposal.
+    fn changes_in(&self, id: EntryId) -> Vec<EntryId> {
+        match self.parts(id) {
+            [] => vec![self.first_version(id)],
+            parts => parts.to_vec(),
+        }
+    }
+
     /// Returns what proposals of the same change have in common. Returns `None` for a batch, and
     /// for a proposal that changes no file.
     pub(super) fn key_of_change(&self, id: EntryId) -> Option<(Digest, RefName)> {
@@ -109,42 +121,47 @@ impl Tally {
         has_files.then(|| (change.change, change.name.clone()))
     }
 
-    /// Returns the rejections of a first version, and of all proposals of the same change.
+    /// Returns the rejections that bear on a first version, by member.
     fn rejections_of(&self, first: EntryId) -> BTreeMap<&MemberName, Rejections> {
-        let mut same = BTreeSet::from([first]);
-        if let Some(change) = self.key_of_change(first)
-            && !Mutation::PassingObjections.is_active()
-        {
-            same.extend(self.rejected.get(&change).into_iter().flatten());
+        let mut sources = self.with_replaced(first);
+        if !Mutation::PassingObjections.is_active() {
+            let changes: BTreeSet<_> = sources
+                .iter()
+                .filter_map(|id| self.key_of_change(*id))
+                .collect();
+            sources.extend(
+                changes
+                    .iter()
+                    .filter_map(|it| self.rejected.get(it))
+                    .flatten(),
+            );
         }
-        let mut rejections: BTreeMap<_, Rejections> = BTreeMap::new();
-        for proposal in same {
-            let reviews = self
-                .versions(proposal)
-                .filter_map(|id| self.reviews.get(&id));
+        let author = |id| self.proposal(id).map(|proposal| &proposal.author);
+        let mut by_member: BTreeMap<_, Rejections> = BTreeMap::new();
+        for source in sources {
+            let is_own = self.is_same_change(source, first) && author(source) == author(first);
+            let reviews = self.versions(source).filter_map(|id| self.reviews.get(&id));
             for (member, words) in reviews.flatten() {
                 for word in words.iter().filter(|word| word.said == Verdict::Reject) {
-                    let place = self.at(word.rank).map(|place| (proposal, place));
-                    rejections.entry(member).or_default().extend(place);
+                    let Rejections { own, passed } = by_member.entry(member).or_default();
+                    let list = if is_own { own } else { passed };
+                    list.extend(self.at(word.rank).map(|place| (source, place)));
                 }
             }
         }
-        rejections
+        by_member
     }
 
-    /// Returns a first version, and those that it replaces, directly or through others. Does not go
-    /// on from a proposal for which `is_last` holds.
-    fn with_replaced(
-        &self,
-        first: EntryId,
-        is_last: impl Fn(EntryId) -> bool,
-    ) -> BTreeSet<EntryId> {
+    fn is_same_change(&self, one: EntryId, other: EntryId) -> bool {
+        let change = self.key_of_change(one);
+        one == other || (change.is_some() && change == self.key_of_change(other))
+    }
+
+    /// Returns a first version, and those that it replaces, directly or through others.
+    fn with_replaced(&self, first: EntryId) -> BTreeSet<EntryId> {
         let (mut found, mut pending) = (BTreeSet::new(), vec![first]);
         while let Some(proposal) = pending.pop().and_then(|id| self.proposal(id)) {
-            if !found.insert(proposal.id)
-                || is_last(proposal.id)
-                || Mutation::PassingObjections.is_active()
-            {
+            if !found.insert(proposal.id) || Mutation::PassingObjections.is_active() {
                 continue;
             }
             for statement in &self.dag.entry(proposal.place.entry).statements {
@@ -159,6 +176,31 @@ impl Tally {
         found
     }
 
+    /// Returns the rejection for which a member objects to a first version, overruled or not.
+    fn open_rejection(
+        &self,
+        member: &MemberName,
+        first: EntryId,
+        rejections: &Rejections,
+    ) -> Option<(EntryId, Place)> {
+        let latest_open = |list: &[(EntryId, Place)], answerable_on: &BTreeSet<EntryId>| {
+            let is_answered = |rejected: &EntryId, place| {
+                let mut proposals = answerable_on.iter().chain([rejected]);
+                !are_final(list) && proposals.any(|it| self.is_answered_on(place, *it))
+            };
+            let open = list
+                .iter()
+                .filter(|(rejected, place)| !is_answered(rejected, *place));
+            open.max_by_key(|(_, place)| self.rank(*place)).copied()
+        };
+        let own = latest_open(&rejections.own, &BTreeSet::from([first]));
+        // A review is the member's word on this proposal, whatever it said about others.
+        if own.is_some() || self.reviews_by(member, first).next().is_some() {
+            return own;
+        }
+        latest_open(&rejections.passed, &self.with_replaced(first))
+    }
+
     /// Returns whether the member of a rejection has approved or abstained on a proposal after it.
     fn is_answered_on(&self, rejection: Place, proposal: EntryId) -> bool {
         self.reviews_by(&self.dag.entry(rejection.entry).member, proposal)
@@ -166,6 +208,10 @@ impl Tally {
             .filter_map(|word| self.at(word.rank))
             .any(|answer| self.dag.precedes(rejection, answer))
     }
+}
+
+fn are_final(rejections: &[(EntryId, Place)]) -> bool {
+    rejections.len() >= FINAL_REJECTIONS && !Mutation::FinalObjection.is_active()
 }
 
 impl Conditions<'_> {
@@ -180,17 +226,8 @@ impl Conditions<'_> {
             return Vec::new();
         }
         let first = self.tally.first_version(self.proposal.id);
-        let mut by_member: BTreeMap<_, BTreeMap<_, _>> = BTreeMap::new();
-        for source in self.tally.with_replaced(first, |_| false) {
-            for (member, rejections) in self.tally.rejections_of(source) {
-                by_member
-                    .entry(member)
-                    .or_default()
-                    .insert(source, rejections);
-            }
-        }
         let mut objections = Vec::new();
-        for (name, rejections) in by_member {
+        for (name, rejections) in self.tally.rejections_of(first) {
             if let Some(member) = self.electorate.member(name)
                 && self.may_object(member)
                 && let Some(objection) = self.objection_by(member, &rejections)
@@ -211,64 +248,47 @@ impl Conditions<'_> {
         member.vote || holds_requirement || self.electorate.policy().may_override(member)
     }
 
-    /// Returns the objection that a member has not ended, overruled or not. `rejections` has those
-    /// of this change and of the changes that it replaces.
-    fn objection_by(
-        &self,
-        member: &Member,
-        rejections: &BTreeMap<EntryId, Rejections>,
-    ) -> Option<Objection> {
+    /// Returns the objection that a member has not ended, overruled or not.
+    fn objection_by(&self, member: &Member, rejections: &Rejections) -> Option<Objection> {
         let tally = self.tally;
         let first = tally.first_version(self.proposal.id);
-        // A review of a replacement is the member's word on it, whatever it said before.
-        let has_reviewed = |id| tally.reviews_by(&member.name, id).next().is_some();
-        let (mut open, mut is_final) = (Vec::new(), false);
-        for source in tally.with_replaced(first, has_reviewed) {
-            let all = rejections.get(&source).map_or(&[][..], Vec::as_slice);
-            let are_final = all.len() >= FINAL_REJECTIONS && !Mutation::FinalObjection.is_active();
-            is_final |= are_final && source == first;
-            for &(rejected, place) in all {
-                let is_answered_on = |proposal| tally.is_answered_on(place, proposal);
-                if are_final || !(is_answered_on(rejected) || is_answered_on(source)) {
-                    open.push((source == first, tally.rank(place), rejected));
-                }
+        let latest @ (rejected, place) = tally.open_rejection(&member.name, first, rejections)?;
+        // An overruling of an older objection says nothing about what the member finds here.
+        let to_know = if Mutation::OverruledForGood.is_active() {
+            std::slice::from_ref(&latest)
+        } else if rejections.own.is_empty() {
+            &rejections.passed
+        } else {
+            &rejections.own
+        };
+        let mut overrulings: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for overruling in tally.overrulings(first) {
+            let knows =
+                |(_, rejection): &(_, Place)| tally.dag.precedes(*rejection, overruling.place);
+            if overruling.member == member.name
+                && (to_know.iter().any(knows) || Mutation::OverrulingKnows.is_active())
+            {
+                overrulings
+                    .entry(overruling.by)
+                    .or_default()
+                    .push(overruling.place);
             }
         }
-        let (is_about_this_change, rank, rejected) = open.into_iter().max()?;
-        let place = tally.at(rank)?;
-
-        let mut may_overrule: BTreeSet<_> = self
+        let (overruled_by, may_overrule) = self
             .electorate
             .voters()
             .filter(|voter| self.may_overrule(voter, member))
             .map(|voter| voter.name.clone())
-            .collect();
-        let mut overruled_by = BTreeSet::new();
-        for overruling in tally.overrulings(first) {
-            let knows = |rejection| tally.dag.precedes(rejection, overruling.place);
-            let knows_rejection = if Mutation::OverruledForGood.is_active() {
-                knows(place)
-            } else {
-                rejections
-                    .values()
-                    .flatten()
-                    .any(|(_, place)| knows(*place))
-            };
-            if overruling.member == member.name
-                && may_overrule.contains(&overruling.by)
-                && (knows_rejection || Mutation::OverrulingKnows.is_active())
-                && tally.amendment_stands(first, overruling.place)
-            {
-                may_overrule.remove(&overruling.by);
-                overruled_by.insert(overruling.by);
-            }
-        }
+            .partition(|voter| {
+                let places = overrulings.get(voter).map_or(&[][..], Vec::as_slice);
+                tally.has_standing_amendment(voter, first, places)
+            });
         Some(Objection {
             member: member.name.clone(),
             rejected,
-            is_about_this_change,
+            is_about_this_change: tally.is_same_change(rejected, first),
             place,
-            is_final,
+            is_final: are_final(&rejections.own),
             overruled_by,
             may_overrule,
             needed: self.overrulings_needed(member),
@@ -313,14 +333,13 @@ impl Draft {
             .filter(|it| {
                 tally.is_accepted(it.id) && !tally.is_backed(it) && !tally.is_past_doubt(it)
             })
-            .flat_map(|it| tally.parts(it.id).iter().chain([&it.id]))
-            .flat_map(|id| tally.with_replaced(tally.first_version(*id), |_| false))
-            .flat_map(|source| tally.rejections_of(source).into_values())
-            .any(|rejections| self.has_not_relayed(&rejections))
+            .flat_map(|it| tally.changes_in(it.id))
+            .flat_map(|first| tally.rejections_of(first).into_values())
+            .any(|it| self.has_not_relayed(&it.own) || self.has_not_relayed(&it.passed))
     }
 
     /// Further rejections change nothing once they are final, so nobody can force more entries.
-    fn has_not_relayed(&self, rejections: &Rejections) -> bool {
+    fn has_not_relayed(&self, rejections: &[(EntryId, Place)]) -> bool {
         let Some(own) = self.own_last() else {
             return false;
         };

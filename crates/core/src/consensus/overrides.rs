@@ -59,7 +59,8 @@ impl Conditions<'_> {
                 && (self.electorate.may_override(&entry.member)
                     || Mutation::OverrideUnderBoth.is_active());
             let must_stand = self.must_stand && !Mutation::StandingOverride.is_active();
-            if counts && (!must_stand || tally.amendment_stands(id, *place)) {
+            if counts && (!must_stand || tally.has_standing_amendment(&entry.member, id, &[*place]))
+            {
                 overrides.push(*place);
             }
         }

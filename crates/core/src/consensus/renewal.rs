@@ -71,6 +71,25 @@ impl Tally {
         renewals.into_iter().map(|version| version.id).collect()
     }
 
+    /// Returns whether another member's renewal lists a check that the first version does not. Its
+    /// failures say nothing about the change.
+    pub(super) fn claims_other_checks(&self, id: EntryId) -> bool {
+        let (Some(renewal), Some(first)) =
+            (self.proposal(id), self.proposal(self.first_version(id)))
+        else {
+            return false;
+        };
+        let (Some(claimed), Some(change)) = (self.ref_change(id), self.ref_change(first.id)) else {
+            return false;
+        };
+        renewal.proposer != renewal.author
+            && self.can_be_accepted(renewal.charter, first)
+            && !claimed
+                .touches
+                .iter()
+                .all(|name| change.touches.contains(name))
+    }
+
     /// Returns how many turns a member waits before it renews the change of another one. The author
     /// has the first turn. Returns `None` if the member renews only its own changes.
     pub fn turn_for_renewal(&self, slot: &Slot, member: &MemberName) -> Option<usize> {
@@ -191,8 +210,8 @@ impl Tally {
         })
     }
 
-    /// Returns whether the statement at `at` knows no version by its own member in this slot that
-    /// its charter could still accept.
+    /// Returns whether the statement at `at` knows no version in this slot, by its own member or by
+    /// the author, that its charter could still accept.
     ///
     /// Why: each renewal is accepted without new approvals. Many of them would split the votes.
     fn is_only_version(&self, first: &Proposal, slot: &Slot, at: Place) -> bool {
@@ -200,7 +219,9 @@ impl Tally {
             charter, member, ..
         } = self.dag.entry(at.entry);
         let others = self.versions(first.id).filter_map(|id| self.proposal(id));
-        let mut in_slot = others.filter(|other| other.slot == *slot && other.proposer == *member);
+        let mut in_slot = others.filter(|other| {
+            other.slot == *slot && [member, &first.proposer].contains(&&other.proposer)
+        });
         !in_slot.any(|version| {
             self.dag.precedes(version.place, at) && self.can_be_accepted(*charter, version)
         })

@@ -277,6 +277,7 @@ impl Tally {
     ) -> impl Iterator<Item = ProposalReport> {
         self.versions(id)
             .filter(|version| self.check_results(*version).iter().any(|it| !it.passed))
+            .filter(|version| !self.claims_other_checks(*version))
             .filter_map(|version| self.report(version))
             .filter(|report| {
                 let mut checks = report.open_checks();
