@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::environment;
+use crate::client::reviewer::isolation::secrets_of_clone;
 use crate::client::runtime::jobs::refuse_runner;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
@@ -65,14 +66,16 @@ fn probe(secrets: Vec<PathBuf>) -> io::Result<Confinement> {
 
 /// Returns the paths of the clone, its keys and the sign state. `key` is the value of `--key`.
 fn secrets(repo: &Repo, key: Option<&Path>) -> Result<Vec<PathBuf>> {
-    let mut paths = vec![repo.work_dir().to_owned(), repo.git_dir().to_owned()];
-    // In a linked worktree, this is the main working tree.
-    if repo.git_dir().ends_with(".git") {
-        paths.extend(repo.git_dir().parent().map(PathBuf::from));
-    }
+    let mut paths = [secrets_of_clone(repo)?, secrets_of_user()].concat();
     paths.extend(key.map(PathBuf::from));
-    paths.extend(repo.config_path("quorum.key")?);
-    paths.extend(environment::state_root().ok());
-    paths.extend(environment::passphrase_file());
     Ok(paths)
+}
+
+/// Returns the paths of the sign state and of the passphrase file.
+pub fn secrets_of_user() -> Vec<PathBuf> {
+    let state = environment::state_root().ok();
+    state
+        .into_iter()
+        .chain(environment::passphrase_file())
+        .collect()
 }

@@ -46,6 +46,7 @@ pub fn host(is_unconfined: bool) -> Result<Host, Error> {
         program: program.map_err(|error| Error::file("git-quorum".as_ref(), error))?,
         environment: std::env::vars_os().collect(),
         options: check_options(&[], TIMEOUT),
+        secrets: super::confining::secrets_of_user(),
         is_unconfined,
     })
 }

@@ -18,6 +18,8 @@ pub(crate) struct Host {
     pub environment: Vec<(OsString, OsString)>,
     /// The variables that every job gets, and the directory for temporary files.
     pub options: RunOptions,
+    /// The user's sign state and passphrase file.
+    pub secrets: Vec<PathBuf>,
     /// Whether the user lets jobs run with all of her rights.
     pub is_unconfined: bool,
 }
@@ -41,6 +43,17 @@ impl Host {
     }
 }
 
+/// Returns the working trees, the git directory and the configured key of a clone.
+pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
+    let mut paths = vec![repo.work_dir().to_owned(), repo.git_dir().to_owned()];
+    // In a linked worktree, this is the main working tree.
+    if repo.git_dir().ends_with(".git") {
+        paths.extend(repo.git_dir().parent().map(Path::to_owned));
+    }
+    paths.extend(repo.config_path("quorum.key")?);
+    Ok(paths)
+}
+
 /// What stands between jobs and secrets on this machine.
 #[derive(Debug, Clone)]
 pub(crate) struct Isolation {
@@ -57,12 +70,14 @@ impl Isolation {
     /// # Errors
     /// If nothing holds, and the user has neither set a runner nor accepted that.
     pub fn probe(host: &Host, repo: &Repo, secrets: Vec<PathBuf>) -> Result<Self> {
-        let clone = [repo.git_dir(), repo.work_dir()].map(Path::to_owned);
-        let all = secrets.into_iter().chain(clone);
+        let all = [secrets, host.secrets.clone(), secrets_of_clone(repo)?].concat();
         let mut isolation = Self {
             confinement: None,
             runner: runner(repo)?.map_or(Vec::new(), |line| runner_prefix(&line)),
-            secrets: all.map(|it| it.canonicalize().unwrap_or(it)).collect(),
+            secrets: all
+                .into_iter()
+                .map(|it| it.canonicalize().unwrap_or(it))
+                .collect(),
         };
         if host.is_unconfined {
             return Ok(isolation);

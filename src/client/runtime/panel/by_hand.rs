@@ -131,9 +131,7 @@ pub(crate) fn review_by_program(
     let session = writer.into_session();
     let assignment = request.assignment(&session, context, id)?;
 
-    let mut secrets = request.secrets.clone();
-    secrets.extend(session.repo.config_path("quorum.key")?);
-    let isolation = Isolation::probe(host, &session.repo, secrets)?;
+    let isolation = Isolation::probe(host, &session.repo, request.secrets.clone())?;
     let paths = (&*request.base, home_in(&request.directory, &request.name));
     let program = Program::new(request.settings.clone(), paths, host, &isolation)?;
     let record = Memory::open(&request.directory).record(assignment.digest, &request.name);
