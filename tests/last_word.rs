@@ -216,3 +216,31 @@ fn the_last_report_on_a_check_counts_until_the_second_failure_after_a_pass() {
     let check = conditions.iter().find(|c| c.kind == ConditionKind::Check);
     assert_eq!(check.unwrap().taken_back, [name("d")].into());
 }
+
+#[test]
+fn changes_of_mind_end_although_forks_put_each_before_the_first_approval() {
+    let (mut lab, p) = proposed();
+    for _ in 0..2 {
+        lab.say("c", vec![]);
+    }
+    lab.approvals(&["a", "b", "c"], p);
+    for fork in 1..=16 {
+        assert_eq!(vote(&lab, "d"), prevote_for(p), "before fork {fork}");
+        lab.time(fork);
+        let abstention = lab.entry(
+            "c",
+            lab.ledger,
+            &[lab.ledger, p],
+            vec![review(p, Verdict::Abstain)],
+        );
+        assert_eq!(vote(&lab, "d"), None);
+        let tips = lab.tally.dag().tips(&name("c"));
+        let parents: Vec<_> = tips
+            .iter()
+            .map(|tip| lab.tally.dag().entry(*tip).id)
+            .collect();
+        assert!(parents.contains(&abstention));
+        lab.entry("c", lab.ledger, &parents, vec![approve(p)]);
+    }
+    assert_eq!(vote(&lab, "d"), None);
+}

@@ -1,7 +1,6 @@
 //! What an approval says about objections and the quorum: it overrules members, or overrides
 //! (`ledger-spec/deciding.md`, "Override" and "Objections").
 
-use super::review::ReviewOptions;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -9,6 +8,20 @@ use crate::client::{Code, NextStep};
 use crate::consensus::Objection;
 use crate::ledger::{Override, Overrule, Review, Statement};
 use crate::quote;
+
+/// What an approval says beyond its verdict. Other reviews ignore it.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ReviewOptions {
+    /// For a change of the charter: the first digits of the digest that comes with the changes.
+    pub seen: Option<String>,
+    /// Whether to approve although the author has withdrawn the proposal, or a member objects.
+    pub anyway: bool,
+    /// The members whose objections the approval answers.
+    pub overrules: Vec<MemberName>,
+    /// Whether the approval replaces those of a quorum.
+    pub overrides: bool,
+}
 
 /// Returns the statements that follow an approval in its entry. Leaves out those that stand already.
 ///

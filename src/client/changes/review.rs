@@ -2,11 +2,12 @@
 
 use super::comment::repeats_last_comment;
 use super::last_word::check_may_still_count;
+pub use super::overruling::ReviewOptions;
 use super::overruling::amendments;
 use super::response::ProposalAnswer;
 use super::show::charter_difference;
 use super::withdrawn::check_not_withdrawn;
-use crate::charter::{MemberName, ProposedCharter};
+use crate::charter::ProposedCharter;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
@@ -16,20 +17,6 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, Draft, State, parents_for};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Review, Statement, Verdict, Withdraw};
-
-/// What an approval says beyond its verdict. Other reviews ignore it.
-#[derive(Debug, Clone, Default)]
-#[non_exhaustive]
-pub struct ReviewOptions {
-    /// For a change of the charter: the first digits of the digest that comes with the changes.
-    pub seen: Option<String>,
-    /// Whether to approve although the author has withdrawn the proposal, or a member objects.
-    pub anyway: bool,
-    /// The members whose objections the approval answers.
-    pub overrules: Vec<MemberName>,
-    /// Whether the approval replaces those of a quorum.
-    pub overrides: bool,
-}
 
 /// Adds a review, casts the votes that it makes due, and pushes. The same review again adds
 /// nothing.

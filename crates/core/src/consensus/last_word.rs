@@ -12,6 +12,10 @@ use crate::id::EntryId;
 use crate::ledger::{Place, Verdict};
 use crate::mutation::Mutation;
 
+/// With this many words against a proposal, a member's support is over, in whatever order they came.
+/// Otherwise it could fork its lane, and put each new one before its first approval.
+const FINAL_WORDS_AGAINST: usize = 16;
+
 impl Tally {
     /// Returns whether a member took back its approval of a proposal for good, or its report that
     /// `check` has passed.
@@ -137,6 +141,9 @@ impl Tally {
                 support.times_taken_back += 1;
             }
             supported = *supports;
+        }
+        if words.values().filter(|supports| !**supports).count() >= FINAL_WORDS_AGAINST {
+            support.times_taken_back += 2;
         }
         let last = words.iter().rfind(|(_, supports)| **supports);
         let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
