@@ -12,6 +12,7 @@ use crate::consensus::landing::furthest;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
 use crate::repo::{Expect, RefEdit};
+use crate::store::{Purpose, purpose_of_ref};
 
 /// A protected ref that moves by itself, in the push that decides it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -184,22 +185,21 @@ fn spent_proposals(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>) -> BT
     spent
 }
 
-/// Whether a proposal lost, or won and has landed.
+/// Whether the ref of a proposal has no more use once refs have these values.
 fn is_spent(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>, id: EntryId) -> bool {
     let (Some(proposal), Some(content)) = (scene.tally.proposal(id), scene.ref_proposal(id)) else {
         return false;
     };
-    match scene.tally.decided_in(&proposal.slot).as_slice() {
-        [winner] if *winner == id => {
+    match purpose_of_ref(scene.tally, proposal) {
+        Purpose::Deciding | Purpose::Renewing | Purpose::Keeping(_) => false,
+        Purpose::Landing(decision) => {
             let name = content.name.as_str();
             let value = match after.get(name) {
                 Some(value) => *value,
                 None => scene.value(name),
             };
-            scene.has_landed(&content.name, value, id)
+            scene.has_landed(&content.name, value, decision)
         }
-        [_] => true,
-        // Undecided, or decided twice. What is in dispute is kept.
-        _ => false,
+        Purpose::Spent => true,
     }
 }

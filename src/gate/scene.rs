@@ -225,6 +225,11 @@ impl Scene<'_> {
         if !report.approvals.is_empty() {
             has = format!("{has} ({})", list(&report.approvals));
         }
+        let overriders = self.tally.overriders(self.tally.charter_in_force(), id);
+        if !overriders.is_empty() {
+            let members = overriders.into_keys().cloned().collect();
+            has = format!("{has}, and an override ({})", list(&members));
+        }
         if report.missing.is_empty() {
             return has;
         }

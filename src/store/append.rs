@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 
 use tracing::info;
 
-use super::lacking::is_given_up;
 use super::loaded::Loaded;
+use super::proposal_refs::is_given_up;
 use super::upgrade::{lane_end, lane_of, lane_refs};
 use crate::charter::{MemberName, PublicKey};
 use crate::consensus::{UnpublishedBranch, leads_to, own_tips};

@@ -3,9 +3,14 @@
 use std::collections::BTreeMap;
 
 use super::loaded::Loaded;
+use super::proposal_refs::{
+    Purpose, holds_first_versions, is_given_up, picked_versions, purpose_of_ref,
+};
 use super::upgrade::{Upgrade, lane_refs};
 use crate::charter::MemberName;
-use crate::consensus::{Admission, ShownLanes, State, Tally, lanes_to_relay, leads_to, own_tips};
+use crate::consensus::{
+    Admission, Proposal, ShownLanes, Tally, lanes_to_relay, leads_to, own_tips,
+};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef};
 use crate::repo::RepoError;
@@ -27,34 +32,47 @@ pub(super) fn own_refs_to_push(
             Some(LaneRef::Proposal(_)) if remote_refs.contains_key(name) => false,
             Some(LaneRef::Proposal(id)) => tally.proposal(id).is_some_and(|proposal| {
                 Some(&proposal.proposer) == member
-                    && !is_given_up(tally, id)
-                    && (tally.decided_in(&proposal.slot).is_empty()
-                        || is_decided_alone(loaded, remote_refs, id))
+                    && (is_pending(tally, proposal)
+                        || (is_decided_alone(loaded, remote_refs, id) && !is_given_up(tally, id)))
             }),
             _ => false,
         };
         if is_own && remote_refs.get(name) != Some(oid) {
             lacking.insert(name.clone(), *oid);
+            if let Some(LaneRef::Proposal(id)) = loaded.refs.read(name) {
+                lacking.extend(first_versions_to_push(loaded, remote_refs, id));
+            }
         }
     }
     lacking
 }
 
-/// Returns whether a withdrawal lets a gate accept a proposal without its ref.
-///
-/// Others can still decide a withdrawn proposal if a quorum has approved it. A renewal or batch can
-/// have its approvals from the start, so they do not count.
-pub(crate) fn is_exempt_from_ref(tally: &Tally, id: EntryId) -> bool {
-    let change = tally.ref_change(id);
-    tally.is_withdrawn(id)
-        && (change.is_some_and(|change| change.is_renewal_or_batch()) || !tally.is_accepted(id))
+/// Returns whether a proposal can still be decided, itself or through a renewal or batch.
+fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
+    let can_be_decided = tally.decided_in(&proposal.slot).is_empty()
+        || (holds_first_versions(tally)
+            && purpose_of_ref(tally, proposal) == Purpose::Renewing
+            && !tally.is_withdrawn(proposal.id));
+    can_be_decided && !is_given_up(tally, proposal.id)
 }
 
-/// Returns whether a proposal is withdrawn, and neither a gate nor a quorum needs its commit. Such
-/// a commit is never published, because it may hold a secret.
-pub(super) fn is_given_up(tally: &Tally, id: EntryId) -> bool {
-    is_exempt_from_ref(tally, id)
-        && !matches!(tally.state(id), Some(State::Approved | State::Decided))
+/// Returns the refs of first versions that the remote lacks to check a renewal or batch.
+pub(super) fn first_versions_to_push(
+    loaded: &Loaded,
+    remote_refs: &BTreeMap<String, Oid>,
+    id: EntryId,
+) -> BTreeMap<String, Oid> {
+    let mut lacking = BTreeMap::new();
+    for first in picked_versions(&loaded.tally, id) {
+        let name = loaded.refs.proposal(*first);
+        if !remote_refs.contains_key(&name)
+            && let Some(commit) = loaded.tally.ref_change(*first).and_then(|change| change.to)
+            && loaded.objects().contains(commit).unwrap_or(false)
+        {
+            lacking.insert(name, commit);
+        }
+    }
+    lacking
 }
 
 /// Whether a quorum of one has decided a proposal that has not landed. Such a proposal is decided
@@ -113,7 +131,7 @@ fn proposals_to_push(
     let (tally, dag) = (&loaded.tally, loaded.tally.dag());
     let mut lacking = BTreeMap::new();
     for proposal in tally.unsettled() {
-        if !is_wanted(&proposal.proposer) || !tally.decided_in(&proposal.slot).is_empty() {
+        if !is_wanted(&proposal.proposer) || !is_pending(tally, proposal) {
             continue;
         }
         let Some(commit) = tally.ref_change(proposal.id).and_then(|change| change.to) else {
@@ -123,8 +141,9 @@ fn proposals_to_push(
         let entry = dag.find(proposal.id);
         let is_entry_there = entry.is_some_and(|entry| leads_to(dag, ends, entry));
         let is_lacking = is_entry_there && !remote_refs.contains_key(&name);
-        if is_lacking && !is_given_up(tally, proposal.id) && loaded.objects().contains(commit)? {
+        if is_lacking && loaded.objects().contains(commit)? {
             lacking.insert(name, commit);
+            lacking.extend(first_versions_to_push(loaded, remote_refs, proposal.id));
         }
     }
     Ok(lacking)

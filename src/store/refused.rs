@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::exchange::ExchangeError;
+use super::lacking::first_versions_to_push;
 use super::loaded::Loaded;
 use super::probe::accepts_pushes;
 use super::push::{RefUpdate, own_refs, push_together};
@@ -35,7 +36,7 @@ impl RefusedProposal {
         let Some(proposal) = tally.proposal(self.id) else {
             return false;
         };
-        let mut others = tally.dag().authors().filter(|m| **m != proposal.proposer);
+        let mut others = tally.dag().authors().filter(|m| **m != proposal.author);
         let change = tally.ref_change(self.id);
         self.is_confirmed
             && change.is_some_and(|change| !change.is_renewal_or_batch())
@@ -74,7 +75,7 @@ impl MemberPush<'_> {
         if !whole.is_refused_by_host() {
             return Ok(whole);
         }
-        let proposals = self.take_proposals(&mut lanes);
+        let mut proposals = self.take_proposals(&mut lanes);
         if proposals.is_empty() {
             return Ok(whole);
         }
@@ -82,6 +83,8 @@ impl MemberPush<'_> {
         match self.push(lanes.clone(), updates)? {
             PushOutcome::Done => self.push_each(&proposals, &whole, has_other_refs),
             outcome if outcome.is_proposal_missing() => {
+                // A gate does not ask for the other refs, which are those of earlier first versions.
+                proposals.retain(|proposal| self.is_own_and_has_not_lost(proposal.id));
                 self.push_through_gate(&proposals, &lanes, updates, whole)
             }
             outcome @ PushOutcome::Behind { .. } => Ok(outcome),
@@ -128,6 +131,11 @@ impl MemberPush<'_> {
                 _ => lanes.clone(),
             };
             wanted.insert(proposal.name.clone(), proposal.commit);
+            wanted.extend(first_versions_to_push(
+                self.loaded,
+                self.remote_refs,
+                proposal.id,
+            ));
             let outcome = self.push(wanted, &[])?;
             if outcome.is_refused_by_host() {
                 // The gate may have refused the lane before the host could refuse it too.
@@ -147,7 +155,18 @@ impl MemberPush<'_> {
                 return Ok(outcome);
             }
         }
-        self.push(self.lacking(), updates)
+        let mut rest = self.lacking();
+        self.take_proposals(&mut rest);
+        self.push(rest, updates)
+    }
+
+    /// Returns whether a proposal is the member's, and has not lost its slot.
+    fn is_own_and_has_not_lost(&self, id: EntryId) -> bool {
+        let tally = &self.loaded.tally;
+        tally.proposal(id).is_some_and(|proposal| {
+            proposal.proposer == *self.member
+                && (tally.is_decided(id) || !tally.has_decision(&proposal.slot))
+        })
     }
 
     fn lacking(&self) -> BTreeMap<String, Oid> {
