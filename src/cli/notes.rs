@@ -162,6 +162,14 @@ fn sentences(note: &Note) -> String {
         Note::NotPassedOn { remote, why } => {
             format!("Entries of other members could not be passed on to {remote}: {why}")
         }
+        Note::KeptRefStuck { remote, name, why } => format!(
+            "{name} cannot move on {remote}: {why}. Votes and landings go on. If the ref holds a \
+             wrong commit, the server's operator deletes it, and the next sync restores it."
+        ),
+        Note::UpgradeFollows(version) => format!(
+            "Another upgrade follows. When this one is decided, run: git quorum charter upgrade \
+             --format {version}"
+        ),
         Note::PinnedOnFirstUse(ledger) => format!(
             "The ledger id was pinned on first use. Compare {ledger} with what its founder says."
         ),

@@ -150,6 +150,17 @@ pub enum Note {
         /// Why.
         why: String,
     },
+    /// A `kept/` ref of the remote cannot move, so first versions keep refs of their own there.
+    KeptRefStuck {
+        /// The remote.
+        remote: String,
+        /// The ref.
+        name: String,
+        /// Why.
+        why: String,
+    },
+    /// The proposed upgrade is one step on the way to the format version with this number.
+    UpgradeFollows(u64),
     /// The ledger id was taken from the remote, and nobody vouched for it.
     PinnedOnFirstUse(EntryId),
     /// The ledger id was given by its first digits only.

@@ -14,10 +14,10 @@ use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
-use crate::install::{is_installed, lacks_lane2, why_not_run};
+use crate::install::{is_installed, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
 use crate::repo::{Expect, RefEdit, RefError, Repo, RepoError, TransportError};
-use crate::store::{Loaded, is_upgraded, load_with_incoming};
+use crate::store::{Loaded, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
 
@@ -291,8 +291,7 @@ fn examine_refspec(
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
     let (tally, refs) = (&loaded.tally, &loaded.refs);
-    let is_outdated =
-        is_upgraded(tally.dag(), tally.charter_in_force()) && lacks_lane2(repo, refs, remote)?;
+    let is_outdated = !lacking_refspecs(repo, tally, remote)?.is_empty();
     let specs = repo.config_all(&format!("remote.{remote}.fetch"))?;
     let brings = !is_outdated && specs.iter().any(|spec| fetches(spec, refs.prefix()));
     let wording = Wording {

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::kept::KeptFindings;
 use crate::id::EntryId;
 
 /// The finding for each proposal that was compared with its objects.
@@ -17,6 +18,8 @@ pub struct CheckedProposals {
     /// The proposals whose comparison failed while the push was over budget: it needed more files
     /// merged than the gate allows for one push. Each also has an error in `findings`.
     over_budget: BTreeSet<EntryId>,
+    /// The findings about the commits that keep first versions.
+    pub(super) kept: KeptFindings,
 }
 
 /// A proposal that differs from its objects.

@@ -113,6 +113,10 @@ fn judge_ledger_ref(
             match_objects(scene, &proposals, unchecked)?;
         }
         LaneRef::Proposal(id) => lanes::judge_proposal(scene, pushed, id)?,
+        LaneRef::Kept(_) => {
+            check_current(scene, pushed)?;
+            scene.checked.kept.judge(pushed)?;
+        }
         LaneRef::Genesis => judge_genesis(scene, pushed)?,
         LaneRef::Remote(..) | LaneRef::Fork(..) => {
             return Err(Refusal::stray_name(scene.refs, &pushed.name));

@@ -6,7 +6,7 @@ use super::scene::{Scene, status_command};
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Entry, EntryIndex};
-use crate::store::{LaneProblem, is_exempt_from_ref, lane_of};
+use crate::store::{LaneProblem, is_exempt_from_ref, lane_end, lane_of};
 
 /// Judges a push to a lane. Returns the new proposals in it whose objects must match, in order.
 pub(super) fn judge_lane(
@@ -29,8 +29,9 @@ pub(super) fn judge_lane(
     check_owner(scene, owner, tip)?;
     check_version(scene, &pushed.name, tip)?;
     let dag = scene.tally.dag();
-    // A new `lane2/` goes on from `lane/`, whose entries were judged when they came.
-    let judged = held.or_else(|| dag.find_oid(scene.value(&scene.refs.lane(owner))?));
+    // A new ref goes on from that of another version, whose entries were judged when they came.
+    let end = || lane_end(scene.tally, owner, |name| scene.value(name));
+    let judged = held.or_else(|| dag.find_oid(end()?));
     let mut proposals = Vec::new();
     for index in dag.added(tip, judged) {
         let entry = dag.entry(index);
@@ -100,7 +101,7 @@ fn check_forward(
     Err(Refusal::new(RefusalCode::LaneWentBack, reason, help).then("git quorum sync"))
 }
 
-/// Refuses a tip that belongs on the other ref of its lane.
+/// Refuses a tip that belongs on another ref of its lane.
 fn check_version(scene: &Scene<'_>, name: &str, tip: EntryIndex) -> Result<(), Refusal> {
     let dag = scene.tally.dag();
     let lane = lane_of(dag, tip);

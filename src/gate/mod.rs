@@ -14,6 +14,7 @@ pub mod clone;
 pub mod commands;
 mod handover;
 pub mod judge;
+mod kept;
 mod lanes;
 pub mod links;
 mod lock;

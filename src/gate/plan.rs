@@ -85,7 +85,7 @@ fn rank(scene: &Scene<'_>, name: &str) -> u8 {
     match scene.refs.read(name) {
         Some(LaneRef::Genesis) => 0,
         Some(LaneRef::Proposal(_)) => 1,
-        // The sort is stable, so `lane/` stays before `lane2/`.
+        // The sort is stable, so the refs of a lane stay in the order of their versions.
         Some(LaneRef::Lane(_)) => 2,
         _ => 3,
     }
@@ -191,7 +191,11 @@ fn is_spent(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>, id: EntryId)
         return false;
     };
     match purpose_of_ref(scene.tally, proposal) {
-        Purpose::Deciding | Purpose::Renewing | Purpose::Keeping(_) => false,
+        Purpose::Deciding | Purpose::Renewing => false,
+        Purpose::Keeping(decision) => scene
+            .checked
+            .kept
+            .has(decision, |name| after.contains_key(name)),
         Purpose::Landing(decision) => {
             let name = content.name.as_str();
             let value = match after.get(name) {

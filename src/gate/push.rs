@@ -186,6 +186,7 @@ pub(super) fn check_objects_before_lock(
     // If the setting cannot be read now, it may be readable under the lock.
     let auto_land = lands_automatically(repo).unwrap_or(true);
     let has_bad_entries = state.has_bad_entries();
+    checked.kept = state.look_at_kept_refs();
     check_objects(state, checked, |scene| {
         let Judgement {
             rulings,

@@ -28,6 +28,7 @@ refusal_codes! {
     AgreementBroken "AGREEMENT_BROKEN";
     BadGenesis "BAD_GENESIS";
     BadEntry "BAD_ENTRY";
+    BadKept "BAD_KEPT";
     Blocks "BLOCKS_PROTECTED";
     Busy "GATE_BUSY";
     CharterNotDecided "CHARTER_NOT_DECIDED";
@@ -180,7 +181,7 @@ impl Refusal {
         }
         let reason = "no ref of this name is allowed under refs/quorum/";
         let help = format!(
-            "allowed are {ours}genesis, {ours}lane/<member> (lane2/ after an upgrade) and {ours}proposal/<proposal id>"
+            "allowed are {ours}genesis, {ours}lane/<member> (lane2/ and lane3/ after upgrades), {ours}kept/<member> and {ours}proposal/<proposal id>"
         );
         Self::new(RefusalCode::StrayName, reason, help)
     }

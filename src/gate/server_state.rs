@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::checked_proposals::CheckedProposals;
 use super::commands::{Push, PushedRef};
 use super::handover::{Moves, Outcome};
+use super::kept::{self, KeptFindings};
 use super::links::Links;
 use super::names::{MAKE_OWN, counterparts, delete_link};
 use super::ordinary::held_branches;
@@ -22,8 +23,8 @@ use crate::id::EntryId;
 use crate::ledger::{EntryIndex, LaneRef, LedgerRefs, RefProposal};
 use crate::repo::{CheckedOut, ObjectKind, Objects, Repo, RepoError, Target};
 use crate::store::{
-    Budget, LaneProblem, LoadError, Loaded, Refreshed, Trust, check_binding_within,
-    load_from_genesis, load_from_tips,
+    Budget, KeptChain, LaneProblem, LoadError, Loaded, Refreshed, Trust, check_binding_within,
+    keeper_of, load_from_genesis, load_from_tips,
 };
 
 /// The most bytes of new entries in one push if no setting says otherwise: more than a hundred
@@ -226,6 +227,58 @@ impl<'a> ServerState<'a> {
             Some(proposal) => look_at_objects(loaded, id, proposal, budget),
             None => Err("it is no valid proposal about a ref".to_owned()),
         }
+    }
+
+    /// Checks the moves of pushed `kept/` refs, and finds the first versions whose refs the push
+    /// can take away. Reads no commit for a push that names neither. No caller may hold the lock.
+    pub(super) fn look_at_kept_refs(&self) -> KeptFindings {
+        let (loaded, values) = (&self.entries.loaded, self.refs.values());
+        let mut findings = KeptFindings::default();
+        let budget = &mut self.budget();
+        let keeper = |name: &str| match loaded.refs.read(name) {
+            Some(LaneRef::Proposal(first)) => keeper_of(loaded, first),
+            _ => None,
+        };
+        let mut asked: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for PushedRef { name, old, new } in &self.push.refs {
+            if let Some((member, decision)) = keeper(name) {
+                asked.entry(member.clone()).or_default().insert(decision);
+            } else if let (Some(LaneRef::Kept(member)), Some(new)) = (loaded.refs.read(name), new)
+                && values.get(name) == old.as_ref()
+            {
+                let mut chain = KeptChain {
+                    loaded,
+                    member: &member,
+                    budget,
+                };
+                let added = chain
+                    .check_move(*old, *new)
+                    .map_err(|error| kept::refusal(&error));
+                findings.moves.insert(name.clone(), added);
+                asked.entry(member).or_default();
+            }
+        }
+        if asked.is_empty() {
+            return findings;
+        }
+        for (member, decision) in values.keys().filter_map(|name| keeper(name)) {
+            if let Some(decisions) = asked.get_mut(member) {
+                decisions.insert(decision);
+            }
+        }
+        for (member, decisions) in &asked {
+            let tip = values.get(&loaded.refs.kept(member)).copied();
+            let mut chain = KeptChain {
+                loaded,
+                member,
+                budget,
+            };
+            // If the chain cannot be read, the refs of these first versions stay.
+            findings
+                .held
+                .extend(chain.find(tip, decisions).unwrap_or_default());
+        }
+        findings
     }
 
     /// Saves on disk which signatures were verified, so that later commands need not verify them.

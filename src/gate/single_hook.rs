@@ -19,6 +19,7 @@ use super::ruling::Ruling;
 use super::scene::Scene;
 use super::server_state::{ServerState, check_usable, links_among, unreadable};
 use crate::id::EntryId;
+use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::Repo;
 use crate::store::Trust;
 
@@ -64,6 +65,12 @@ pub(super) fn open(server: &ServerRepository) -> Result<Repo, Refusal> {
 /// Returns a ruling on each ref of a push.
 pub(super) fn rulings(repo: &Repo, ledger: EntryId, push: &Push) -> Result<Vec<Ruling>, Refusal> {
     let mut rulings = with_scene(repo, ledger, push, separate_rulings)?;
+    let refs = LedgerRefs::of(ledger);
+    let adds_to_ledger = |pushed: &PushedRef| {
+        // A `kept/` ref rests on decisions, as a protected ref does.
+        let is_kept = matches!(refs.read(&pushed.name), Some(LaneRef::Kept(_)));
+        is_ledger_name(&pushed.name) && pushed.new.is_some() && !is_kept
+    };
     if rulings.iter().any(Ruling::is_refusal) || !push.refs.iter().any(adds_to_ledger) {
         return Ok(rulings);
     }
@@ -82,10 +89,6 @@ pub(super) fn rulings(repo: &Repo, ledger: EntryId, push: &Push) -> Result<Vec<R
         }
     }
     Ok(rulings)
-}
-
-fn adds_to_ledger(pushed: &PushedRef) -> bool {
-    is_ledger_name(&pushed.name) && pushed.new.is_some()
 }
 
 /// Reads what a push is judged by, and applies `rules` to it.
@@ -135,8 +138,10 @@ fn separate_rulings(scene: &Scene<'_>) -> Vec<Ruling> {
 /// Refuses unless Git will compare the ref with the value that was judged. That comparison takes
 /// the place of the lock: a command that changes nothing now could otherwise undo another push.
 fn check_compared(scene: &Scene<'_>, pushed: &PushedRef) -> Result<(), Refusal> {
-    // `charter upgrade` deletes a nonexistent lane, to find out whether the gate knows `lane2/`.
-    let is_probe = is_ledger_name(&pushed.name) && pushed.name.ends_with("/lane2/upgrade-probe");
+    // `charter upgrade` deletes a nonexistent lane, to find out whether the gate knows a version.
+    let owner = scene.refs.owner(&pushed.name);
+    let is_probe = scene.refs.is_after_upgrade(&pushed.name)
+        && owner.is_some_and(|owner| owner.as_str() == "upgrade-probe");
     if pushed.old.is_none() && pushed.new.is_none() && !is_probe {
         let reason = "the push deletes a ref without naming its value";
         return Err(Refusal::new(

@@ -46,7 +46,7 @@ fn no_genesis(ledger: EntryId, name: &str) -> Refusal {
             let help = format!("push the genesis whose id is {ledger}");
             Refusal::new(RefusalCode::BadGenesis, reason, help)
         }
-        Some(LaneRef::Lane(_) | LaneRef::Proposal(_)) => {
+        Some(LaneRef::Lane(_) | LaneRef::Proposal(_) | LaneRef::Kept(_)) => {
             let reason = "this server does not hold the ledger's genesis yet";
             let help = format!("push {} first, or together with this ref", refs.genesis());
             Refusal::new(RefusalCode::NoGenesis, reason, help)

@@ -41,8 +41,14 @@ pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
 ///
 /// They are patterns, because a fetch of a single name fails if the name does not exist.
 pub(super) fn refspecs(refs: &LedgerRefs, remote: &str) -> Vec<String> {
-    let folders = ["lane", "lane2", "proposal"];
-    folders.map(|folder| refspec(refs, remote, folder)).to_vec()
+    folders()
+        .map(|folder| refspec(refs, remote, &folder))
+        .collect()
+}
+
+/// Returns the folders of a ledger's refs that a fetch brings.
+fn folders() -> impl Iterator<Item = String> {
+    LedgerRefs::lane_folders().chain(["proposal", "kept"].map(String::from))
 }
 
 /// Returns the refspec for one folder of the ledger's refs.
@@ -59,7 +65,7 @@ pub(super) fn is_our_refspec(refspec: &str) -> bool {
         && let Some(incoming) = to.strip_prefix(&format!("{ledger}/incoming/"))
         && let Some((_remote, fetched_kind)) = incoming.split_once('/')
     {
-        return kind == fetched_kind && ["lane/*", "lane2/*", "proposal/*"].contains(&kind);
+        return kind == fetched_kind && folders().any(|folder| kind == format!("{folder}/*"));
     }
     false
 }

@@ -31,4 +31,4 @@ pub use server::{
 };
 pub use single_hook::SingleHook;
 pub use uninstall::{Uninstalled, uninstall_clone};
-pub(crate) use upgrade::{fetch_lane2, lacks_lane2};
+pub(crate) use upgrade::{complete_refspecs, lacking_refspecs};

@@ -1,24 +1,48 @@
-//! Completes an installation by a program that did not know `lane2/`.
+//! Completes an installation by a program that did not know the ledger's format version.
 
 use super::block::refspec;
+use crate::charter::Version;
+use crate::consensus::Tally;
 use crate::ledger::LedgerRefs;
 use crate::repo::{Repo, RepoError};
 
-/// Returns whether `git fetch` brings `lane/` by our refspec, and does not bring `lane2/`.
-pub fn lacks_lane2(repo: &Repo, refs: &LedgerRefs, remote: &str) -> Result<bool, RepoError> {
+/// Returns the refspecs that a remote lacks for the ledger's version. The list is empty unless
+/// `git fetch` brings `lane/` by our refspec.
+pub fn lacking_refspecs(
+    repo: &Repo,
+    tally: &Tally,
+    remote: &str,
+) -> Result<Vec<String>, RepoError> {
+    let dag = tally.dag();
+    let (first, now) = (
+        dag.version(dag.ledger()),
+        dag.version(tally.charter_in_force()),
+    );
+    let mut folders: Vec<_> = Version::KNOWN
+        .iter()
+        .filter(|version| first < **version && **version <= now)
+        .map(|version| format!("lane{}", version.number))
+        .collect();
+    if now.has_policy {
+        folders.push("kept".to_owned());
+    }
+    if folders.is_empty() {
+        return Ok(Vec::new());
+    }
+    let refs = LedgerRefs::of(dag.ledger());
     let present = repo.config_all(&format!("remote.{remote}.fetch"))?;
-    Ok(present.contains(&refspec(refs, remote, "lane"))
-        && !present.contains(&refspec(refs, remote, "lane2")))
+    if !present.contains(&refspec(&refs, remote, "lane")) {
+        return Ok(Vec::new());
+    }
+    let needed = folders.iter().map(|folder| refspec(&refs, remote, folder));
+    Ok(needed.filter(|spec| !present.contains(spec)).collect())
 }
 
-/// Lets `git fetch` bring `lane2/` where it brings `lane/`. Otherwise the hooks would refuse each
-/// `git pull` of a decision after the upgrade.
-pub fn fetch_lane2(repo: &Repo, refs: &LedgerRefs, remote: &str) -> Result<(), RepoError> {
-    if lacks_lane2(repo, refs, remote)? {
-        repo.add_config(
-            &format!("remote.{remote}.fetch"),
-            &refspec(refs, remote, "lane2"),
-        )?;
+/// Adds the lacking refspecs. Otherwise the hooks would refuse each `git pull` of a decision after
+/// an upgrade.
+pub fn complete_refspecs(repo: &Repo, tally: &Tally, remote: &str) -> Result<(), RepoError> {
+    for spec in lacking_refspecs(repo, tally, remote)? {
+        repo.add_config(&format!("remote.{remote}.fetch"), &spec)?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 
 use tracing::info;
 
+use super::kept_refs::keeper_of;
 use super::loaded::Loaded;
 use super::proposal_refs::is_given_up;
 use super::upgrade::{lane_end, lane_of, lane_refs};
@@ -284,6 +285,10 @@ impl Author {
             let Some(to) = tally.ref_change(proposal.id).and_then(|change| change.to) else {
                 continue;
             };
+            // Its ref goes when a `kept/` ref here reaches its commit.
+            if keeper_of(loaded, proposal.id).is_some() {
+                continue;
+            }
             let name = loaded.refs.proposal(proposal.id);
             let here = loaded.tips.get(&name);
             let is_open = !tally.has_decision(&proposal.slot);

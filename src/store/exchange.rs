@@ -9,6 +9,7 @@ use tracing::info;
 
 use super::fetch::PatientFetch;
 use super::kept::{Resettled, resettle};
+use super::kept_refs::update_kept;
 use super::lane_events::{FetchedLane, LaneEvent, adopt_lane, lost_lanes};
 use super::load::find_ledgers;
 use super::loaded::{Loaded, note_moves};
@@ -111,6 +112,7 @@ fn fetch_and_adopt(
     loaded.move_refs(repo, edits)?;
     loaded.tips.retain(|name, _| !name.starts_with(&incoming));
     loaded.tips.extend(fetched.clone());
+    update_kept(repo, loaded, &found.remote_refs);
 
     let shown = Shown {
         before: &before,
@@ -272,7 +274,9 @@ fn drop_gone(
     here: &BTreeMap<String, Oid>,
 ) -> Result<Vec<String>, ExchangeError> {
     let incoming = refs.incoming_prefix(remote);
-    let lanes = ["lane/", "lane2/"].map(|folder| format!("{incoming}{folder}"));
+    let lanes: Vec<_> = LedgerRefs::lane_folders()
+        .map(|folder| format!("{incoming}{folder}/"))
+        .collect();
     let shown: BTreeSet<_> = remote_refs
         .keys()
         .map(|name| refs.incoming(remote, name))
@@ -317,7 +321,9 @@ fn fetch_changed(
         let target = match refs.read(name) {
             Some(LaneRef::Lane(_)) if needs_all_lanes => refs.incoming(remote, name),
             _ if !has_changed(name, oid) => continue,
-            Some(LaneRef::Lane(_) | LaneRef::Proposal(_)) => refs.incoming(remote, name),
+            Some(LaneRef::Lane(_) | LaneRef::Proposal(_) | LaneRef::Kept(_)) => {
+                refs.incoming(remote, name)
+            }
             Some(LaneRef::Genesis | LaneRef::Remote(..) | LaneRef::Fork(..)) => continue,
             // A ref without a meaning in the ledger is a protected one.
             None => refs.staged(remote, name),

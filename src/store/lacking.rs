@@ -6,7 +6,7 @@ use super::loaded::Loaded;
 use super::proposal_refs::{
     Purpose, holds_first_versions, is_given_up, picked_versions, purpose_of_ref,
 };
-use super::upgrade::{Upgrade, lane_refs};
+use super::upgrade::{Upgrade, lane_in, lane_refs, versions_of};
 use crate::charter::MemberName;
 use crate::consensus::{
     Admission, Proposal, ShownLanes, Tally, lanes_to_relay, leads_to, own_tips,
@@ -102,7 +102,7 @@ pub(super) fn others_refs_to_push(
 ) -> Result<BTreeMap<String, Oid>, RepoError> {
     let (tally, dag) = (&loaded.tally, loaded.tally.dag());
     let mut shown = ShownLanes::new();
-    // `lane2/` sorts after `lane/`, so its value replaces that of the member's `lane/`.
+    // The refs of a lane sort by version, so the value of the latest one stays.
     for (name, oid) in remote_refs {
         if let Some(LaneRef::Lane(owner)) = loaded.refs.read(name) {
             shown.insert(owner, dag.find_oid(*oid));
@@ -149,22 +149,39 @@ fn proposals_to_push(
     Ok(lacking)
 }
 
-/// Corrects the `lane/` refs of a push in an upgraded ledger. No remote gets a `lane2/` ref unless
-/// its `lane/` refs show the upgrade to older programs.
-pub(super) fn fit_to_upgrade(
+/// Corrects the lanes of a push in an upgraded ledger. No remote gets a lane of a later version
+/// unless its earlier lanes show the upgrade to older programs.
+pub(super) fn fit_to_upgrades(
     loaded: &Loaded,
     remote_refs: &BTreeMap<String, Oid>,
     wanted: &mut BTreeMap<String, Oid>,
 ) -> Result<(), RepoError> {
-    let (tally, dag, refs) = (&loaded.tally, loaded.tally.dag(), &loaded.refs);
-    let Some(upgrade) = Upgrade::of(tally) else {
-        return Ok(());
-    };
+    // A lane that is added for one upgrade can need a lane for the upgrade before it.
+    for upgrade in Upgrade::all(&loaded.tally).iter().rev() {
+        fit_to_upgrade(loaded, upgrade, remote_refs, wanted)?;
+    }
+    Ok(())
+}
+
+fn fit_to_upgrade(
+    loaded: &Loaded,
+    upgrade: &Upgrade<'_>,
+    remote_refs: &BTreeMap<String, Oid>,
+    wanted: &mut BTreeMap<String, Oid>,
+) -> Result<(), RepoError> {
+    let (tally, dag, old) = (&loaded.tally, loaded.tally.dag(), upgrade.old_version());
     let mut old_ends = Vec::new();
+    let mut has_later_lane = false;
     for member in dag.authors() {
-        let (lane, lane2) = (refs.lane(member), refs.lane2(member));
-        // A late entry of another machine forks `lane/` for good. `lane2/` joins the fork.
-        if (wanted.contains_key(&lane2) || remote_refs.contains_key(&lane2))
+        let lane = lane_in(dag, old, member);
+        let later: Vec<_> = versions_of(tally)
+            .filter(|version| *version > old)
+            .map(|version| lane_in(dag, version, member))
+            .collect();
+        let goes_on = later.iter().any(|name| wanted.contains_key(name));
+        has_later_lane |= goes_on;
+        // A late entry of another machine forks the old ref for good. A later ref joins the fork.
+        if (goes_on || later.iter().any(|name| remote_refs.contains_key(name)))
             && wanted
                 .get(&lane)
                 .is_some_and(|new| !moves_forward(loaded, remote_refs.get(&lane), *new))
@@ -177,13 +194,13 @@ pub(super) fn fit_to_upgrade(
             old_ends.push(index);
         }
     }
-    if upgrade.is_shown_by(&old_ends) || !wanted.keys().any(|name| refs.is_after_upgrade(name)) {
+    if upgrade.is_shown_by(&old_ends) || !has_later_lane {
         return Ok(());
     }
-    // A member that came after the upgrade has no `lane/`. One closed lane of another member is enough.
+    // A member that came after the upgrade has no old ref. One closed lane of another member is enough.
     let admission = Admission::of(tally);
     for member in dag.authors() {
-        let lane = refs.lane(member);
+        let lane = lane_in(dag, old, member);
         if let Some(tip) = own_tips(tally, member).first()
             && let Some(end) = upgrade.old_end(loaded, *tip)
             && upgrade.is_shown_by(&[end])

@@ -7,9 +7,10 @@ use std::collections::BTreeMap;
 use super::loaded::Loaded;
 use super::upgrade::lane_refs;
 use crate::id::{EntryId, Oid};
+use crate::ledger::LaneRef;
 
 /// Returns refs that lead to every entry of the ledger, and to the proposed commits that refs of
-/// this repository keep. The same entries give the same refs.
+/// this repository keep. The same entries give the same lanes.
 pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
     let (refs, tally) = (&loaded.refs, &loaded.tally);
     let dag = tally.dag();
@@ -30,6 +31,9 @@ pub fn portable_refs(loaded: &Loaded) -> BTreeMap<String, Oid> {
         }
     }
     for (name, oid) in &loaded.tips {
+        if let Some(LaneRef::Kept(_)) = refs.read(name) {
+            found.insert(name.clone(), *oid);
+        }
         // A remote can show any commit under this name, so the proposal must confirm it.
         if let Some((_, digits)) = name.rsplit_once("/proposal/")
             && let Ok(id) = digits.parse::<EntryId>()

@@ -1,30 +1,28 @@
-//! Finds out whether a remote accepts pushes, and whether its gate knows `lane2/`. Each probe
-//! deletes a ref that does not exist, so it leaves nothing behind on any server.
+//! Finds out whether a remote accepts pushes, and whether its gate knows a format version. Each
+//! probe deletes a ref that does not exist, so it leaves nothing behind on any server.
 
+use crate::charter::Version;
 use crate::ledger::LedgerRefs;
 use crate::repo::{Expect, PushReport, PushStatus, RefPush, Repo, TransportError};
 
 /// What the probes found.
 pub enum GateProbe {
-    /// A gate accepts names under `lane2/`.
+    /// A gate accepts the lanes of the version.
     Ready,
-    /// A gate refuses names under `lane2/`.
+    /// A gate refuses the lanes of the version.
     TooOld,
     /// No gate has answered.
     Silent,
 }
 
-/// Probes the gate of a remote.
+/// Probes whether the gate of a remote knows a version after the first one.
 pub fn probe_gate(
     repo: &Repo,
     refs: &LedgerRefs,
     remote: &str,
+    version: Version,
 ) -> Result<GateProbe, TransportError> {
-    let lane = delete_absent(
-        repo,
-        remote,
-        format!("{}lane2/upgrade-probe", refs.prefix()),
-    )?;
+    let lane = delete_absent(repo, remote, probed_lane(refs, version))?;
     if is_stray(&lane) {
         return Ok(GateProbe::TooOld);
     }
@@ -43,8 +41,12 @@ pub(super) fn accepts_pushes(
     refs: &LedgerRefs,
     remote: &str,
 ) -> Result<bool, TransportError> {
-    let name = format!("{}lane2/upgrade-probe", refs.prefix());
+    let name = probed_lane(refs, Version::TWO);
     Ok(delete_absent(repo, remote, name)?.is_ok())
+}
+
+fn probed_lane(refs: &LedgerRefs, version: Version) -> String {
+    format!("{}lane{}/upgrade-probe", refs.prefix(), version.number)
 }
 
 fn delete_absent(repo: &Repo, remote: &str, name: String) -> Result<PushReport, TransportError> {

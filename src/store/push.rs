@@ -6,7 +6,8 @@ use std::time::{Duration, Instant};
 use tracing::info;
 
 use super::exchange::ExchangeError;
-use super::lacking::{fit_to_upgrade, others_refs_to_push, own_refs_to_push};
+use super::kept_refs::update_kept;
+use super::lacking::{fit_to_upgrades, others_refs_to_push, own_refs_to_push};
 use super::loaded::Loaded;
 use super::push_outcome::{Detour, PushOutcome};
 use super::upgrade::lane_of;
@@ -102,6 +103,26 @@ pub fn push_others(
     Ok(outcome)
 }
 
+/// Pushes the links that the `kept/` refs of a remote lack. This is a push of its own, so that no
+/// state of these refs can block a lane. Returns the refs that cannot move, each with the reason.
+pub(crate) fn push_kept(
+    repo: &Repo,
+    loaded: &mut Loaded,
+    remote: &str,
+    remote_refs: &mut BTreeMap<String, Oid>,
+) -> Result<BTreeMap<String, String>, ExchangeError> {
+    let update = update_kept(repo, loaded, remote_refs);
+    let mut stuck = update.broken;
+    for (name, tip) in update.lacking {
+        let alone = BTreeMap::from([(name, tip)]);
+        let outcome = push_together(repo, loaded, remote, remote_refs, alone, &[])?;
+        if let PushOutcome::Refused { reasons, .. } = outcome {
+            stuck.extend(reasons);
+        }
+    }
+    Ok(stuck)
+}
+
 /// Pushes refs of the ledger and updates of protected refs, all or none.
 pub(super) fn push_together(
     repo: &Repo,
@@ -111,7 +132,7 @@ pub(super) fn push_together(
     mut wanted: BTreeMap<String, Oid>,
     updates: &[RefUpdate],
 ) -> Result<PushOutcome, ExchangeError> {
-    fit_to_upgrade(loaded, remote_refs, &mut wanted)?;
+    fit_to_upgrades(loaded, remote_refs, &mut wanted)?;
     let old = |name: &str| match remote_refs.get(name) {
         Some(oid) => Expect::Is(*oid),
         None => Expect::Absent,

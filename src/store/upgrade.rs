@@ -1,15 +1,16 @@
-//! The two refs of a lane in an upgraded ledger (`ledger-spec/version-2.md`, section 1). Says which
-//! ref holds which entry, and what closes `lane/`. Moves no ref.
+//! The refs of a lane in an upgraded ledger (`ledger-spec/versions.md`). Says which ref holds which
+//! entry, and what closes a ref. Moves no ref.
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::loaded::Loaded;
-use crate::charter::{Charter, MemberName};
+use crate::charter::{Charter, MemberName, Version};
 use crate::consensus::{Tally, leads_to};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Dag, EntryIndex, LedgerRefs};
 
-/// The decision that gave a ledger a later format version than its genesis has.
+/// The decision that raised the format version of a ledger by one.
 pub struct Upgrade<'a> {
     dag: &'a Dag,
     /// The id of the last charter of the old version.
@@ -21,12 +22,15 @@ pub struct Upgrade<'a> {
 }
 
 impl<'a> Upgrade<'a> {
-    /// Returns the upgrade of a ledger. Returns `None` if none is decided.
-    pub fn of(tally: &'a Tally) -> Option<Self> {
+    /// Returns the upgrade that ended a version. Returns `None` if none is decided.
+    pub fn after(tally: &'a Tally, version: Version) -> Option<Self> {
         let dag = tally.dag();
+        if version < dag.version(dag.ledger()) {
+            return None;
+        }
         let (id, node) = dag
             .lineage(tally.charter_in_force())
-            .take_while(|(id, _)| is_upgraded(dag, *id))
+            .take_while(|(id, _)| dag.version(*id) > version)
             .last()?;
         let base = node.base?;
         let decision = tally.decision(id)?;
@@ -41,6 +45,19 @@ impl<'a> Upgrade<'a> {
             old_charter: &dag.charter(base)?.charter,
             precommits,
         })
+    }
+
+    /// Returns the upgrades of a ledger, the earliest first.
+    pub(super) fn all(tally: &'a Tally) -> Vec<Self> {
+        let versions = Version::KNOWN.iter();
+        versions
+            .filter_map(|version| Self::after(tally, *version))
+            .collect()
+    }
+
+    /// Returns the version that the upgrade ended.
+    pub(super) fn old_version(&self) -> Version {
+        self.old_charter.version()
     }
 
     /// Returns whether a reader that starts from these entries finds the decision.
@@ -68,8 +85,8 @@ impl<'a> Upgrade<'a> {
         parents
     }
 
-    /// Returns the entry for `lane/` of a lane that ends at `tip`. Returns `None` if the lane has no
-    /// entry of the old version.
+    /// Returns the entry for the old version's ref of a lane that ends at `tip`. Returns `None` if
+    /// the lane has no entry of the old version.
     pub(super) fn old_end(&self, loaded: &Loaded, tip: EntryIndex) -> Option<EntryIndex> {
         let dag = self.dag;
         let member = &dag.entry(tip).member;
@@ -79,22 +96,24 @@ impl<'a> Upgrade<'a> {
             if loaded.refs.owner(name).as_ref() == Some(member)
                 && let Some(end) = dag.find_oid(*oid)
                 && dag.entry(end).member == *member
-                && !is_upgraded(dag, dag.entry(end).charter)
+                && dag.version(dag.entry(end).charter) == self.old_version()
                 && dag.reaches(end, tip)
                 && self.is_shown_by(&[end])
             {
                 return Some(end);
             }
         }
-        old_ends(dag, tip).into_iter().max_by_key(|end| {
-            let entry = dag.entry(*end);
-            (self.is_shown_by(&[*end]), entry.seq, entry.id)
-        })
+        old_ends(dag, tip, self.old_version())
+            .into_iter()
+            .max_by_key(|end| {
+                let entry = dag.entry(*end);
+                (self.is_shown_by(&[*end]), entry.seq, entry.id)
+            })
     }
 }
 
-/// Returns the entries of the old version that a walk down a lane meets first.
-fn old_ends(dag: &Dag, tip: EntryIndex) -> Vec<EntryIndex> {
+/// Returns the entries of a version that a walk down a lane meets first.
+fn old_ends(dag: &Dag, tip: EntryIndex, version: Version) -> Vec<EntryIndex> {
     let member = &dag.entry(tip).member;
     let mut ends = Vec::new();
     let mut visited = BTreeSet::new();
@@ -104,39 +123,47 @@ fn old_ends(dag: &Dag, tip: EntryIndex) -> Vec<EntryIndex> {
         if entry.member != *member || entry.id == dag.ledger() || !visited.insert(index) {
             continue;
         }
-        if is_upgraded(dag, entry.charter) {
-            pending.extend(&entry.parents);
-        } else {
-            ends.push(index);
+        match dag.version(entry.charter).cmp(&version) {
+            Ordering::Greater => pending.extend(&entry.parents),
+            Ordering::Equal => ends.push(index),
+            Ordering::Less => {}
         }
     }
     ends
 }
 
-/// Returns whether a charter has a later format version than the genesis.
-pub fn is_upgraded(dag: &Dag, charter: EntryId) -> bool {
-    dag.version(charter) > dag.version(dag.ledger())
+/// Returns the name of the ref for a member's entries of a version.
+pub(super) fn lane_in(dag: &Dag, version: Version, member: &MemberName) -> String {
+    let refs = LedgerRefs::of(dag.ledger());
+    if version > dag.version(dag.ledger()) {
+        refs.later_lane(version, member)
+    } else {
+        refs.lane(member)
+    }
+}
+
+/// Returns the versions that a ledger has had, the earliest first.
+pub(super) fn versions_of(tally: &Tally) -> impl DoubleEndedIterator<Item = Version> {
+    let dag = tally.dag();
+    let had = dag.version(dag.ledger())..=dag.version(tally.charter_in_force());
+    let known = Version::KNOWN.iter().copied();
+    known.filter(move |version| had.contains(version))
 }
 
 /// Returns the name of the lane ref on which an entry belongs.
 pub fn lane_of(dag: &Dag, index: EntryIndex) -> String {
-    let (refs, entry) = (LedgerRefs::of(dag.ledger()), dag.entry(index));
-    if is_upgraded(dag, entry.charter) {
-        refs.lane2(&entry.member)
-    } else {
-        refs.lane(&entry.member)
-    }
+    let entry = dag.entry(index);
+    lane_in(dag, dag.version(entry.charter), &entry.member)
 }
 
-/// Returns the refs of a lane that ends at this entry. `lane/` sorts before `lane2/`.
+/// Returns the refs of a lane that ends at this entry. Their names sort by version.
 pub(super) fn lane_refs(loaded: &Loaded, tip: EntryIndex) -> BTreeMap<String, Oid> {
     let dag = loaded.tally.dag();
     let mut ends = vec![tip];
-    if is_upgraded(dag, dag.entry(tip).charter)
-        && let Some(upgrade) = Upgrade::of(&loaded.tally)
-        && let Some(old_end) = upgrade.old_end(loaded, tip)
-    {
-        ends.push(old_end);
+    for upgrade in Upgrade::all(&loaded.tally) {
+        if upgrade.old_version() < dag.version(dag.entry(tip).charter) {
+            ends.extend(upgrade.old_end(loaded, tip));
+        }
     }
     ends.into_iter()
         .map(|end| (lane_of(dag, end), dag.entry(end).oid))
@@ -149,11 +176,6 @@ pub fn lane_end(
     member: &MemberName,
     value: impl Fn(&str) -> Option<Oid>,
 ) -> Option<Oid> {
-    let refs = LedgerRefs::of(tally.dag().ledger());
-    if is_upgraded(tally.dag(), tally.charter_in_force())
-        && let Some(end) = value(&refs.lane2(member))
-    {
-        return Some(end);
-    }
-    value(&refs.lane(member))
+    let mut latest_first = versions_of(tally).rev();
+    latest_first.find_map(|version| value(&lane_in(tally.dag(), version, member)))
 }

@@ -20,6 +20,7 @@ mod git_options;
 mod hints;
 mod inbox;
 mod inputs;
+mod kept_refs;
 mod landing_account;
 mod lanes;
 mod last_word;

@@ -1,4 +1,4 @@
-//! A ledger of format version 1 is upgraded, and goes on under `lane2/`.
+//! A ledger is upgraded, and goes on under `lane2/` and `lane3/`.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use git_quorum::charter::{Charter, ProposedCharter, Version};
 use git_quorum::ledger::{CharterProposal, Statement};
 use git_quorum::store::{Trust, load_from_tips};
 
-use crate::world::{Seat, Team, id};
+use crate::world::{Seat, Team, World, id};
 
 /// Lets the first two seats decide a proposal of the first one.
 fn decide(team: &Team, proposal: &str) {
@@ -24,18 +24,41 @@ fn upgrade(team: &Team) {
     );
 }
 
+/// Decides the next upgrade on the way to version 3.
+fn upgrade_towards_3(team: &Team) {
+    let proposed = team.seats[0].ok(&["charter", "upgrade", "--format", "3", "--yes"]);
+    decide(team, &id(&proposed));
+}
+
 /// Checks that the refs with this text in their names hold version 1 only, and show the upgrade.
 fn assert_old_readers_stop(team: &Team, git_dir: &Path, part: &str) {
+    assert_readers_stop(team, git_dir, &[part], Version::ONE);
+}
+
+/// Checks that the refs with these texts in their names hold no later version, and show its end.
+fn assert_readers_stop(team: &Team, git_dir: &Path, parts: &[&str], version: Version) {
     let whole = team.world.load(git_dir);
     let mut tips = whole.tips.clone();
-    tips.retain(|name, _| name.contains(part) || name.ends_with("/genesis"));
+    tips.retain(|name, _| {
+        parts.iter().any(|part| name.contains(part)) || name.ends_with("/genesis")
+    });
     let ledger = whole.tally.dag().ledger();
     let old = load_from_tips(&team.world.open(git_dir), ledger, tips, Trust::Cache).unwrap();
     let dag = old.tally.dag();
-    assert_eq!(dag.version(old.tally.charter_in_force()), Version::TWO);
+    assert_eq!(
+        Some(dag.version(old.tally.charter_in_force())),
+        version.next()
+    );
     for (_, entry) in dag.entries() {
-        assert_eq!(dag.version(entry.charter), Version::ONE);
+        assert!(dag.version(entry.charter) <= version);
     }
+}
+
+/// Installs a stand-in for the gate of version 2.
+fn gate_of_version_2(world: &World, server: &Path) {
+    let script = "read old new ref; case $ref in */lane2/*) exit 0 ;; */genesis) code=BAD_GENESIS ;; *) code=STRAY_NAME ;; esac\n\
+         echo \"$ref: refused [$code]\"; exit 1";
+    world.script(server.join("hooks/pre-receive"), script);
 }
 
 fn gate(team: &Team) {
@@ -216,4 +239,85 @@ fn nobody_approves_an_upgrade_that_changes_more() {
             .out
             .contains("ENDS the ledger")
     );
+}
+
+#[test]
+fn version_3_needs_its_option_and_a_gate_that_knows_it() {
+    let team = Team::new(&["alice", "bob"]);
+    let alice = &team.seats[0];
+    let plain = alice.no(6, "NOTHING_TO_PROPOSE", &["charter", "upgrade"]);
+    assert!(plain["hint"].as_str().unwrap().contains("--format 3"));
+    let to_3 = ["charter", "upgrade", "--format", "3"];
+    gate_of_version_2(&team.world, &team.server);
+    alice.no(7, "UPGRADE_NEEDED", &[&to_3[..], &["--yes"]].concat());
+    std::fs::remove_file(team.server.join("hooks/pre-receive")).unwrap();
+
+    gate(&team);
+    alice.ok(&["install"]);
+    alice.git(&["config", "--unset-all", "remote.origin.fetch", "lane3|kept"]);
+    let (proposed, notes) = alice.noted(&to_3);
+    assert!(!notes.contains("Another upgrade"), "{notes}");
+    decide(&team, &id(&proposed));
+    alice.no(6, "NOTHING_TO_PROPOSE", &to_3);
+    team.decide("later");
+    assert_readers_stop(&team, &team.server, &["/lane/"], Version::TWO);
+    let refspecs = alice.git(&["config", "--get-all", "remote.origin.fetch"]);
+    assert!(refspecs.contains("/lane3/*") && refspecs.contains("/kept/*"));
+}
+
+#[test]
+fn a_gate_that_cannot_read_the_genesis_is_named_as_the_cause() {
+    let world = World::new();
+    let server = world.server("server.git");
+    gate_of_version_2(&world, &server);
+    let alice = world.seat("alice", server.to_str().unwrap());
+    let key = world.key("alice").display().to_string();
+    let line =
+        format!("init --format 3 --protect main --as alice --key {key} --member alice={key}.pub");
+    alice.no(7, "UPGRADE_NEEDED", &line.split(' ').collect::<Vec<_>>());
+    alice.no(7, "UPGRADE_NEEDED", &["sync"]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn members_that_missed_both_upgrades_go_on_and_stop_older_programs() {
+    let team = Team::of_version_1(&["alice", "bob", "carol"]);
+    let (alice, carol) = (&team.seats[0], &team.seats[2]);
+    gate(&team);
+    let laptop = second_machine(&team, "carol");
+    laptop.commit("late", "late");
+    let late = id(&laptop.ok(&["propose", "-m", "late", "--local"]));
+    let (_, notes) = alice.noted(&["charter", "upgrade", "--format", "3", "--dry-run"]);
+    assert!(notes.contains("Another upgrade follows"), "{notes}");
+    upgrade_towards_3(&team);
+    upgrade_towards_3(&team);
+    let key = format!("{}.pub", team.world.key("erin").display());
+    decide(
+        &team,
+        &id(&alice.ok(&["charter", "add-member", "erin", &key])),
+    );
+
+    carol.propose("awake");
+    laptop.sync();
+    laptop.sync();
+    assert_old_readers_stop(&team, &team.server, "/lane/carol");
+    assert_readers_stop(&team, &team.server, &["/lane2/carol"], Version::TWO);
+
+    let erin = team.seats[0].elsewhere("erin", &team.server, false);
+    erin.join("erin");
+    erin.propose("first");
+    let mirror = team.world.server("mirror.git");
+    erin.git(&["remote", "add", "mirror", mirror.to_str().unwrap()]);
+    erin.ok(&["sync", "--remote", "mirror"]);
+    assert_old_readers_stop(&team, &mirror, "/lane/");
+    assert_readers_stop(&team, &mirror, &["/lane/", "/lane2/"], Version::TWO);
+    assert_readers_stop(
+        &team,
+        &erin.dir.join(".git"),
+        &["/remote/", "/remote2/"],
+        Version::TWO,
+    );
+    team.sync(1);
+    assert_eq!(alice.state(&late), "open");
+    team.assert_honest();
 }

@@ -95,6 +95,7 @@ fn a_command_that_could_undo_a_simultaneous_push_is_refused() {
     site.refused(&[&format!(":{}lane/a", site.refs.prefix())], &["STALE"]);
     // The probes of `charter upgrade` have that form too.
     site.accepted(&[&format!(":{}lane2/upgrade-probe", site.refs.prefix())]);
+    site.accepted(&[&format!(":{}lane3/upgrade-probe", site.refs.prefix())]);
     site.refused(
         &[&format!(":{}upgrade-probe", site.refs.prefix())],
         &["STRAY_NAME"],

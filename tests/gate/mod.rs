@@ -3,6 +3,7 @@
 mod attacks;
 mod batches;
 mod early;
+mod first_versions;
 #[cfg(unix)]
 mod forges;
 mod handover;

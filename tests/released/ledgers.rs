@@ -108,7 +108,11 @@ fn decide_open_proposal(team: &Team) {
 
 /// Decides the upgrade, and checks that it is in force.
 fn upgrade(team: &Team) {
-    let proposal = id(&team.seats[0].ok(&["charter", "upgrade", "--yes"]));
+    upgrade_with(team, &[]);
+}
+
+fn upgrade_with(team: &Team, options: &[&str]) {
+    let proposal = id(&team.seats[0].ok(&[&["charter", "upgrade", "--yes"], options].concat()));
     for seat in &team.seats[1..] {
         seat.approve(&proposal);
     }
@@ -168,12 +172,15 @@ fn an_old_team_with_sha256_objects_goes_on() {
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_of_format_2_runs_its_check_and_goes_on() {
-    let team = unpack("0efa4c36", "team");
-    let proposal = team.seats[1].propose("later");
+    run_check_and_land(&unpack("0efa4c36", "team"), "later");
+}
+
+fn run_check_and_land(team: &Team, title: &str) {
+    let proposal = team.seats[1].propose(title);
     for tester in &team.seats[2..] {
         tester.ok(&["check", &proposal, "tests"]);
     }
-    decide_and_land(&team, &proposal);
+    decide_and_land(team, &proposal);
 }
 
 #[test]
@@ -189,4 +196,35 @@ fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
 fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
     let team = unpack("0efa4c36", "sha256");
     decide_and_land(&team, &team.seats[3].propose("later"));
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_released, has_time)),
+    ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
+)]
+fn every_old_ledger_goes_on_in_format_3() {
+    for release in RELEASES {
+        let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();
+        let ledgers: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
+        for ledger in ledgers.keys() {
+            let team = unpack(release, ledger);
+            if release == "64ee9b3" {
+                upgrade_with(&team, &["--format", "3"]);
+            }
+            upgrade_with(&team, &["--format", "3"]);
+            match (release, ledger.as_str()) {
+                ("64ee9b3", "team") => check_and_land(&team, "three"),
+                ("0efa4c36", "team") => run_check_and_land(&team, "three"),
+                _ => decide_and_land(&team, &team.seats[1].propose("three")),
+            }
+            let lanes = team
+                .world
+                .git(&team.server, &["for-each-ref", "refs/quorum/*/lane3/*"]);
+            assert!(
+                lanes.lines().count() >= team.seats.len(),
+                "{release} {ledger}"
+            );
+        }
+    }
 }

@@ -152,7 +152,7 @@ pub fn run(args: InitArgs) -> CommandResult {
     }
 }
 
-fn parse_version(text: &str) -> std::result::Result<Version, String> {
+pub(super) fn parse_version(text: &str) -> std::result::Result<Version, String> {
     let version = text.parse().ok().and_then(Version::of);
     version.ok_or_else(|| {
         format!(

@@ -1,12 +1,13 @@
-//! Proposing the upgrade of a ledger to the latest format version (`ledger-spec/version-2.md`).
+//! Proposing the upgrade of a ledger to a later format version (`ledger-spec/versions.md`).
 
 use super::propose::{CharterPlan, find_existing};
-use crate::charter::{Charter, ProposedCharter};
+use crate::charter::{Charter, ProposedCharter, Version};
 use crate::client::Code;
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::Proposed;
 use crate::client::error::{Error, Result};
+use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::remote::Remote as _;
 use crate::client::session::writer::Writer;
@@ -26,25 +27,43 @@ pub struct ProposeUpgrade {
     pub confirmed: bool,
 }
 
-/// Says what the upgrade would change. Signs nothing, and asks no remote.
+/// Says what the upgrade to [`Version::LATEST`] would change. Signs nothing, and asks no remote.
 pub fn plan_upgrade(session: &Session) -> Result<Answer<CharterPlan>> {
+    plan_upgrade_towards(session, Version::LATEST)
+}
+
+/// The same as [`plan_upgrade`], for the next upgrade on the way to `goal`.
+pub fn plan_upgrade_towards(session: &Session, goal: Version) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
+    let charter = next_step(in_force, goal)?;
     let threshold = in_force.threshold();
     Ok(Answer::yes(CharterPlan {
-        changes: charter_changes(in_force, &upgraded(in_force)?),
+        changes: charter_changes(in_force, &charter),
         n: threshold.n,
         f: threshold.f,
         q: threshold.q,
-    }))
+    })
+    .notes(what_follows(charter.version(), goal)))
 }
 
-/// Probes the gate, proposes the upgrade, approves it, and pushes. The same proposal again adds
-/// nothing.
+/// Probes the gate, proposes the upgrade to [`Version::LATEST`], approves it, and pushes. The same
+/// proposal again adds nothing.
 pub fn propose_upgrade(writer: &mut Writer, request: &ProposeUpgrade) -> Result<Answer<Proposed>> {
+    propose_upgrade_towards(writer, request, Version::LATEST)
+}
+
+/// The same as [`propose_upgrade`], for the next upgrade on the way to `goal`. The gate must know
+/// `goal`.
+pub fn propose_upgrade_towards(
+    writer: &mut Writer,
+    request: &ProposeUpgrade,
+    goal: Version,
+) -> Result<Answer<Proposed>> {
     let (base, in_force) = writer.session().charter()?;
-    let charter = upgraded(in_force)?;
+    let charter = next_step(in_force, goal)?;
     let changes = charter_changes(in_force, &charter);
-    check_gate(writer, request.confirmed)?;
+    let follows = what_follows(charter.version(), goal);
+    check_gate(writer, goal, request.confirmed)?;
     let existing = find_existing(writer, base, &charter);
     let id = match existing {
         Some(id) => id,
@@ -66,28 +85,54 @@ pub fn propose_upgrade(writer: &mut Writer, request: &ProposeUpgrade) -> Result<
     writer.finish(&[])?;
     let mut answer = Proposed::answer(writer, id, existing.is_some())?;
     answer.view.changes = changes;
-    Ok(answer)
+    Ok(answer.notes(follows))
 }
 
-fn upgraded(in_force: &Charter) -> Result<Charter> {
-    let charter = in_force.upgraded();
-    if charter == *in_force {
-        let message = format!(
-            "The ledger has format version {} already, the latest that this program knows.",
-            charter.version().number
-        );
-        return Err(Error::new(Code::NothingToPropose, message));
+/// Returns the charter of the next upgrade on the way to `goal`.
+fn next_step(in_force: &Charter, goal: Version) -> Result<Charter> {
+    let version = in_force.version();
+    if version < goal
+        && let Some(charter) = in_force.next_upgrade()
+    {
+        return Ok(charter);
     }
-    Ok(charter)
+    let has = format!("The ledger has format version {} already", version.number);
+    let (message, remedy) = if version < Version::HIGHEST {
+        let remedy = format!(
+            "for version {}, run: {}",
+            Version::HIGHEST.number,
+            command(Version::HIGHEST)
+        );
+        (format!("{has}."), remedy)
+    } else {
+        let message = format!("{has}, the latest that this program knows.");
+        (
+            message,
+            "`git quorum charter show` shows its rules".to_owned(),
+        )
+    };
+    Err(Error::new(Code::NothingToPropose, message).remedied(Some(remedy)))
+}
+
+fn what_follows(proposed: Version, goal: Version) -> Option<Note> {
+    (proposed < goal).then_some(Note::UpgradeFollows(goal.number))
+}
+
+/// Returns the command that proposes the next upgrade on the way to `goal`.
+fn command(goal: Version) -> String {
+    if goal == Version::LATEST {
+        return "git quorum charter upgrade".to_owned();
+    }
+    format!("git quorum charter upgrade --format {}", goal.number)
 }
 
 /// Fails unless the gate knows the new version, or the member has confirmed that there is none.
-fn check_gate(writer: &Writer, confirmed: bool) -> Result<()> {
+fn check_gate(writer: &Writer, goal: Version, confirmed: bool) -> Result<()> {
     let session = writer.session();
     if let Some(remote) = writer.remote() {
-        match probe_gate(&session.repo, &session.loaded.refs, remote.name())? {
+        match probe_gate(&session.repo, &session.loaded.refs, remote.name(), goal)? {
             GateProbe::Ready => return Ok(()),
-            GateProbe::TooOld => return Err(gate_too_old(remote.name())),
+            GateProbe::TooOld => return Err(gate_too_old(remote.name(), goal)),
             GateProbe::Silent => {}
         }
     }
@@ -96,17 +141,22 @@ fn check_gate(writer: &Writer, confirmed: bool) -> Result<()> {
     }
     let message = "No gate has confirmed that it knows the new format, so nothing was signed. An \
                    upgrade cannot be undone, and older programs stop working with the ledger.";
-    let remedy = "update git-quorum for all members, servers and CI jobs, then run: \
-                  git quorum charter upgrade --yes";
-    Err(Error::new(Code::NotConfirmed, message).remedied(Some(remedy.to_owned())))
+    let remedy = format!(
+        "update git-quorum for all members, servers and CI jobs, then run: {} --yes",
+        command(goal)
+    );
+    Err(Error::new(Code::NotConfirmed, message).remedied(Some(remedy)))
 }
 
-fn gate_too_old(remote: &str) -> Error {
+fn gate_too_old(remote: &str, goal: Version) -> Error {
     let message = format!(
         "The gate of {} does not know the new format. It would refuse the votes that decide the \
          upgrade, so nothing was signed.",
         quote::line(remote)
     );
-    let remedy = "update git-quorum on the server, then run: git quorum charter upgrade";
-    Error::new(Code::UpgradeNeeded, message).remedied(Some(remedy.to_owned()))
+    let remedy = format!(
+        "update git-quorum on the server, then run: {}",
+        command(goal)
+    );
+    Error::new(Code::UpgradeNeeded, message).remedied(Some(remedy))
 }

@@ -1,12 +1,16 @@
 //! The landing step of a tick.
 
+use std::collections::BTreeSet;
+
 use crate::client::Outcome;
 use crate::client::changes::land::land;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
 use crate::id::EntryId;
 use crate::ledger::LaneRef;
-use crate::store::{PushOutcome, RefUpdate};
+use crate::store::{
+    Purpose, PushOutcome, RefUpdate, holds_first_versions, kept_on_remote, purpose_of_ref,
+};
 
 /// The most proposal refs that one push deletes.
 const MAX_DELETIONS: usize = 100;
@@ -29,7 +33,7 @@ impl Lander {
             is_behind |= progress.is_some_and(|it| it.moves.iter().any(|next| next.to.is_some()));
         }
         if !is_behind {
-            self.delete_landed_proposals(participant);
+            self.delete_spent_proposals(participant);
             return Ok(());
         }
         let answer = land(participant, None)?;
@@ -41,22 +45,22 @@ impl Lander {
         Ok(())
     }
 
-    /// Deletes the refs of landed proposals, which only a gate with `proc-receive` does by itself.
-    /// They do no harm, so a failure is not reported.
-    fn delete_landed_proposals(&mut self, participant: &mut Participant) {
+    /// Deletes proposal refs that have no more use, which only a gate with `proc-receive` does by
+    /// itself. They do no harm, so a failure is not reported.
+    fn delete_spent_proposals(&mut self, participant: &mut Participant) {
         if self.keeps_proposals {
             return;
         }
-        let refs = &participant.session().loaded.refs;
+        let Some(remote_refs) = participant.remote_refs() else {
+            return;
+        };
+        let loaded = &participant.session().loaded;
+        let kept = kept_on_remote(loaded, remote_refs);
         let mut deletions = Vec::new();
-        for name in participant
-            .remote_refs()
-            .into_iter()
-            .flat_map(|it| it.keys())
-        {
+        for name in remote_refs.keys() {
             if deletions.len() < MAX_DELETIONS
-                && let Some(LaneRef::Proposal(id)) = refs.read(name)
-                && has_landed(participant, id) == Some(true)
+                && let Some(LaneRef::Proposal(id)) = loaded.refs.read(name)
+                && is_spent(participant, id, &kept)
             {
                 deletions.push(RefUpdate {
                     name: name.clone(),
@@ -69,6 +73,19 @@ impl Lander {
             let outcome = participant.push_once(&deletions);
             self.keeps_proposals = matches!(outcome, Ok(PushOutcome::Refused { .. }));
         }
+    }
+}
+
+/// Whether a lander deletes the ref of a proposal. `kept` are the first versions that the remote's
+/// `kept/` refs reach.
+fn is_spent(participant: &Participant, id: EntryId, kept: &BTreeSet<EntryId>) -> bool {
+    let tally = &participant.session().loaded.tally;
+    match tally.proposal(id).map(|it| purpose_of_ref(tally, it)) {
+        Some(Purpose::Landing(decision)) => has_landed(participant, decision) == Some(true),
+        Some(Purpose::Keeping(_)) => kept.contains(&id),
+        // In earlier versions this also holds for first versions that a batch can still bring.
+        Some(Purpose::Spent) => holds_first_versions(tally),
+        Some(Purpose::Deciding | Purpose::Renewing) | None => false,
     }
 }
 

@@ -1,15 +1,15 @@
 //! What a member owes between an upgrade and its first entry of the new version
-//! (`ledger-spec/version-2.md`, "Closing a lane"). Signs and pushes nothing.
+//! (`ledger-spec/versions.md`, "Closing a lane"). Signs and pushes nothing.
 
-use crate::charter::MemberName;
+use crate::charter::{MemberName, Version};
 use crate::client::error::Error;
 use crate::client::{Code, NextStep};
 use crate::consensus::{Tally, own_tips};
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
-use crate::store::{Home, Upgrade, is_upgraded};
+use crate::store::{Home, Upgrade};
 
-/// The next step that closes a member's `lane/` ref.
+/// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {
     /// Nothing is owed.
     Done,
@@ -22,15 +22,15 @@ pub(crate) enum Closing {
     Push,
 }
 
-pub(crate) fn closing(tally: &Tally, member: &MemberName, home: Home) -> Closing {
+pub(crate) fn closing(tally: &Tally, member: &MemberName, version: Version, home: Home) -> Closing {
     let dag = tally.dag();
-    let Some(upgrade) = Upgrade::of(tally) else {
+    let Some(upgrade) = Upgrade::after(tally, version) else {
         return Closing::Done;
     };
     let tips = own_tips(tally, member);
     let has_upgraded_entry = tips
         .iter()
-        .any(|tip| is_upgraded(dag, dag.entry(*tip).charter));
+        .any(|tip| dag.version(dag.entry(*tip).charter) > version);
     let was_member = upgrade.old_charter.member(member).is_some();
     let is_member = dag
         .charter(tally.charter_in_force())

@@ -25,12 +25,11 @@ use crate::client::note::Note;
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
-use crate::install::fetch_lane2;
+use crate::install::complete_refspecs;
 use crate::ledger::{Succession, parse_again};
 use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
 use crate::store::{
-    Exchange, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, is_upgraded, load,
-    resettle,
+    Exchange, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, load, resettle,
 };
 use crate::wording::with_commas;
 
@@ -580,12 +579,9 @@ impl Session {
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();
         self.notes.extend(untracked.map(Note::NotTracked));
-        let tally = &self.loaded.tally;
-        if is_upgraded(tally.dag(), tally.charter_in_force()) {
-            // Locked settings must not stop an exchange. The next one tries again, and `doctor`
-            // reports what is missing.
-            let _ = fetch_lane2(&self.repo, &self.loaded.refs, remote);
-        }
+        // Locked settings must not stop an exchange. The next one tries again, and `doctor` reports
+        // what is missing.
+        let _ = complete_refspecs(&self.repo, &self.loaded.tally, remote);
         match self.loaded.tally.upgrade_needed() {
             Some(version) => Err(LoadError::UpgradeNeeded(version).into()),
             None => Ok(found),

@@ -3,14 +3,17 @@
 use std::collections::BTreeMap;
 
 use super::workspace::{MemberClone, Workspace};
-use crate::charter::MemberName;
+use crate::charter::{MemberName, Version};
 use crate::client::error::{Error, Result};
 use crate::client::note::{Note, describe_refused_proposal, replace_refused};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::Oid;
+use crate::quote;
+use crate::repo::Repo;
 use crate::store::{
-    Detour, MemberPush, PushOutcome, RefUpdate, RefusedProposal, push_others, push_own,
+    Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
+    push_kept, push_others, push_own,
 };
 
 /// How often a push is tried again because something moved on the remote.
@@ -103,6 +106,7 @@ impl GitRemote {
             None => push_own(repo, loaded, &self.name, &mut self.refs, None, updates)?,
         };
         self.has_pushed |= self.refs != before;
+        refuse_old_gate(repo, loaded, &self.name, &outcome)?;
         Ok(outcome)
     }
 }
@@ -157,9 +161,50 @@ impl Remote<MemberClone> for GitRemote {
             Err(error) => {
                 let why = error.to_string();
                 notes.push(Note::NotPassedOn { remote, why });
+                return;
+            }
+        }
+        // The next exchange reports a remote that cannot be reached.
+        let stuck = push_kept(repo, loaded, &self.name, &mut self.refs).unwrap_or_default();
+        for (name, why) in stuck {
+            let remote = self.name.clone();
+            let note = Note::KeptRefStuck { remote, name, why };
+            if !notes.contains(&note) {
+                notes.push(note);
             }
         }
     }
+}
+
+/// Fails if a gate has refused the genesis because it does not know the ledger's format version.
+pub(crate) fn refuse_old_gate(
+    repo: &Repo,
+    loaded: &Loaded,
+    remote: &str,
+    outcome: &PushOutcome,
+) -> Result<()> {
+    let PushOutcome::Refused { reasons, lines } = outcome else {
+        return Ok(());
+    };
+    let dag = loaded.tally.dag();
+    let version = dag.version(dag.ledger());
+    let mut texts = reasons.values().chain(lines);
+    let is_too_old = version > Version::ONE
+        && texts.any(|text| text.contains("BAD_GENESIS"))
+        && matches!(
+            probe_gate(repo, &loaded.refs, remote, version),
+            Ok(GateProbe::TooOld)
+        );
+    if !is_too_old {
+        return Ok(());
+    }
+    let message = format!(
+        "The gate of {} does not know format version {}, so it cannot read the genesis.",
+        quote::line(remote),
+        version.number
+    );
+    let remedy = "update git-quorum on the server, then run: git quorum sync";
+    Err(Error::new(Code::UpgradeNeeded, message).remedied(Some(remedy.to_owned())))
 }
 
 /// The push went to a repository that other members do not read.

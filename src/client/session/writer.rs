@@ -12,7 +12,7 @@ use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
 use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
 use super::workspace::{MemberClone, Workspace};
-use crate::charter::Charter;
+use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
@@ -420,7 +420,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             // that may have to be buried.
             self.finish(&[])?;
         }
-        if !self.close_old_lane()? {
+        if !self.close_old_lanes()? {
             return if statements.is_empty() {
                 Ok(None)
             } else {
@@ -468,12 +468,22 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok(Some(id))
     }
 
-    /// Closes `lane/` on the home remote, if an upgrade asks for it. Returns whether the member may
-    /// sign under the charter in force.
-    fn close_old_lane(&mut self) -> Result<bool> {
+    /// Closes the lanes of earlier versions on the home remote, in order. Returns whether the member
+    /// may sign under the charter in force.
+    fn close_old_lanes(&mut self) -> Result<bool> {
+        for version in Version::KNOWN {
+            if !self.close_lane(*version)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+
+    /// Closes the lane of one version, if an upgrade asks for it. Returns `false` if that must wait.
+    fn close_lane(&mut self, version: Version) -> Result<bool> {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
-            match closing(self.workspace.tally(), self.member(), self.home()) {
+            match closing(self.workspace.tally(), self.member(), version, self.home()) {
                 Closing::Done => return Ok(true),
                 Closing::Push => {}
                 Closing::Sign { .. } if !self.reaches_home => {

@@ -14,7 +14,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::choose_remote;
 use crate::client::session::identity::{agent_signer, check_key_file};
 use crate::client::session::missing_refs::missing_refs;
-use crate::client::session::remote::PushReply;
+use crate::client::session::remote::{PushReply, refuse_old_gate};
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
 use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
@@ -274,5 +274,6 @@ fn publish(repo: &Repo, ledger: EntryId, remote: &str) -> Result<()> {
         }
     }
     let outcome = push_own(repo, &mut loaded, remote, &mut remote_refs, None, &[])?;
+    refuse_old_gate(repo, &loaded, remote, &outcome)?;
     PushReply::require_done(outcome, remote)
 }

@@ -1,6 +1,6 @@
 //! The names of a ledger's refs (`ledger-spec/entry.md`, section 1).
 
-use crate::charter::MemberName;
+use crate::charter::{MemberName, Version};
 use crate::id::{Digest, EntryId};
 
 /// A ref below `refs/quorum/<ledger>/` that the format defines.
@@ -16,6 +16,8 @@ pub enum LaneRef {
     Remote(String, MemberName),
     /// A tip that no other ref keeps. Only clones have such refs.
     Fork(MemberName, EntryId),
+    /// The first versions of a member's decided renewals and batches under linear history.
+    Kept(MemberName),
 }
 
 /// A ref that a fetch copied from a remote.
@@ -28,13 +30,13 @@ pub struct FetchedRef {
 }
 
 /// The folder of unchecked refs. It has a folder for each remote.
-const INCOMING: &str = "incoming/";
+const INCOMING: &str = "incoming";
 
-/// The folder of checked lanes. It has a folder for each remote.
-const REMOTE: &str = "remote/";
+/// The folder of lanes. After an upgrade its name is followed by a format version.
+const LANE: &str = "lane";
 
-/// The folder of checked lanes after an upgrade.
-const REMOTE2: &str = "remote2/";
+/// The folder of checked lanes. It has a folder for each remote, and a version as [`LANE`] has.
+const REMOTE: &str = "remote";
 
 /// The folder below a remote's incoming refs for refs that do not belong to the ledger.
 const OTHERS: &str = "ref/";
@@ -50,8 +52,8 @@ pub struct LedgerRefs {
 
 /// The parts of a ref that belongs to a remote.
 struct RemoteRef<'a> {
-    /// [`INCOMING`], [`REMOTE`] or [`REMOTE2`].
-    folder: &'static str,
+    /// [`INCOMING`], or [`REMOTE`] with or without a version.
+    folder: &'a str,
     /// The remote, as [`remote_part`] writes it.
     remote: &'a str,
     /// The rest of the name.
@@ -83,15 +85,47 @@ impl LedgerRefs {
         format!("{}lane/{member}", self.prefix)
     }
 
-    /// Returns the name of the ref on which a member's lane goes on after an upgrade.
+    /// Returns the name of the ref on which a member's lane goes on after an upgrade to version 2.
     pub fn lane2(&self, member: &MemberName) -> String {
-        format!("{}lane2/{member}", self.prefix)
+        self.later_lane(Version::TWO, member)
     }
 
-    /// Returns whether a ref is for entries after an upgrade: under `lane2/` or `remote2/`.
+    /// Returns the name of the ref on which a member's lane goes on after an upgrade to a version.
+    pub fn later_lane(&self, version: Version, member: &MemberName) -> String {
+        format!("{}{LANE}{}/{member}", self.prefix, version.number)
+    }
+
+    /// Returns the names of all folders that can hold lanes: `lane`, `lane2` and so on.
+    pub fn lane_folders() -> impl Iterator<Item = String> {
+        Self::suffixes().map(|suffix| format!("{LANE}{suffix}"))
+    }
+
+    /// Returns the names of all folders that can hold checked lanes: `remote`, `remote2` and so on.
+    pub fn remote_folders() -> impl Iterator<Item = String> {
+        Self::suffixes().map(|suffix| format!("{REMOTE}{suffix}"))
+    }
+
+    fn suffixes() -> impl Iterator<Item = String> {
+        let later = Version::KNOWN.iter().skip(1);
+        std::iter::once(String::new()).chain(later.map(|version| version.number.to_string()))
+    }
+
+    /// Returns whether a ref is for entries after an upgrade, such as one under `lane2/`.
     pub fn is_after_upgrade(&self, name: &str) -> bool {
+        !self.suffix_of(name).is_empty()
+    }
+
+    /// Returns the version in the folder of a lane or checked lane. It is empty for other names.
+    fn suffix_of<'a>(&self, name: &'a str) -> &'a str {
         let rest = name.strip_prefix(&self.prefix).unwrap_or_default();
-        rest.starts_with("lane2/") || rest.starts_with(REMOTE2)
+        let (folder, _) = rest.split_once('/').unwrap_or_default();
+        let found = suffix(folder, LANE).or_else(|| suffix(folder, REMOTE));
+        found.unwrap_or_default()
+    }
+
+    /// Returns the name of the ref that keeps the first versions of a member's renewals and batches.
+    pub fn kept(&self, member: &MemberName) -> String {
+        format!("{}kept/{member}", self.prefix)
     }
 
     /// Returns the name of the ref that holds a proposed commit.
@@ -101,25 +135,18 @@ impl LedgerRefs {
 
     /// Returns the name of the ref that holds a lane as it was admitted from a remote.
     pub fn remote(&self, remote: &str, member: &MemberName) -> String {
-        format!("{}{REMOTE}{}/{member}", self.prefix, remote_part(remote))
+        format!("{}{REMOTE}/{}/{member}", self.prefix, remote_part(remote))
     }
 
     /// Returns the name of the ref that holds what was admitted from the ref `lane` of a remote.
     pub fn admitted(&self, remote: &str, lane: &str, member: &MemberName) -> String {
-        if self.is_after_upgrade(lane) {
-            format!("{}{REMOTE2}{}/{member}", self.prefix, remote_part(remote))
-        } else {
-            self.remote(remote, member)
-        }
+        let (suffix, remote) = (self.suffix_of(lane), remote_part(remote));
+        format!("{}{REMOTE}{suffix}/{remote}/{member}", self.prefix)
     }
 
     /// Returns the name on the remote of a ref that [`LedgerRefs::admitted`] named.
     pub fn admitted_from(&self, name: &str, member: &MemberName) -> String {
-        if self.is_after_upgrade(name) {
-            self.lane2(member)
-        } else {
-            self.lane(member)
-        }
+        format!("{}{LANE}{}/{member}", self.prefix, self.suffix_of(name))
     }
 
     /// Returns the name of the ref that keeps a tip of a forked lane.
@@ -152,7 +179,7 @@ impl LedgerRefs {
 
     /// Returns the text that the names of all refs begin with that a fetch copies from a remote.
     pub fn incoming_prefix(&self, remote: &str) -> String {
-        format!("{}{INCOMING}{}/", self.prefix, remote_part(remote))
+        format!("{}{INCOMING}/{}/", self.prefix, remote_part(remote))
     }
 
     /// Returns the name of the ref that keeps the value of a decision that had landed on a remote,
@@ -173,9 +200,12 @@ impl LedgerRefs {
         let parts: Vec<_> = rest.split('/').collect();
         match parts.as_slice() {
             ["genesis"] => Some(LaneRef::Genesis),
-            ["lane" | "lane2", member] => Some(LaneRef::Lane(member.parse().ok()?)),
+            [folder, member] if suffix(folder, LANE).is_some() => {
+                Some(LaneRef::Lane(member.parse().ok()?))
+            }
+            ["kept", member] => Some(LaneRef::Kept(member.parse().ok()?)),
             ["proposal", id] => Some(LaneRef::Proposal(id.parse().ok()?)),
-            ["remote" | "remote2", remote, member] => {
+            [folder, remote, member] if suffix(folder, REMOTE).is_some() => {
                 Some(LaneRef::Remote((*remote).to_owned(), member.parse().ok()?))
             }
             ["fork", member, id] => Some(LaneRef::Fork(member.parse().ok()?, id.parse().ok()?)),
@@ -189,7 +219,7 @@ impl LedgerRefs {
             LaneRef::Lane(member) | LaneRef::Remote(_, member) | LaneRef::Fork(member, _) => {
                 Some(member)
             }
-            LaneRef::Genesis | LaneRef::Proposal(_) => None,
+            LaneRef::Genesis | LaneRef::Proposal(_) | LaneRef::Kept(_) => None,
         }
     }
 
@@ -208,10 +238,9 @@ impl LedgerRefs {
     /// `None` for all other names.
     pub fn read_incoming_lane(&self, name: &str) -> Option<MemberName> {
         let incoming = self.split_incoming(name)?;
-        match incoming.rest.split_once('/')? {
-            ("lane" | "lane2", member) => member.parse().ok(),
-            _ => None,
-        }
+        let (folder, member) = incoming.rest.split_once('/')?;
+        suffix(folder, LANE)?;
+        member.parse().ok()
     }
 
     /// Returns the decision in a name that [`LedgerRefs::landed`] made. Returns `None` for all
@@ -232,7 +261,7 @@ impl LedgerRefs {
     pub fn under_remote(&self, name: &str, remote: &str) -> Option<String> {
         let RemoteRef { folder, rest, .. } = self.split_at_remote(name)?;
         let (prefix, remote) = (&self.prefix, remote_part(remote));
-        Some(format!("{prefix}{folder}{remote}/{rest}"))
+        Some(format!("{prefix}{folder}/{remote}/{rest}"))
     }
 
     fn split_incoming<'a>(&self, name: &'a str) -> Option<RemoteRef<'a>> {
@@ -242,15 +271,26 @@ impl LedgerRefs {
 
     fn split_at_remote<'a>(&self, name: &'a str) -> Option<RemoteRef<'a>> {
         let name = name.strip_prefix(&self.prefix)?;
-        [INCOMING, REMOTE, REMOTE2].into_iter().find_map(|folder| {
-            let (remote, rest) = name.strip_prefix(folder)?.split_once('/')?;
-            Some(RemoteRef {
-                folder,
-                remote,
-                rest,
-            })
+        let (folder, below) = name.split_once('/')?;
+        if folder != INCOMING && suffix(folder, REMOTE).is_none() {
+            return None;
+        }
+        let (remote, rest) = below.split_once('/')?;
+        Some(RemoteRef {
+            folder,
+            remote,
+            rest,
         })
     }
+}
+
+/// Returns what follows `stem` in the name of a folder: nothing, or a version to which an upgrade
+/// leads. Returns `None` for all other folders.
+fn suffix<'a>(folder: &'a str, stem: &str) -> Option<&'a str> {
+    let rest = folder.strip_prefix(stem)?;
+    LedgerRefs::suffixes()
+        .any(|known| known == rest)
+        .then_some(rest)
 }
 
 /// Returns a remote's name as one part of a ref name. A name with other characters than letters,
@@ -287,6 +327,11 @@ mod tests {
             (refs.lane(&alice), LaneRef::Lane(alice.clone())),
             (refs.proposal(id), LaneRef::Proposal(id)),
             (
+                refs.later_lane(Version::THREE, &alice),
+                LaneRef::Lane(alice.clone()),
+            ),
+            (refs.kept(&alice), LaneRef::Kept(alice.clone())),
+            (
                 refs.remote("origin", &alice),
                 LaneRef::Remote(origin, alice.clone()),
             ),
@@ -302,6 +347,9 @@ mod tests {
         for rest in [
             "lane/Alice",
             "lane/a/b",
+            "lane1/a",
+            "lane03/a",
+            "lane4/a",
             "lane",
             "proposal/07",
             "x",

@@ -1,6 +1,8 @@
-//! `git quorum charter upgrade`: proposes the latest format version.
+//! `git quorum charter upgrade`: proposes a later format version.
 
 use super::propose::{DraftArgs, plan_text};
+use crate::charter::Version;
+use crate::cli::commands::init::parse_version;
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::table::{Data, Examples};
@@ -8,14 +10,19 @@ use crate::cli::{CommandResult, shell};
 use crate::client::Writer;
 use crate::client::changes::propose::Proposed;
 use crate::client::charter::propose::CharterPlan;
-use crate::client::charter::upgrade::{ProposeUpgrade, plan_upgrade, propose_upgrade};
+use crate::client::charter::upgrade::{
+    ProposeUpgrade, plan_upgrade_towards, propose_upgrade_towards,
+};
 
-/// Propose to move the ledger to the latest format version.
+/// Propose to move the ledger to a later format version.
 ///
 /// Members and rules stay. An upgrade cannot be undone, and older programs stop with
 /// UPGRADE_NEEDED. The command first tests that the server's gate knows the new format.
 #[derive(Debug, clap::Args)]
 pub struct UpgradeArgs {
+    /// The format version to reach. Each run proposes the next version on the way.
+    #[arg(long, value_name = "VERSION", value_parser = parse_version, default_value = "2")]
+    format: Version,
     /// Go on although no gate answers, as on a host that runs no hooks.
     #[arg(long)]
     yes: bool,
@@ -23,10 +30,16 @@ pub struct UpgradeArgs {
     draft: DraftArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum charter upgrade",
-    "Propose the upgrade, after all members and the server have the new program.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter upgrade",
+        "Propose version 2, after all members and the server have the new program.",
+    ),
+    (
+        "git quorum charter upgrade --format 3",
+        "Propose the next step towards version 3, which has linear history and objections.",
+    ),
+];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
@@ -34,7 +47,11 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.draft.dry_run {
-        return reply(plan_upgrade(&session)?, plan_text, never);
+        return reply(
+            plan_upgrade_towards(&session, args.format)?,
+            plan_text,
+            never,
+        );
     }
     let request = ProposeUpgrade {
         text: args.draft.description,
@@ -43,7 +60,7 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
     };
     let mut writer = Writer::open(session, &context, &args.draft.write.into())?;
     reply(
-        propose_upgrade(&mut writer, &request)?,
+        propose_upgrade_towards(&mut writer, &request, args.format)?,
         proposed_text,
         never,
     )
