@@ -41,7 +41,7 @@ impl KeptFindings {
         }
     }
 
-    /// Returns whether a `kept/` ref has a decision, once the pushed refs that `is_moved` have moved.
+    /// Returns whether a `kept/` ref has a decision after the push. `is_moved` names its moves.
     pub(super) fn has(&self, decision: EntryId, is_moved: impl Fn(&str) -> bool) -> bool {
         self.held.contains(&decision)
             || self.moves.iter().any(|(name, added)| {

@@ -197,7 +197,7 @@ fn fit_to_upgrade(
     if upgrade.is_shown_by(&old_ends) || !has_later_lane {
         return Ok(());
     }
-    // A member that came after the upgrade has no old ref. One closed lane of another member is enough.
+    // A member that came after the upgrade has no old ref. Another member's closed lane is enough.
     let admission = Admission::of(tally);
     for member in dag.authors() {
         let lane = lane_in(dag, old, member);

@@ -83,7 +83,7 @@ impl MemberPush<'_> {
         match self.push(lanes.clone(), updates)? {
             PushOutcome::Done => self.push_each(&proposals, &whole, has_other_refs),
             outcome if outcome.is_proposal_missing() => {
-                // A gate does not ask for the other refs, which are those of earlier first versions.
+                // A gate does not ask for the refs of earlier first versions.
                 proposals.retain(|proposal| self.is_own_and_has_not_lost(proposal.id));
                 self.push_through_gate(&proposals, &lanes, updates, whole)
             }

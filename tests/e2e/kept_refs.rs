@@ -41,7 +41,7 @@ fn land_alone(alice: &Seat, file: &str) {
     alice.ok(&["land"]);
 }
 
-/// Lets the only member decide a cherry-pick, and land it. Returns the first version and its commit.
+/// Lets the only member land a cherry-pick. Returns the first version and its commit.
 fn pick(alice: &Seat, file: &str) -> (String, String) {
     let (first, commit) = draft(alice, file, &[]);
     land_alone(alice, &format!("before-{file}"));
@@ -229,6 +229,12 @@ fn changes_of_an_absent_author_verify_on_a_second_server_and_in_an_export() {
     };
     decide(&[&alice.propose("first")]);
     decide(&[&changes[0].0, &changes[1].0]);
+    let tally = team.world.load(&team.server).tally;
+    assert!(
+        tally
+            .deciding_batch(changes[0].0.parse().unwrap())
+            .is_some()
+    );
     bob.ok(&["comment", &changes[2].0, "-m", "Goodbye"]);
     decide(&[&changes[2].0]);
     assert_eq!(alice.git(&["rev-list", "--merges", "origin/main"]), "");

@@ -468,8 +468,8 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok(Some(id))
     }
 
-    /// Closes the lanes of earlier versions on the home remote, in order. Returns whether the member
-    /// may sign under the charter in force.
+    /// Closes the lanes of earlier versions on the home remote, in order. Returns whether the
+    /// member may sign under the charter in force.
     fn close_old_lanes(&mut self) -> Result<bool> {
         for version in Version::KNOWN {
             if !self.close_lane(*version)? {
@@ -479,7 +479,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok(true)
     }
 
-    /// Closes the lane of one version, if an upgrade asks for it. Returns `false` if that must wait.
+    /// Closes the lane of one version, if an upgrade asks for it. Returns `false` if it must wait.
     fn close_lane(&mut self, version: Version) -> Result<bool> {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
