@@ -9,7 +9,8 @@ use crate::rng::cases;
 
 /// Writes `random-<seed>.json` files to the folder `LEDGERS_TO`, with what the tally finds. The
 /// same seed gives the same file each time. `LEDGERS_SEED` is the first seed [default: 0], and
-/// `LEDGERS` the number of files [default: 100].
+/// `LEDGERS` the number of files [default: 100]. `LEDGERS_VERSION` is the highest format version in
+/// them [default: 1].
 #[test]
 #[ignore = "writes files: ledger-spec/vectors/README.md"]
 fn write_random_ledgers() {
@@ -18,7 +19,12 @@ fn write_random_ledgers() {
     fs::create_dir_all(&folder).unwrap();
     let first = cases("LEDGERS_SEED", 0);
     for seed in first..first + cases("LEDGERS", 100) {
-        let lab = random_ledgers::ledger(seed);
+        let lab = match cases("LEDGERS_VERSION", 1) {
+            1 => random_ledgers::ledger(seed),
+            2 => random_ledgers::ledger_of_version_2(seed),
+            3 => random_ledgers::ledger_of_version_3(seed),
+            other => panic!("LEDGERS_VERSION is {other}, and not 1, 2 or 3"),
+        };
         let vector = LedgerVector {
             about: format!("the random ledger of seed {seed}"),
             rule: "any".to_owned(),

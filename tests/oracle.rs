@@ -1,5 +1,5 @@
-//! Compares the core with the *oracle*, a second implementation of `ledger-spec/deciding.md` and
-//! `version-2.md`.
+//! Compares the core with the *oracle*, a second implementation of the rules of
+//! `ledger-spec/deciding.md` in all format versions.
 //!
 //! The oracle is simple and slow. It keeps the set of ancestors of each entry, and computes
 //! everything again for each statement. The ledgers are random. They have forks, faulty members and
@@ -7,6 +7,9 @@
 //!
 //! `ORACLE_CASES=5000 cargo test --release --test search oracle::` runs more cases. `ORACLE_SEED=n`
 //! sets the first seed.
+
+#[path = "common/oracle_objections.rs"]
+mod objections;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +24,7 @@ use git_quorum::ledger::{
 use serde_json::json;
 
 use crate::lab::*;
-use crate::random_ledgers::{ledger, ledger_of_version_2};
+use crate::random_ledgers::{ledger, ledger_of_version_2, ledger_of_version_3};
 use crate::rng::{Rng, cases};
 
 // ---------------------------------------------------------------- the oracle
@@ -327,13 +330,25 @@ impl Oracle {
                 let holds = check.is_some_and(|c| self.holds(member, *charter, report.proposal, c));
                 if holds { Ok(()) } else { Err("NOT_A_REPORTER") }
             }
-            Statement::Override(_) | Statement::Overrule(_) => {
-                unreachable!("no ledger here has one")
+            Statement::Override(said) => {
+                need_known(said.proposal)?;
+                self.need_approval(at, said.proposal)?;
+                if self.holds_override(member, *charter) {
+                    Ok(())
+                } else {
+                    Err("NOT_AN_OVERRIDER")
+                }
+            }
+            Statement::Overrule(said) => {
+                need_known(said.proposal)?;
+                self.need_approval(at, said.proposal)
             }
             Statement::Comment(comment) => need_known(comment.proposal).map(|_| ()),
             Statement::Withdraw(withdraw) => {
                 need_known(withdraw.proposal)?;
-                let own = self.said[&withdraw.proposal].member == *member;
+                let is_author =
+                    self.version(*charter) >= 3 && self.author(withdraw.proposal) == member;
+                let own = is_author || self.said[&withdraw.proposal].member == *member;
                 if own { Ok(()) } else { Err("NOT_THE_PROPOSER") }
             }
             Statement::Prevote(_) | Statement::Precommit(_) => {
@@ -342,6 +357,21 @@ impl Oracle {
                 self.judge_vote(&vote, &known, &votes)
             }
         }
+    }
+
+    fn need_approval(&self, at: Place, proposal: EntryId) -> Result<(), Code> {
+        let approves = |said: &Statement| matches!(said, Statement::Review(r) if r.verdict == Verdict::Approve && r.proposal == proposal);
+        let earlier = &self.said[&at.0].statements[..at.1];
+        if earlier.iter().any(approves) {
+            Ok(())
+        } else {
+            Err("NO_APPROVAL")
+        }
+    }
+
+    fn holds_override(&self, member: &MemberName, charter: EntryId) -> bool {
+        let holders = self.charter(charter).policy().overriders.as_ref();
+        holders.is_some_and(|by| self.is_among(member, charter, by))
     }
 
     fn judge_proposal(
@@ -441,7 +471,7 @@ impl Oracle {
         let old_root = self.root(self.said[&first].charter, &p.name);
         let is_same = old.renews.is_none()
             && old.carries.is_empty()
-            && self.said[&first].member == *member
+            && (self.version(charter) >= 3 || self.said[&first].member == *member)
             && words(old) == words(p)
             && old_root == self.root(charter, &p.name);
         if !is_same || !moves(old) || !moves(p) || self.change(p.base).unwrap().to != p.from {
@@ -451,7 +481,9 @@ impl Oracle {
             let is_version = self.is_valid(**id, known) && self.first_version(**id) == first;
             let is_alike =
                 is_version && self.scopes(self.said[*id].charter) == self.scopes(charter);
-            is_alike && self.change(**id).is_some_and(|twin| twin.base == p.base)
+            is_alike
+                && [member, self.author(first)].contains(&&self.said[*id].member)
+                && self.change(**id).is_some_and(|twin| twin.base == p.base)
         };
         if self.said.keys().any(|id| is_twin(&id)) {
             return false;
@@ -557,17 +589,25 @@ impl Oracle {
             .any(|c| touched.contains(&c.name) && self.holds(member, charter, proposal, c));
         match self.charter(charter).votes(member) {
             _ if required || self.is_elector(member, charter, proposal) => Ok(()),
+            _ if self.holds_override(member, charter) => Ok(()),
             true => Err("OWN_APPROVAL"),
             false => Err("NOT_A_VOTER"),
         }
     }
 
-    /// Returns the author's fault domain under the charter of the proposal.
+    fn author(&self, proposal: EntryId) -> &MemberName {
+        &self.said[&self.first_version(proposal)].member
+    }
+
+    /// Returns the author's fault domain under the charter of the proposal, or else under that of
+    /// its first version.
     fn author_domain(&self, proposal: EntryId) -> &MemberName {
-        let said = &self.said[&proposal];
-        &self
-            .charter(said.charter)
-            .member(&said.member)
+        let listed = |id| {
+            self.charter(self.said[&id].charter)
+                .member(self.author(proposal))
+        };
+        &listed(proposal)
+            .or(listed(self.first_version(proposal)))
             .unwrap()
             .domain
     }
@@ -590,8 +630,12 @@ impl Oracle {
 
     /// Returns whether the member is a holder of the condition under the charter.
     fn is_named(&self, m: &MemberName, charter: EntryId, c: &Condition) -> bool {
+        self.is_among(m, charter, &c.by)
+    }
+
+    fn is_among(&self, m: &MemberName, charter: EntryId, by: &Holders) -> bool {
         let member = self.charter(charter).member(m);
-        member.is_some_and(|member| match &c.by {
+        member.is_some_and(|member| match by {
             Holders::Kind(kind) => member.kind == *kind,
             Holders::Member(name) => name == m,
             Holders::Role(role) => member.roles.iter().any(|r| r == role),
@@ -621,7 +665,15 @@ impl Oracle {
             [&rules.requirements, &rules.checks].map(|list| list.iter().map(scope).collect());
         let folds = self.version(charter) >= 2 && rules.conditions().any(|c| !c.paths.is_empty());
         let lines = &self.charter(charter).workflow().lines;
-        json!([about, lines, self.asking(charter), folds])
+        let policy = self.charter(charter).policy();
+        json!([
+            about,
+            lines,
+            policy.lines_except,
+            policy.lists,
+            self.asking(charter),
+            folds
+        ])
     }
 
     /// Section 2, "Acceptance", and section 4 of `version-2.md`.
@@ -661,7 +713,8 @@ impl Oracle {
             .map(|(m, _)| m)
             .filter(|m| self.is_elector(m, charter, proposal))
             .collect();
-        electors.len() >= self.quorum(charter)
+        let is_overridden = !self.overrides(charter, proposal, known).is_empty();
+        (electors.len() >= self.quorum(charter) || is_overridden)
             && self.scopes(charter) == self.scopes(self.said[&proposal].charter)
             && self.touched(charter, proposal).iter().all(|name| {
                 let condition = rules.conditions().find(|c| c.name == *name);
@@ -904,22 +957,9 @@ impl Oracle {
         proposal: EntryId,
         known: &BTreeSet<Place>,
     ) -> BTreeSet<(MemberName, EntryId)> {
-        let carries =
-            self.charter(charter).rules().carry_over && self.mutant != Mutant::NoCarryOver;
-        let is_counted = |under| {
-            let made_under = self.said[&self.first_version(proposal)].charter;
-            let is_earlier = self.lineage(charter).contains(&under)
-                && self.lineage(under).len() >= self.lineage(made_under).len();
-            under == charter || carries && is_earlier && self.mutant != Mutant::NoEarlierApprovals
-        };
-        let approves = |place: &&Place| {
-            let is_version = |other| {
-                other == proposal
-                    || carries && self.first_version(other) == self.first_version(proposal)
-            };
-            let about = matches!(self.statement(**place), Statement::Review(r)
-                if r.verdict == Verdict::Approve && is_version(r.proposal));
-            about && is_counted(self.said[&place.0].charter) && self.verdicts[place].is_ok()
+        let approves = |at: &&Place| {
+            matches!(self.statement(**at), Statement::Review(r)
+                if r.verdict == Verdict::Approve && self.counts_for(**at, r.proposal, charter, proposal))
         };
         let said = known
             .iter()
@@ -929,56 +969,119 @@ impl Oracle {
             .collect()
     }
 
-    /// Section 5, "The last word". Returns the voting members whose approvals of a proposal stand.
-    fn standing(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
-        let all: BTreeSet<Place> = self.verdicts.keys().copied().collect();
-        let first = self.first_version(proposal);
-        let rank = |place: &Place| (self.said[&place.0].seq, *place);
-        let mut withdrawals = vec![];
-        let mut words: BTreeMap<&MemberName, Vec<(Place, bool)>> = BTreeMap::new();
-        for place in &all {
-            let is_valid = self.verdicts[place].is_ok();
-            match self.statement(*place) {
-                Statement::Withdraw(w) if is_valid && self.first_version(w.proposal) == first => {
-                    withdrawals.push(*place);
-                }
-                Statement::Review(r) if self.first_version(r.proposal) == first => {
-                    let approves = r.verdict == Verdict::Approve;
-                    let code = self.verdicts[place].err();
-                    // An approval that counts for nothing is a valid review all the same.
-                    if matches!(code, None | Some("OWN_APPROVAL" | "NOT_A_VOTER")) {
-                        let member = &self.said[&place.0].member;
-                        words.entry(member).or_default().push((*place, approves));
-                    }
-                }
-                _ => {}
+    /// Returns the overrides that meet condition 1 of acceptance.
+    fn overrides(
+        &self,
+        charter: EntryId,
+        proposal: EntryId,
+        known: &BTreeSet<Place>,
+    ) -> Vec<Place> {
+        let overrides = |at: &Place| {
+            matches!(self.statement(*at), Statement::Override(said)
+                if self.counts_for(*at, said.proposal, charter, proposal))
+                && self.holds_override(&self.said[&at.0].member, charter)
+        };
+        known.iter().copied().filter(overrides).collect()
+    }
+
+    /// Returns whether an approval or override of `named` counts for a proposal under a charter.
+    fn counts_for(&self, at: Place, named: EntryId, charter: EntryId, proposal: EntryId) -> bool {
+        if self.verdicts[&at].is_err() {
+            return false;
+        }
+        let carries =
+            self.charter(charter).rules().carry_over && self.mutant != Mutant::NoCarryOver;
+        let (under, first) = (self.said[&at.0].charter, self.first_version(proposal));
+        let is_earlier = || {
+            self.lineage(charter).contains(&under)
+                && self.lineage(under).len() >= self.lineage(self.said[&first].charter).len()
+                && self.mutant != Mutant::NoEarlierApprovals
+        };
+        (named == proposal || carries && self.first_version(named) == first)
+            && (under == charter || carries && is_earlier())
+    }
+
+    /// Returns a member's valid reviews of all versions of a proposal, in the order of the lane.
+    fn reviews(&self, member: &MemberName, proposal: EntryId) -> Vec<(Place, Verdict)> {
+        let mut reviews = vec![];
+        for (place, verdict) in &self.verdicts {
+            // An approval that counts for nothing is a valid review all the same.
+            if let Statement::Review(r) = self.statement(*place)
+                && matches!(verdict, Ok(()) | Err("OWN_APPROVAL" | "NOT_A_VOTER"))
+                && self.said[&place.0].member == *member
+                && self.first_version(r.proposal) == self.first_version(proposal)
+            {
+                reviews.push((*place, r.verdict));
             }
         }
-        withdrawals.retain(|place: &Place| self.admitted.contains(&place.0));
-        let stands = |member: &MemberName| {
-            let Some(said) = words.get(member) else {
-                return false;
-            };
-            let mut said = said.clone();
-            said.sort_by_key(|(place, _)| rank(place));
-            let taken_back = said.windows(2).filter(|two| two[0].1 && !two[1].1);
-            let (last, _) = *said.last().unwrap();
-            let Some((approval, _)) = said.iter().rfind(|(_, approves)| *approves) else {
-                return false;
-            };
-            let mut against = said.iter().filter(|(_, approves)| !approves);
-            let is_given_up =
-                !withdrawals.is_empty() && !withdrawals.iter().any(|w| self.knows(last, *w));
-            against.all(|(place, _)| self.knows(*approval, *place))
-                && taken_back.count() < 2
-                && !is_given_up
+        reviews.sort_by_key(|(place, _)| (self.said[&place.0].seq, *place));
+        reviews
+    }
+
+    /// Returns the valid withdrawals, each with the version that it names.
+    fn withdrawals(&self) -> impl Iterator<Item = (Place, EntryId)> {
+        self.verdicts
+            .iter()
+            .filter_map(|(place, verdict)| match self.statement(*place) {
+                Statement::Withdraw(w) if verdict.is_ok() => Some((*place, w.proposal)),
+                _ => None,
+            })
+    }
+
+    /// Returns the author's withdrawals of any version of a proposal.
+    fn withdrawals_by_author(&self, proposal: EntryId) -> Vec<Place> {
+        let counts = |(place, named): &(Place, EntryId)| {
+            self.first_version(*named) == self.first_version(proposal)
+                && self.said[&place.0].member == *self.author(proposal)
         };
+        self.withdrawals()
+            .filter(counts)
+            .map(|(place, _)| place)
+            .collect()
+    }
+
+    /// Returns whether a statement knows a withdrawal by the author, or none is admitted.
+    fn knows_withdrawal(&self, at: Place, proposal: EntryId) -> bool {
+        let mut withdrawals = self.withdrawals_by_author(proposal);
+        withdrawals.retain(|place| self.admitted.contains(&place.0));
+        withdrawals.is_empty() || withdrawals.iter().any(|w| self.knows(at, *w))
+    }
+
+    /// Returns whether a statement knows each `reject` and `abstain` of its member on a proposal.
+    fn knows_own_doubts(&self, at: Place, proposal: EntryId) -> bool {
+        let reviews = self.reviews(&self.said[&at.0].member, proposal);
+        reviews
+            .iter()
+            .all(|(place, verdict)| *verdict == Verdict::Approve || self.knows(at, *place))
+    }
+
+    /// Section 5, "The last word". Returns whether a member's approval of a proposal stands.
+    fn approval_stands(&self, member: &MemberName, proposal: EntryId) -> bool {
+        let said = self.reviews(member, proposal);
+        let approves = |review: &(Place, Verdict)| review.1 == Verdict::Approve;
+        let (Some(approval), Some(last)) = (said.iter().rfind(|r| approves(r)), said.last()) else {
+            return false;
+        };
+        let taken_back = said
+            .windows(2)
+            .filter(|two| approves(&two[0]) && !approves(&two[1]));
+        self.knows_own_doubts(approval.0, proposal)
+            && taken_back.count() < 2
+            && said.iter().filter(|r| !approves(r)).count() < 16
+            && self.knows_withdrawal(last.0, proposal)
+    }
+
+    /// Returns the voting members whose approvals of a proposal stand.
+    fn standing(&self, charter: EntryId, proposal: EntryId) -> BTreeSet<MemberName> {
+        let all: BTreeSet<Place> = self.verdicts.keys().copied().collect();
         let approvals = self.approvals(charter, proposal, &all).into_iter();
         approvals
             .filter(|(member, under)| self.charter(*under).votes(member))
             .map(|(member, _)| member)
             .filter(|member| self.is_elector(member, charter, proposal))
-            .filter(|member| self.mutant == Mutant::NoTakingBack || stands(member))
+            .filter(|member| {
+                self.mutant == Mutant::NoTakingBack || self.approval_stands(member, proposal)
+            })
             .collect()
     }
 
@@ -1195,6 +1298,9 @@ fn disagreement(tally: &Tally, oracle: &Oracle) -> Option<String> {
             ));
         }
     }
+    if let Some(difference) = objections::disagreement(tally, oracle) {
+        return Some(difference);
+    }
     let (evidence, pairs) = (tally.evidence(), oracle.pairs());
     let turned = |e: &Evidence| Evidence {
         entries: [e.entries[1], e.entries[0]],
@@ -1295,6 +1401,11 @@ fn check_same(one: &Tally, other: &Tally, seed: u64) {
             one.opinions(p.id),
             other.opinions(p.id),
             "seed {seed}: opinions by order"
+        );
+        assert_eq!(
+            objections::reported(one, p.id),
+            objections::reported(other, p.id),
+            "seed {seed}: objections by order"
         );
     }
     let slots = |tally: &Tally| tally.broken_slots().cloned().collect::<Vec<_>>();
@@ -1405,7 +1516,7 @@ fn check_part(lab: &Lab, oracle: &Oracle, seed: u64, rng: &mut Rng) {
 
 #[test]
 fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
-    // The default cases, from this seed on, contain every reason code.
+    // The default cases, from this seed on, contain every reason code of versions 1 and 2.
     let first = cases("ORACLE_SEED", 2000);
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let seeds = first..first + cases("ORACLE_CASES", if cfg!(has_time) { 120 } else { 40 });
@@ -1432,10 +1543,43 @@ fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
     }
     println!("{seen:#?}");
     let reasons = DiscountReason::ALL.iter().map(|r| r.code());
+    let reasons = reasons.filter(|code| !CODES_OF_VERSION_3.contains(code));
     let missed: Vec<_> = reasons.filter(|code| !seen.contains_key(*code)).collect();
     assert!(
         missed.is_empty() || !cfg!(has_time),
         "the ledgers are too tame: nothing gave {missed:?}; seen {seen:#?}"
+    );
+}
+
+const CODES_OF_VERSION_3: [&str; 2] = ["NO_APPROVAL", "NOT_AN_OVERRIDER"];
+
+#[test]
+fn the_tally_agrees_with_the_oracle_in_version_3() {
+    let first = cases("ORACLE_SEED", 0);
+    let mut seen: BTreeMap<String, usize> = BTreeMap::new();
+    for seed in first..first + cases("ORACLE_CASES", if cfg!(has_time) { 40 } else { 10 }) {
+        let lab = ledger_of_version_3(seed);
+        let oracle = Oracle::of(&lab.tally, Mutant::None);
+        if let Some(difference) = disagreement(&lab.tally, &oracle) {
+            panic!("seed {seed}: {difference}");
+        }
+        if seed % 5 == 0 {
+            let mut rng = Rng::new(!seed);
+            check_order(&lab, seed, &mut rng);
+            check_part(&lab, &oracle, seed, &mut rng);
+            check_bytes(&lab, &oracle, seed, &mut rng);
+        }
+        count(&lab, &mut seen);
+        for case in objections::cases(&lab.tally, &oracle) {
+            *seen.entry(case.to_owned()).or_default() += 1;
+        }
+    }
+    println!("{seen:#?}");
+    let mut missed = [&CODES_OF_VERSION_3[..], &objections::CASES].concat();
+    missed.retain(|case| !seen.contains_key(*case));
+    assert!(
+        missed.is_empty() || !cfg!(has_time),
+        "the ledgers are too tame: nothing gave {missed:?}"
     );
 }
 
@@ -1529,6 +1673,35 @@ fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
         println!("without {mutation:?}: seed {found:?}");
         let seed = found.unwrap_or_else(|| panic!("nothing noticed {mutation:?}"));
         assert!(!differs(&ledger_of_version_2(seed)), "seed {seed}");
+    }
+}
+
+/// The search for each rule starts at a seed that is known to notice it, which saves time.
+#[cfg(debug_assertions)]
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_oracle_notices_each_rule_of_version_3_that_the_tally_lacks() {
+    use git_quorum::mutation::Mutation;
+    for (mutation, first) in [
+        (Mutation::AuthorOfVersions, 4),
+        (Mutation::AuthorsWithdrawal, 10),
+        (Mutation::OverrideUnderBoth, 3),
+        (Mutation::StandingOverride, 14),
+        (Mutation::FinalObjection, 45),
+        (Mutation::PassingObjections, 2),
+        (Mutation::Overruling, 10),
+        (Mutation::OverrulingByMany, 4),
+        (Mutation::OverrulingByOthers, 11),
+        (Mutation::OverrulingKnows, 4),
+        (Mutation::OverruledForGood, 27),
+        (Mutation::OverridersObjection, 12),
+    ] {
+        let active = mutation.activate();
+        let found = (first..first + 200).find(|seed| differs(&ledger_of_version_3(*seed)));
+        drop(active);
+        println!("without {mutation:?}: seed {found:?}");
+        let seed = found.unwrap_or_else(|| panic!("nothing noticed {mutation:?}"));
+        assert!(!differs(&ledger_of_version_3(seed)), "seed {seed}");
     }
 }
 

@@ -17,6 +17,7 @@ use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::lab::*;
+use crate::random_ledgers::ledger_of_version_3;
 use crate::rng::{Rng, cases};
 use crate::told;
 
@@ -312,6 +313,53 @@ fn the_snapshot_changes_no_result_however_the_refs_move() {
     assert!(
         problems > 5 && written > 5 && badly_signed > 0,
         "too tame: {problems} with problems, {written} snapshots, {badly_signed} bad signatures"
+    );
+}
+
+/// The first load writes a snapshot of most entries. Later loads read it, and add the rest.
+#[test]
+fn the_snapshot_changes_no_result_in_version_3() {
+    let (mut objections, mut overrulings, mut overrides) = (0, 0, 0);
+    for seed in 2..2 + cases("SNAPSHOT_CASES", 3) {
+        let mut lab = ledger_of_version_3(seed);
+        let first = lab.made.len() - 8;
+        // A short ledger gets no snapshot, and these entries know nothing of the last eight.
+        let mut padding = vec![lab.ledger];
+        for n in 0..70 {
+            padding.push(lab.entry("c", lab.ledger, &[padding[n]], vec![]));
+        }
+        let place = Place::holding(lab);
+        let (made, dag) = (&place.lab.made, place.lab.tally.dag());
+        for entries in [first, made.len(), made.len()] {
+            let mut refs = place.genesis();
+            for tip in made[1..entries].iter().chain(made.last()) {
+                let member = &dag.entry(dag.find(tip.id).unwrap()).member;
+                refs.insert(place.refs.fork(member, tip.id), tip.oid);
+            }
+            place.set_refs(&refs);
+            let (with, without) = (place.load(Trust::Cache), place.load(Trust::Nothing));
+            assert_eq!(
+                told(&with),
+                told(&without),
+                "seed {seed}, {entries} entries"
+            );
+            assert!(place.snapshot().exists());
+        }
+        let tally = place.load(Trust::Cache).tally;
+        assert_eq!(
+            told::told(&tally),
+            told::told(&place.lab.tally),
+            "seed {seed}"
+        );
+        for p in tally.proposals() {
+            objections += tally.objections(p.id).len();
+            overrulings += tally.overrulings(p.id).len();
+            overrides += tally.overriders(tally.charter_in_force(), p.id).len();
+        }
+    }
+    assert!(
+        objections > 0 && overrulings > 0 && overrides > 0,
+        "too tame: {objections} objections, {overrulings} overrulings, {overrides} overrides"
     );
 }
 

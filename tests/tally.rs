@@ -8,7 +8,7 @@ use git_quorum::id::EntryId;
 #[cfg(debug_assertions)]
 use git_quorum::ledger::lookups;
 use git_quorum::ledger::{
-    CharterProposal, CheckReport, RefProposal, Round, Statement, Verdict, Withdraw, parse,
+    CharterProposal, CheckReport, RefProposal, Round, Statement, Verdict, parse,
 };
 
 use crate::lab::*;
@@ -87,10 +87,6 @@ fn propose_ref(base: EntryId, name: &str) -> Statement {
         name: name.parse().unwrap(),
         ..proposal
     })
-}
-
-fn withdraw(proposal: EntryId) -> Statement {
-    Statement::Withdraw(Withdraw { proposal })
 }
 
 #[test]
@@ -767,6 +763,19 @@ fn cited_answers() -> Codes {
     )
 }
 
+fn amendments() -> Codes {
+    check(
+        "an override follows an approval, and is by a holder",
+        &[Some("NO_APPROVAL"), None, Some("NOT_AN_OVERRIDER")],
+        || {
+            let mut lab = Lab::found("a", in_version_3(&charter(&FOUR)));
+            let p = lab.say("a", vec![propose(lab.ledger, 1)]);
+            let last = lab.say("b", vec![override_of(p), approve(p), override_of(p)]);
+            (lab, last)
+        },
+    )
+}
+
 fn main_slot(lab: &Lab) -> Slot {
     Slot {
         subject: Subject::Ref("refs/heads/main".parse().unwrap()),
@@ -788,6 +797,7 @@ fn every_reason_code_occurs_when_its_rule_is_broken() {
         charter_changes,
         questions,
         cited_answers,
+        amendments,
     ];
     let seen: BTreeSet<_> = groups.iter().flat_map(|group| group()).flatten().collect();
     assert_eq!(seen, DiscountReason::ALL.iter().map(|r| r.code()).collect());

@@ -14,9 +14,9 @@ use git_quorum::charter::{
 use git_quorum::consensus::{Tally, agreement_statement, pre_authentication_encoding};
 use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
 use git_quorum::ledger::{
-    AnswerProposal, Ask, CheckReport, Comment, GenesisPayload, Payload, Precommit, Prevote,
-    RefProposal, Reject, Review, Round, Statement, Unsigned, Verdict, encode, encode_genesis,
-    parse, signed_data,
+    AnswerProposal, Ask, CheckReport, Comment, GenesisPayload, Override, Overrule, Payload,
+    Precommit, Prevote, RefProposal, Reject, Review, Round, Statement, Unsigned, Verdict, Withdraw,
+    encode, encode_genesis, parse, signed_data,
 };
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha512};
@@ -106,6 +106,26 @@ pub fn edited(charter: &Charter, pointer: &str, value: Value) -> Charter {
 pub fn asking_for_answer(charter: &Charter) -> Charter {
     let step = json!({"after": [], "answer": true, "name": "design", "run": null});
     edited(&charter.upgraded(), "/workflow/steps", json!([step]))
+}
+
+/// A format version that no program will know.
+pub const UNKNOWN_VERSION: u64 = 999;
+
+/// Returns the charter after its upgrades to version 3.
+pub fn in_version_3(charter: &Charter) -> Charter {
+    charter.upgraded().next_upgrade().unwrap()
+}
+
+/// Returns the charter with this member as its only removed one.
+pub fn without_member(charter: &Charter, member: &str) -> Charter {
+    let removal = json!({"key": public_key(member), "last": null, "name": member});
+    let mut whole = json!(charter);
+    whole["members"]
+        .as_array_mut()
+        .unwrap()
+        .retain(|m| m["name"] != member);
+    whole["removed"] = json!([removal]);
+    serde_json::from_value(whole).unwrap()
 }
 
 /// Returns the whole commit: the bytes with the member's signature.
@@ -467,6 +487,22 @@ pub fn review(proposal: EntryId, verdict: Verdict) -> Statement {
 /// Returns an approval.
 pub fn approve(proposal: EntryId) -> Statement {
     review(proposal, Verdict::Approve)
+}
+
+/// Returns an override. It must follow an approval.
+pub fn override_of(proposal: EntryId) -> Statement {
+    Statement::Override(Override { proposal })
+}
+
+/// Returns an overruling of a member. It must follow an approval.
+pub fn overrule(member: &str, proposal: EntryId) -> Statement {
+    let member = name(member);
+    Statement::Overrule(Overrule { member, proposal })
+}
+
+/// Returns a withdrawal.
+pub fn withdraw(proposal: EntryId) -> Statement {
+    Statement::Withdraw(Withdraw { proposal })
 }
 
 /// Returns a report that the check `tests` has passed.

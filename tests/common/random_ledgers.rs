@@ -2,6 +2,8 @@
 //! them. A seed determines the bytes of a ledger.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
+#[path = "random_policies.rs"]
+mod policies;
 #[path = "random_workflows.rs"]
 mod workflows;
 
@@ -27,6 +29,8 @@ enum Versions {
     One,
     Two,
     Upgraded,
+    Three,
+    UpgradedToThree,
 }
 
 struct Gen {
@@ -54,12 +58,31 @@ pub fn ledger_of_version_2(seed: u64) -> Lab {
     }
 }
 
+/// Returns a random ledger that begins with version 3, or in which members vote for an upgrade to it.
+pub fn ledger_of_version_3(seed: u64) -> Lab {
+    // The stream of the next seed is this one without its first number, and gives a similar ledger.
+    let apart = seed << 20;
+    match seed % 8 {
+        0 => ledger_in(Versions::Three, apart),
+        1 => ledger_in(Versions::UpgradedToThree, apart),
+        _ => policies::ledger(apart),
+    }
+}
+
+/// Returns the charter in version 3, with objections and a holder of `override`.
+fn with_policy(charter: &Charter) -> Charter {
+    let holders = serde_json::json!({"member": charter.members()[0].name});
+    let led = edited(&in_version_3(charter), "/policy/override", holders);
+    edited(&led, "/policy/objections", true.into())
+}
+
 fn ledger_in(versions: Versions, seed: u64) -> Lab {
     let mut rng = Rng::new(seed);
     let members = 3 + rng.below(5);
     let first = random_charter(&mut rng, &NAMES[..members], &[], None);
     let lab = match versions {
-        Versions::Two => Lab::found("a", first.upgraded()),
+        Versions::Two | Versions::UpgradedToThree => Lab::found("a", first.upgraded()),
+        Versions::Three => Lab::found("a", with_policy(&first)),
         _ => Lab::found("a", first),
     };
     let disorder = rng.pick(&[0, 10, 30, 60]);
@@ -86,7 +109,9 @@ fn ledger_in(versions: Versions, seed: u64) -> Lab {
     }
     made.pass(NAMES[members - 1], &both);
     match made.rng.below(3) {
-        _ if versions == Versions::Upgraded => made.hand_over(&both),
+        _ if matches!(versions, Versions::Upgraded | Versions::UpgradedToThree) => {
+            made.hand_over(&both)
+        }
         0 => made.hand_over(&both),
         1 => made.rivalry(&both),
         _ => {}
@@ -272,8 +297,18 @@ impl Gen {
         parents
     }
 
-    fn entry(&mut self, member: &str, said: Vec<Statement>) {
+    fn entry(&mut self, member: &str, mut said: Vec<Statement>) {
         let (charter, parents) = (self.some_charter(), self.parents(member));
+        let may_amend =
+            self.lab.tally.dag().version(charter).has_policy && !self.proposals.is_empty();
+        if may_amend && self.rng.chance(30) {
+            let (proposal, objector) = (self.recent_proposal(), self.rng.pick(&NAMES));
+            said.extend(self.rng.chance(80).then(|| approve(proposal)));
+            said.push(
+                self.rng
+                    .pick(&[override_of(proposal), overrule(objector, proposal)]),
+            );
+        }
         self.add(member, charter, &parents, said);
     }
 
@@ -406,7 +441,8 @@ impl Gen {
         if self.rng.chance(5) {
             p.title.push('!');
         }
-        let author = author.filter(|_| self.rng.chance(95));
+        let is_anybody = matches!(self.versions, Versions::Three | Versions::UpgradedToThree);
+        let author = author.filter(|_| self.rng.chance(if is_anybody { 40 } else { 95 }));
         let author = author.unwrap_or_else(|| NAMES[0].to_owned());
         self.entry(&author, vec![Statement::Propose(p)]);
         if self.rng.chance(60) {
@@ -471,6 +507,8 @@ impl Gen {
             Versions::One => patient,
             Versions::Two => patient.upgraded(),
             Versions::Upgraded => first.upgraded(),
+            Versions::Three => with_policy(&patient),
+            Versions::UpgradedToThree => in_version_3(&first),
         };
         let said = CharterProposal {
             base: self.lab.ledger,
@@ -518,6 +556,9 @@ impl Gen {
                 version,
                 value: serde_json::json!({"v": version}),
             },
+            false if before.version().has_policy && self.rng.chance(80) => {
+                ProposedCharter::Known(Box::new(with_policy(&next)))
+            }
             false if self.versions != Versions::One && self.rng.chance(80) => {
                 ProposedCharter::Known(Box::new(next.upgraded()))
             }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum::consensus::Tally;
+use git_quorum::id::EntryId;
 use git_quorum::ledger::Statement;
 
 /// Returns everything that the tally reports. The text names entries by their ids, so it does not
@@ -32,7 +33,13 @@ pub fn told(tally: &Tally) -> String {
         .collect();
     let reports: Vec<_> = tally
         .proposals()
-        .map(|p| (tally.report(p.id), tally.decision(p.id)))
+        .map(|p| {
+            (
+                tally.report(p.id),
+                tally.decision(p.id),
+                opinions(tally, p.id),
+            )
+        })
         .collect();
     let chains: Vec<_> = tally
         .subjects()
@@ -48,4 +55,19 @@ pub fn told(tally: &Tally) -> String {
         tally.evidence()
     ));
     text
+}
+
+/// Returns the author of a proposal, its objections, overrulings and overrides, and whether it is
+/// abandoned.
+fn opinions(tally: &Tally, id: EntryId) -> String {
+    let author = tally.proposal(id).map(|p| &p.author);
+    let objections = tally.objections(id).into_iter();
+    let objections: BTreeSet<_> = objections
+        .map(|o| (o.member, o.rejected, o.overruled_by))
+        .collect();
+    let overrulings = tally.overrulings(id).into_iter();
+    let overrulings: BTreeSet<_> = overrulings.map(|o| (o.by, o.member)).collect();
+    let overriders = tally.overriders(tally.charter_in_force(), id);
+    let is_abandoned = tally.is_abandoned(id);
+    format!("{author:?} {objections:?} {overrulings:?} {overriders:?} {is_abandoned}")
 }
