@@ -67,7 +67,7 @@ from typing import Any, NamedTuple
 from nacl.bindings import crypto_core_ed25519_is_valid_point, crypto_sign_open
 from nacl.exceptions import CryptoError
 
-INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 3)
+INTEGER, MANY, VERSIONS = range(2**53), 2**53, range(1, 4)
 
 class Refused(Exception):
     """Bytes are not an entry, or a statement does not count: a code of reasons.md and a detail."""
@@ -193,8 +193,9 @@ def path_pattern(value: Any) -> bool:
 ID, OID, NONCE, ROUND = "[0-9a-f]{64}", "[0-9a-f]{40}|[0-9a-f]{64}", "[0-9a-f]{32}", range(2**32)
 NAME = r"(?!(con|prn|aux|nul|com[0-9]|lpt[0-9])(/|\Z))[a-z0-9][a-z0-9-]{0,31}"
 KIND = "agent|ci|human"
+HOLDERS = ({"kind": KIND}, {"member": NAME}, {"role": NAME})
 CONDITION = {
-    "by": ({"kind": KIND}, {"member": NAME}, {"role": NAME}), "charter": bool, "count": range(1, 2**53), "name": NAME,
+    "by": HOLDERS, "charter": bool, "count": range(1, 2**53), "name": NAME,
     "not_author": bool, "paths": [path_pattern, 64], "refs": [ref_pattern, 64],
 }
 CHARTER = {
@@ -210,6 +211,17 @@ CHARTER = {
 STEP = {"after": [NAME, MANY], "answer": bool, "name": NAME, "run": (None, r"[^\x00-\x1f\x7f-\x9f]+")}
 WORKFLOW = {"lines": [path_pattern, 64], "review_after": [NAME, MANY], "steps": [STEP, MANY]}
 EMPTY_WORKFLOW: dict[str, list] = {"lines": [], "review_after": [], "steps": []}
+POLICY = {
+    "history": "merges|linear", "lines_except": [path_pattern, 64], "lists": [path_pattern, 64], "objections": bool,
+    "override": (None, HOLDERS),
+}
+FIRST_POLICY: dict[str, Any] = {"history": "merges", "lines_except": [], "lists": [], "objections": False, "override": None}
+CHARTERS = (
+    CHARTER,
+    CHARTER | {"v": range(2, 3), "workflow": WORKFLOW},
+    CHARTER | {"v": range(3, 4), "workflow": WORKFLOW, "policy": POLICY},
+)
+UPGRADES = {1: {"v": 2, "workflow": EMPTY_WORKFLOW}, 2: {"v": 3, "policy": FIRST_POLICY}}  # by the version of the base
 
 def holds(member: dict, condition: dict, author: str | None) -> bool:
     """Checks whether a member can satisfy a condition for a change by an author of this fault domain: charter.md, section 4."""
@@ -217,12 +229,17 @@ def holds(member: dict, condition: dict, author: str | None) -> bool:
     named = wanted in member["roles"] if word == "role" else member["name" if word == "member" else word] == wanted
     return named and not (condition["not_author"] and member["domain"] == author)
 
-def sound(condition: dict, members: list[dict], f: int) -> bool:
+def holds_override(member: dict[str, Any], policy: dict[str, Any]) -> bool:
+    """Checks whether a member holds `override`: charter.md, section 7."""
+    return policy["override"] is not None and holds(member, {"by": policy["override"], "not_author": False}, None)
+
+def sound(condition: dict, members: list[dict], f: int, policy: dict[str, Any]) -> bool:
     """Checks that a requirement or check can be satisfied: charter.md, section 4."""
     domains = {m["domain"] for m in members if holds(m, condition | {"not_author": False}, None)}
     left = len(domains) - (condition["not_author"] and domains != set())
     scope = condition["paths"] + condition["refs"]
-    return left >= condition["count"] + (condition["charter"] and max(f, 1)) and not (condition["charter"] and scope)
+    spare = max(f, 1) if condition["charter"] and condition["by"] != policy["override"] else 0
+    return left >= condition["count"] + spare and not (condition["charter"] and scope)
 
 def is_merge_check(check: dict, members: list[dict], f: int) -> bool:
     """Checks whether a check can look at merged lines: version-2.md, section 2."""
@@ -252,9 +269,10 @@ def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> 
 
 def charter(value: Any) -> bool:
     """Checks a charter: charter.md, sections 1 to 4."""
-    if not fits(value, (CHARTER, CHARTER | {"v": range(2, 3), "workflow": WORKFLOW})):
+    if not fits(value, CHARTERS):
         return False
     members, removed, rules = value["members"], value["removed"], value["rules"]
+    policy = value.get("policy", FIRST_POLICY)
     names, keys = ([m[word] for m in members + removed] for word in ("name", "key"))
     lists = [names[: len(members)], names[len(members) :], value["protect"], *(m["roles"] for m in members)]
     votes = Counter(m["domain"] for m in members if m["vote"])
@@ -263,15 +281,17 @@ def charter(value: Any) -> bool:
     conditions = rules["requirements"] + rules["checks"]
     lists += [[c["name"] for c in rules[word]] for word in ("requirements", "checks")]
     lists += [c[word] for c in conditions for word in ("paths", "refs")]
+    lists += [policy["lines_except"], policy["lists"]]
     return (
         len(names) == len(set(names)) == len(set(keys))
         and all(each == sorted(set(each)) for each in lists)  # Python compares texts as their UTF-8 bytes compare
         and value["protect"] != []
         and len({c["name"] for c in conditions}) == len(conditions) <= 64
-        and all(sound(c, members, f) for c in conditions) and not any(c["charter"] for c in rules["checks"])
+        and all(sound(c, members, f, policy) for c in conditions) and not any(c["charter"] for c in rules["checks"])
         and max(1, (n + f) // 2 + 1) <= rules["quorum"] <= n
         and (rules["allow_concentrated_domains"] or max(votes.values()) <= max(f, 1))
         and sound_workflow(value.get("workflow", EMPTY_WORKFLOW), rules, members, f)
+        and (policy["override"] is None or any(holds_override(m, policy) for m in members))
     )
 
 def newer_charter(value: dict, than: int) -> bool:
@@ -281,7 +301,7 @@ def newer_charter(value: dict, than: int) -> bool:
 def may_follow(new: dict, old: dict) -> bool:
     """Checks whether a charter may follow another: charter.md, section 5; version-2.md, section 1."""
     if new["v"] != old["v"]:  # compares bytes, because Python takes 1 for True
-        return old["v"] == 1 and canonical(new) == canonical(old | {"v": 2, "workflow": EMPTY_WORKFLOW})
+        return old["v"] in UPGRADES and canonical(new) == canonical(old | UPGRADES[old["v"]])
     members = {m["name"]: m["key"] for m in new["members"]}
     removed = {m["name"]: m for m in new["removed"]}
     gone = [m for m in old["members"] if members.get(m["name"]) != m["key"]]
@@ -302,9 +322,12 @@ STATEMENT = (
     {"kind": "check", "proposal": ID, "name": NAME, "passed": bool, "text": str, "evidence": [str, MANY], "log": (None, ID)},
     {"kind": "withdraw", "proposal": ID},
     {"kind": "comment", "proposal": ID, "text": str},
+    {"kind": "override", "proposal": ID},
+    {"kind": "overrule", "member": NAME, "proposal": ID},
     {"kind": "prevote", "proposal": ID, "round": ROUND},
     {"kind": "precommit", "proposal": ID, "round": ROUND, "signature": "[0-9a-f]{128}"},
 )
+AMENDMENTS = ("override", "overrule")
 PLACE = {"charter": ID, "ledger": ID, "parents": [ID, MANY], "seq": INTEGER}
 GENESIS = {"type": "genesis", "charter": charter, "member": NAME, "nonce": NONCE, "v": VERSIONS}
 SUCCESSION = {"decided": [{"decision": ID, "ref": ref_name, "value": (None, OID)}, MANY], "ledger": ID, "text": str}
@@ -375,6 +398,7 @@ def check_version(payload: dict) -> None:
     need(payload["type"] != "genesis" or payload["charter"]["v"] == version, "BAD_JSON", "two versions")
     for said in payload.get("statements", []):
         need(said["kind"] != "comment" or version >= 2, "BAD_JSON", "comment")
+        need(said["kind"] not in AMENDMENTS or version >= 3, "BAD_JSON", said["kind"])
         if said["kind"] == "propose-charter":
             need(newer_charter(said["charter"], version) or charter(said["charter"]), "BAD_JSON", "charter")
 
@@ -437,6 +461,8 @@ def subject_line(payload: dict) -> str:
         verb = said.get("verdict", said["kind"].replace("-", " "))
         if said["kind"] == "check":
             verb = f"{'pass' if said['passed'] else 'fail'} {said['name']}"
+        if said["kind"] == "overrule":
+            verb = f"overrule {said['member']}"
         words.append(verb + target + vote)
     return f"quorum {payload['member']} {payload['seq']}: {', '.join(words) or 'join'}"
 
@@ -498,6 +524,8 @@ class Charter:
         self.id, self.bit, self.body, self.q = charter_id, bit, body, body["rules"]["quorum"]
         self.version, workflow = body["v"], body.get("workflow", EMPTY_WORKFLOW)
         self.lines, self.asking = workflow["lines"], {step["name"] for step in workflow["steps"] if step["answer"]}
+        self.policy: dict[str, Any] = body.get("policy", FIRST_POLICY)
+        self.overriders = {m["name"] for m in body["members"] if holds_override(m, self.policy)}
         self.lineage: list[Charter] = [self, *(base.lineage if base else [])]
         self.keys = {m["name"]: m["key"] for m in body["members"]}
         self.members = {m["name"]: m for m in body["members"]}
@@ -514,7 +542,8 @@ def scopes(charter: Charter) -> list:
     rules = charter.body["rules"]
     about = [[[c[word] for word in ("name", "charter", "paths", "refs")] for c in rules[k]] for k in ("requirements", "checks")]
     folds = charter.version >= 2 and any(c["paths"] for c in rules["requirements"] + rules["checks"])
-    return [about, charter.lines, charter.asking, folds]
+    merging = [charter.policy["lines_except"], charter.policy["lists"]]
+    return [about, charter.lines, merging, charter.asking, folds]
 
 class Slot(NamedTuple):
     """A subject (a ref, or "charter") with a base: deciding.md, section 2."""
@@ -559,6 +588,7 @@ class Ledger:
         self.votes: dict[Slot, list[Statement]] = defaultdict(list)
         self.approvals: dict[str, list[Statement]] = defaultdict(list)  # those that count, by proposal
         self.passes: dict[str, list[Statement]] = defaultdict(list)  # reports that count, by proposal
+        self.overrides: dict[str, list[Statement]] = defaultdict(list)  # those that count, by proposal
         self.check_place(genesis)
 
     # -- entry.md, section 5, in the order of reasons.md, step 9
@@ -649,6 +679,8 @@ class Ledger:
                 self.approvals[at.proposal].append(at)
             if at.said.get("passed") and at.code is None:
                 self.passes[at.proposal].append(at)
+            if at.kind == "override" and at.code is None:
+                self.overrides[said["proposal"]].append(at)
             entry.statements.append(at)
             entry.known |= at.bit
             self.next_bit <<= 1
@@ -677,13 +709,18 @@ class Ledger:
             need(self.is_valid(at.proposal, at), "UNKNOWN_PROPOSAL")
             if at.round is not None:
                 self.judge_vote(at, self.proposals[at.proposal])
-            own = member == self.proposals[at.proposal].member
-            need(at.kind != "withdraw" or own, "NOT_THE_PROPOSER")
+            if at.kind == "withdraw":  # before version 3 the proposer is always the author
+                named: str = at.said["proposal"]
+                need(any(member == self.proposals[p].member for p in (named, self.first(named))), "NOT_THE_PROPOSER")
+            if at.kind in AMENDMENTS:
+                approved = [before.proposal for before in at.entry.statements if before.said.get("verdict") == "approve"]
+                need(at.proposal in approved, "NO_APPROVAL")
+                need(at.kind != "override" or member in charter.overriders, "NOT_AN_OVERRIDER")
             author, who = self.author(at.proposal), charter.members[member]
             if at.said.get("verdict") == "approve":
                 required = [c for c in self.touched(charter, at.proposal) if c in charter.body["rules"]["requirements"]]
                 counts = self.elects(charter, member, author) or any(holds(who, c, author) for c in required)
-                need(counts, "OWN_APPROVAL" if who["vote"] else "NOT_A_VOTER")
+                need(counts or member in charter.overriders, "OWN_APPROVAL" if who["vote"] else "NOT_A_VOTER")
             if at.kind == "check":
                 checks = [c for c in charter.body["rules"]["checks"] if c["name"] == at.said["name"]]
                 need(any(holds(who, c, author) for c in checks), "NOT_A_REPORTER")
@@ -710,13 +747,15 @@ class Ledger:
             return False
         if base is None or base.said.get("to") != said["from"]:
             return False
-        same = (old.member, old.slot.subject, old.root) == (at.member, at.slot.subject, at.root)
+        if at.charter.version < 3 and old.member != at.member:
+            return False
+        same = (old.slot.subject, old.root) == (at.slot.subject, at.root)
         same = same and all(old.said[word] == said[word] for word in ("change", "title", "text", "because"))
         moves = all(p["from"] and p["to"] and not p["rewrite"] for p in (said, old.said))
         if not same or not moves or not said["ref"].startswith("refs/heads/"):
             return False
         twins = [p for p in self.versions(first) if p.slot == at.slot and scopes(p.charter) == scopes(at.charter)]
-        if any(p.code is None and at.knows(p) for p in twins):
+        if any(p.code is None and at.knows(p) and p.member in (at.member, old.member) for p in twins):
             return False
         return not self.rests_on_old_answers(old, at) and self.comes_after(old, at)
 
@@ -762,9 +801,9 @@ class Ledger:
         return True
 
     def author(self, proposal: str) -> str:
-        """Returns the fault domain of a proposal's author, under the proposal's charter."""
-        proposed = self.proposals[proposal]
-        return proposed.charter.members[proposed.member]["domain"]
+        """Returns the author's fault domain under the proposal's charter, or else under that of its first version."""
+        proposed, first = self.proposals[proposal], self.proposals[self.first(proposal)]
+        return (first.charter.members | proposed.charter.members)[first.member]["domain"]
 
     def elects(self, charter: Charter, member: str, author: str) -> bool:
         """Checks whether an approval counts for the quorum: section 2, "Approvals and opinions"."""
@@ -781,14 +820,14 @@ class Ledger:
         by_name = {c["name"]: c for c in rules["requirements"] + rules["checks"]}
         return [by_name.get(name) for name in said["touches"]]
 
-    def carried_approvals(self, at: Statement, proposal: str) -> list[Statement]:
-        """Returns the approvals that section 2, "Acceptance", means, by members of a vote's charter."""
+    def carried(self, given: dict[str, list[Statement]], at: Statement, proposal: str) -> list[Statement]:
+        """Returns the approvals or overrides that section 2, "Acceptance", means, by members of a vote's charter."""
         charter, first = at.charter, self.first(proposal)
         carries, oldest = charter.body["rules"]["carry_over"], len(self.proposals[first].charter.lineage)
-        versions = [p for p in self.approvals if p == proposal or carries and self.first(p) == first]
+        versions = [p for p in given if p == proposal or carries and self.first(p) == first]
         charters = [charter, *(earlier for earlier in charter.lineage if carries and len(earlier.lineage) >= oldest)]
-        approvals = [review for version in versions for review in self.approvals[version] if at.knows(review)]
-        return [review for review in approvals if review.charter in charters and review.member in charter.members]
+        known = [said for version in versions for said in given[version] if at.knows(said)]
+        return [said for said in known if said.charter in charters and said.member in charter.members]
 
     def earlier_proposals(self, proposal: str) -> Iterator[Statement]:
         """Yields the earlier proposals of the same change: version-2.md, section 5."""
@@ -811,7 +850,7 @@ class Ledger:
             reports = [said for said in self.passes[proposal] if said.said["name"] == condition["name"]]
             given = [said for said in reports if said.charter is charter and at.knows(said)]
         else:
-            given = self.carried_approvals(at, proposal)
+            given = self.carried(self.approvals, at, proposal)
         earlier = list(self.earlier_proposals(proposal)) if charter.version >= 2 and condition["not_author"] else []
         domains = set()
         for said in given:
@@ -830,10 +869,11 @@ class Ledger:
             due = [c for each in [proposal, *parts] for c in self.touched(charter, each) if c in checks]
             checked = on_parts or same and all(self.satisfied(at, proposal, check) for check in due)
             return charter.body["rules"]["carry_over"] and checked and all(self.accepted(at, part, on_parts) for part in parts)
-        voters = {said.member for said in self.carried_approvals(at, proposal) if said.member in said.charter.voters}
+        voters = {said.member for said in self.carried(self.approvals, at, proposal) if said.member in said.charter.voters}
         electors = [member for member in voters if self.elects(charter, member, self.author(proposal))]
         asked = [c for c in self.touched(charter, proposal) if with_checks or c not in checks]
-        return same and len(electors) >= charter.q and all(self.satisfied(at, proposal, c) for c in asked)
+        overridden = any(said.member in charter.overriders for said in self.carried(self.overrides, at, proposal))
+        return same and (len(electors) >= charter.q or overridden) and all(self.satisfied(at, proposal, c) for c in asked)
 
     def judge_vote(self, at: Statement, proposal: Statement) -> None:
         charter, slot, r, change = at.charter, proposal.slot, at.round, Slot("charter", at.charter.id)
@@ -964,8 +1004,28 @@ class Ledger:
 
 # ---- Merged lines and paths that fold: version-2.md, sections 3 and 6; patterns.md
 
-def merge_lines(old: bytes, new: bytes, since: list[bytes]) -> bytes | None:
-    """Merges the contents of a file: steps 1 and 3 to 6. Returns None for a conflict."""
+def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) -> list[bytes] | None:
+    """Keeps two insertions at one place: merging.md, "Lists". Returns None if it does not apply."""
+    pieces = [wanted, *later]
+    length = max(n for n in range(len(was) + 1) if all(piece[:n] == was[:n] for piece in pieces))
+    a, b = was[:length], was[length:]
+    x, *ys = insertions = [piece[length : length + max(len(piece) - len(was), 0)] for piece in pieces]
+    if [a + inserted + b for inserted in insertions] != pieces or not b"".join(x).endswith(b"\n"):
+        return None
+    shared = {line for y in ys for line in y if line in x}
+    return a + x + ys[-1] + b if shared <= {b"\n", b"\r\n"} else None
+
+def merge_piece(pieces: list[list[bytes]], version: int, is_list: bool) -> list[bytes] | None:
+    """Merges what lies between two anchors: step 5. Returns None for a conflict."""
+    was, wanted, *later = pieces
+    if wanted == was or version >= 3 and wanted == later[-1]:
+        return later[-1]
+    if all(piece == was for piece in later):
+        return wanted
+    return merge_list(was, wanted, later) if is_list else None
+
+def merge_lines(old: bytes, new: bytes, since: list[bytes], version: int, is_list: bool) -> bytes | None:
+    """Merges the contents of a file: steps 1 and 3 to 7. Returns None for a conflict."""
     contents = [old, new, *since]
     if any(b"\0" in content or len(content) > 2**22 for content in contents):
         return None
@@ -973,14 +1033,17 @@ def merge_lines(old: bytes, new: bytes, since: list[bytes]) -> bytes | None:
     common = {line for line in files[0] if all(file.count(line) == 1 for file in files)}
     before = {line: {frozenset(common.intersection(file[: file.index(line)])) for file in files} for line in common}
     anchors = [line for line in files[0] if line in common and len(before[line]) == 1]
+    kept, latest = [line for line in files[0] if files[0].count(line) == files[1].count(line) == 1], files[-1]
     merged: list[bytes] = []
     for anchor in [*anchors, b""]:
         pieces = [file[: file.index(anchor)] if anchor else file for file in files]
-        was, wanted, *later = pieces
-        if wanted != was and any(piece != was for piece in later):
+        taken = merge_piece(pieces, version, is_list)
+        if taken is None:
             return None
-        merged += [*(later[-1] if wanted == was else wanted), anchor]
+        merged += [*taken, anchor]
         files = [file[len(piece) + 1 :] for file, piece in zip(files, pieces, strict=True)]
+    if version >= 3 and any(merged.count(line) != latest.count(line) for line in kept):
+        return None
     return b"".join(merged)
 
 IGNORED = (  # Default_Ignorable_Code_Point, which Python has no table of, and U+FFFD
@@ -1082,7 +1145,7 @@ class Clone:
 
         Does not go on to the parents of bytes that fail steps 1 to 8.
         """
-        form = f"refs/quorum/{ledger.id[:16]}/(lane2?/{NAME}|remote2?/[^/]+/{NAME}|fork/{NAME}/{ID})"
+        form = f"refs/quorum/{ledger.id[:16]}/(lane[23]?/{NAME}|remote[23]?/[^/]+/{NAME}|fork/{NAME}/{ID})"
         ahead = [oid for ref, oid in self.refs.items() if re.fullmatch(form, ref)]
         entries: dict[str, Entry] = {}
         refused: dict[str, str] = {}
@@ -1160,15 +1223,16 @@ def check_ledger(vector: dict) -> Any:
     return differ + ([] if same_members and named <= pairs else ["evidence"])
 
 def is_merged(case: dict) -> bool:
-    merged = merge_lines(case["old"].encode(), case["new"].encode(), [file.encode() for file in case["since"]])
+    old, new, *since = (file.encode() for file in [case["old"], case["new"], *case["since"]])
+    merged = merge_lines(old, new, since, case.get("version", 2), case.get("list", False))
     return case["result"] == (None if merged is None else merged.decode())
 
 def is_covered(case: dict) -> bool:
-    return case["versions"] == [v for v in VERSIONS if covers(case["pattern"].encode(), case["path"].encode(), v)]
+    return case["versions"] == [v for v in (1, 2) if covers(case["pattern"].encode(), case["path"].encode(), v)]
 
 def check_vectors(folders: list[str]) -> int:
     checked, differ = Counter(), 0
-    for path in sorted(path for folder in folders for path in Path(folder).rglob("*.json")):
+    for path in sorted(path for named in map(Path, folders) for path in ([named] if named.is_file() else named.rglob("*.json"))):
         vector, kind = json.loads(path.read_bytes()), path.parent.name
         if "entries" in vector:
             kind, difference = "ledgers", check_ledger(vector)
@@ -1193,7 +1257,7 @@ def main() -> int:
     parser.add_argument("clone", nargs="?", help="any repository with refs/quorum/")
     parser.add_argument("--ledger", metavar="ID", help="the ledger id that you were told")
     parser.add_argument("--stock", action="store_true", help="git and ssh-keygen check every entry too")
-    parser.add_argument("--vectors", metavar="FOLDER", nargs="+", help="check the vectors below these folders instead")
+    parser.add_argument("--vectors", metavar="FOLDER", nargs="+", help="check these vectors, or those below these folders, instead")
     args = parser.parse_args()
     if (args.clone is None) == (args.vectors is None) or not fits(args.ledger, (None, ID)):
         parser.error("either a clone or --vectors; a ledger id is 64 hexadecimal digits")

@@ -321,7 +321,7 @@ fn a_false_expectation_is_noticed() {
 /// The other mutations are missing here. The guide, patience and relaying are duties, and no
 /// verdict depends on them. A quorum that is too low makes the entry with its charter invalid.
 #[cfg(debug_assertions)]
-const OF_VALIDITY: [Mutation; 16] = [
+const OF_VALIDITY: [Mutation; 18] = [
     Mutation::Approvals,
     Mutation::PrevoteQuorum,
     Mutation::PrecommitsOfOneRound,
@@ -338,6 +338,8 @@ const OF_VALIDITY: [Mutation; 16] = [
     Mutation::CitedAnswer,
     Mutation::ChecksOnBatches,
     Mutation::EarlierAuthors,
+    Mutation::AuthorOfVersions,
+    Mutation::OverrideUnderBoth,
 ];
 
 /// Without any one of these rules, the program gives other findings for some ledger.
@@ -539,9 +541,9 @@ fn every_ledger_is_named_for_the_rule_that_it_shows() {
 
 // ---------------------------------------------------------------- the rules are those of the page
 
-/// The text of `deciding.md` and `version-2.md`, with each line break replaced by a space.
+/// The text of `deciding.md`, `charter.md` and `duties.md`, with each line break replaced by a space.
 fn page() -> String {
-    let text = ["deciding.md", "version-2.md"]
+    let text = ["deciding.md", "charter.md", "duties.md"]
         .map(|page| fs::read_to_string(spec().join(page)).unwrap())
         .concat();
     text.split_whitespace().collect::<Vec<_>>().join(" ")

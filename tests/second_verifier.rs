@@ -26,7 +26,7 @@ use crate::lab::*;
 use crate::ledger_form::{LedgerVector, expected};
 use crate::rng::{Rng, cases};
 use crate::verifier::{VERIFIER, check, printed, python};
-use crate::world::{Seat, Team, id};
+use crate::world::{Seat, Team, World, id};
 use crate::{ledger_form, random_ledgers};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
@@ -53,7 +53,7 @@ fn it_agrees_on_all_vectors() {
     let python = python();
     let (agrees, text) = check(&python, Path::new(VERIFIER), &[PathBuf::from(VECTORS)]);
     let all = format!(
-        "{} invalid, {} ledgers, 2 tables, {} valid: 0 differ\n",
+        "{} invalid, {} ledgers, 3 tables, {} valid: 0 differ\n",
         count("invalid"),
         count("ledgers"),
         count("valid")
@@ -100,10 +100,7 @@ const BROKEN_RULES: [(&str, &str); 34] = [
         "return listed and unchanged and len(removed) ==",
         "return listed and unchanged and 0 <=",
     ),
-    (
-        "return same and len(electors) >= charter.q and",
-        "return same and len(electors) >= 1 and",
-    ),
+    ("(len(electors) >= charter.q or", "(len(electors) >= 1 or"),
     // Renewals: approvals of other versions count, and no decision on the way is a version.
     (
         "if p == proposal or carries and self.first(p) == first]",
@@ -182,9 +179,140 @@ const BROKEN_RULES: [(&str, &str); 34] = [
     ),
 ];
 
+/// The rules of version 3, in the same form. The vectors of that version notice them.
+const BROKEN_IN_VERSION_3: [(&str, &str); 32] = [
+    ("\"history\": \"merges|linear\"", "\"history\": str"),
+    (
+        "\"lines_except\": [path_pattern, 64]",
+        "\"lines_except\": [path_pattern, 65]",
+    ),
+    ("\"lists\": [path_pattern, 64]", "\"lists\": [str, 64]"),
+    (
+        "lists += [policy[\"lines_except\"], policy[\"lists\"]]",
+        "pass",
+    ),
+    ("any(holds_override(m, policy) for m in members)", "True"),
+    (" and condition[\"by\"] != policy[\"override\"]", ""),
+    (
+        "condition[\"by\"] != policy[\"override\"]",
+        "policy[\"override\"] is None",
+    ),
+    (
+        "not in AMENDMENTS or version >= 3",
+        "not in AMENDMENTS or version >= 2",
+    ),
+    ("verb = f\"overrule {said['member']}\"", "pass"),
+    (
+        "1: {\"v\": 2, \"workflow\": EMPTY_WORKFLOW}",
+        "1: {\"v\": 3, \"workflow\": EMPTY_WORKFLOW, \"policy\": FIRST_POLICY}",
+    ),
+    (
+        "old | UPGRADES[old[\"v\"]])",
+        "old | UPGRADES[old[\"v\"]] | {word: new[word] for word in new.keys() & {\"policy\"} if old[\"v\"] == 2})",
+    ),
+    (
+        "folds = charter.version >= 2 and any(c[\"paths\"] for c in rules[\"requirements\"] + rules[\"checks\"])",
+        "folds = any(c[\"paths\"] for c in rules[\"checks\"]) * (charter.version - 1)",
+    ),
+    (
+        "merging = [charter.policy[\"lines_except\"], ",
+        "merging = [",
+    ),
+    (", charter.policy[\"lists\"]]", "]"),
+    ("at.charter.version < 3 and old.member", "old.member"),
+    (
+        "at.charter.version < 3 and old.member",
+        "False and old.member",
+    ),
+    (" and p.member in (at.member, old.member)", ""),
+    ("in (at.member, old.member)", "in [at.member]"),
+    ("in (at.member, old.member)", "in [old.member]"),
+    (
+        "(first.charter.members | proposed.charter.members)[first.member]",
+        "proposed.charter.members[proposed.member]",
+    ),
+    (
+        "first.charter.members | proposed.charter.members",
+        "first.charter.members",
+    ),
+    ("in (named, self.first(named))", "in [named]"),
+    ("in (named, self.first(named))", "in [self.first(named)]"),
+    ("need(at.proposal in approved,", "need(approved != [],"),
+    (
+        "if before.said.get(\"verdict\") == \"approve\"]",
+        "if before.kind == \"review\"]",
+    ),
+    (
+        "if before.said.get(\"verdict\") == \"approve\"]",
+        "if before.said.get(\"verdict\") == \"approve\" and not before.code]",
+    ),
+    (
+        "at.kind != \"override\" or member in charter.overriders",
+        "True",
+    ),
+    ("counts or member in charter.overriders", "counts"),
+    (" or overridden)", ")"),
+    ("any(said.member in charter.overriders for", "any(True for"),
+    (
+        "if at.kind == \"override\" and at.code is None:",
+        "if at.kind == \"override\":",
+    ),
+    (
+        "self.carried(self.overrides, at, proposal)",
+        "self.overrides[proposal]",
+    ),
+];
+
+/// The rules of the merge of version 3.
+const BROKEN_MERGES: [(&str, &str); 9] = [
+    (" or version >= 3 and wanted == later[-1]", ""),
+    ("wanted == later[-1]", "wanted in later"),
+    ("later) if is_list else None", "later)"),
+    ("length = max(n for", "length = min(n for"),
+    ("a + x + ys[-1] + b", "a + ys[-1] + x + b"),
+    (" or not b\"\".join(x).endswith(b\"\\n\")", ""),
+    ("for y in ys for line", "for y in ys[-1:] for line"),
+    ("shared <= {b\"\\n\", b\"\\r\\n\"}", "shared <= {b\"\\n\"}"),
+    (
+        "!= latest.count(line) for line in kept",
+        "!= latest.count(line) for line in []",
+    ),
+];
+
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
+    let vectors = Path::new(VECTORS);
+    assert_noticed(
+        &BROKEN_FORMS,
+        &[vectors.join("valid"), vectors.join("invalid")],
+    );
+    assert_noticed(&BROKEN_RULES, &[vectors.join("ledgers")]);
+    assert_noticed(&BROKEN_MERGES, &[vectors.join("merges-version-3.json")]);
+}
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
+#[cfg_attr(
+    all(has_second_verifier, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
+fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
+    let mut files = vec![];
+    for folder in ["invalid", "ledgers"] {
+        for file in std::fs::read_dir(Path::new(VECTORS).join(folder)).unwrap() {
+            let file = file.unwrap();
+            let name = file.file_name().into_string().unwrap();
+            if name.contains("version-3") && name.ends_with(".json") {
+                files.push(file.path());
+            }
+        }
+    }
+    assert_noticed(&BROKEN_IN_VERSION_3, &files);
+}
+
+/// Takes each rule from the second verifier in turn. One of these vectors must then differ.
+fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
     let python = python();
     // One vector that notices a missing rule is enough, so each run ends at its first difference.
     let report = r#"print(f"{path}: {difference}")"#;
@@ -193,19 +321,10 @@ fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
         .replace(report, &format!("{report}; break"));
     let folder = TempDir::new().unwrap();
     let verifier = folder.path().join("verify.py");
-    let vectors = Path::new(VECTORS);
-    let forms = BROKEN_FORMS.map(|(rule, instead)| {
-        (
-            rule,
-            instead,
-            vec![vectors.join("valid"), vectors.join("invalid")],
-        )
-    });
-    let rules = BROKEN_RULES.map(|(rule, instead)| (rule, instead, vec![vectors.join("ledgers")]));
-    for (rule, instead, folders) in forms.into_iter().chain(rules) {
+    for (rule, instead) in rules {
         assert_eq!(whole.matches(rule).count(), 1, "{rule}");
         std::fs::write(&verifier, whole.replace(rule, instead)).unwrap();
-        let (agrees, text) = check(&python, &verifier, &folders);
+        let (agrees, text) = check(&python, &verifier, vectors);
         assert!(
             !agrees && text.contains(" differ"),
             "nothing showed that this is gone: {rule}"
@@ -242,6 +361,8 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
         Mutation::CitedAnswer,
         Mutation::ChecksOnBatches,
         Mutation::EarlierAuthors,
+        Mutation::AuthorOfVersions,
+        Mutation::OverrideUnderBoth,
     ] {
         let active = mutation.activate();
         let place = TempDir::new().unwrap();
@@ -587,6 +708,11 @@ fn it_agrees_on_random_ledgers() {
                 &format!("version-2-{seed}"),
                 random_ledgers::ledger_of_version_2(*seed),
             );
+            save(
+                folder.path(),
+                &format!("version-3-{seed}"),
+                random_ledgers::ledger_of_version_3(*seed),
+            );
             let length = |field: &str| {
                 [&lie, &random]
                     .map(|e| e[field].as_array().map_or(0, Vec::len))
@@ -604,7 +730,7 @@ fn it_agrees_on_random_ledgers() {
         }
         let (agrees, text) = check(&python, Path::new(VERIFIER), &[folder.path().to_owned()]);
         assert!(
-            agrees && text == format!("{} ledgers: 0 differ\n", 3 * seeds.len()),
+            agrees && text == format!("{} ledgers: 0 differ\n", 4 * seeds.len()),
             "{text}"
         );
     }
@@ -814,6 +940,44 @@ fn it_agrees_after_an_upgrade() {
             found["population"]["refs/heads/main"][0]["proposal"],
             decided
         );
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
+fn it_reads_the_lanes_of_version_3() {
+    let vector = Path::new(VECTORS).join("ledgers/version-3-upgrade-twice-kept.json");
+    let vector = LedgerVector::from_json(&std::fs::read(vector).unwrap());
+    let ledger = ledger_form::tally_of(&vector.entries)
+        .dag()
+        .ledger()
+        .to_string();
+    let world = World::new();
+    for (number, lanes) in ["lane3", "remote3/origin"].into_iter().enumerate() {
+        let name = format!("{number}.git");
+        world.git(
+            &world.path(""),
+            &["init", "-q", "--bare", "--object-format=sha1", &name],
+        );
+        let clone = world.path(&name);
+        let oids: Vec<_> = vector
+            .entries
+            .iter()
+            .map(|raw| world.store(&clone, "commit", raw))
+            .collect();
+        let last = format!("{lanes}/alice");
+        for (rest, oid) in [("genesis", &oids[0]), (&last, oids.last().unwrap())] {
+            let name = format!("refs/quorum/{}/{rest}", &ledger[..16]);
+            world.git(&clone, &["update-ref", &name, oid]);
+        }
+        let mut command = world.command(python(), &clone);
+        let output = command
+            .args([VERIFIER, ".", "--ledger", &ledger])
+            .output()
+            .unwrap();
+        let found: Value = serde_json::from_str(&printed(&output)).unwrap();
+        assert_eq!(found["entries"], oids.len(), "{lanes}: {found}");
+        assert_eq!(found["charter"], vector.expected["charter"]);
     }
 }
 

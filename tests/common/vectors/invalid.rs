@@ -5,7 +5,10 @@ use git_quorum::ledger::{Payload, RejectReason};
 use serde_json::{Value, json};
 
 use super::valid::Valid;
-use super::{invalid_form, invalid_payload, invalid_place, invalid_signature, invalid_version};
+use super::{
+    invalid_form, invalid_payload, invalid_place, invalid_policy, invalid_signature,
+    invalid_version,
+};
 use crate::lab::sign;
 
 /// Whether `git verify-commit` rejects the bytes.
@@ -43,6 +46,7 @@ pub fn all(valid: &Valid) -> Vec<Case> {
     invalid_place::add(&mut cases);
     invalid_signature::add(&mut cases);
     invalid_version::add(&mut cases);
+    invalid_policy::add(&mut cases);
     cases.list
 }
 

@@ -103,23 +103,23 @@ fn add_broken(cases: &mut Cases<'_>) {
             .sign("dave");
         cases.add(&format!("UNKNOWN_VERSION{name}"), Accepts, why, raw);
     };
-    version("", "version 3", "\"v\":3}");
+    version("", "version 999", "\"v\":999}");
     version("-0", "version 0", "\"v\":0}");
     version(
         "-unknown-field",
-        "version 3, of which nothing else is known",
-        "\"v\":3,\"x\":1.5}",
+        "version 999, of which nothing else is known",
+        "\"v\":999,\"x\":1.5}",
     );
     let genesis = cases.valid.craft("genesis");
     let payload = genesis.json();
     let at = payload.rfind("\"v\":1}").unwrap();
     let raw = genesis
-        .payload(&format!("{}\"v\":3}}", &payload[..at]))
+        .payload(&format!("{}\"v\":999}}", &payload[..at]))
         .sign("alice");
     cases.add_genesis(
         "UNKNOWN_VERSION-genesis",
         Accepts,
-        "a genesis of version 3",
+        "a genesis of version 999",
         raw,
     );
 }

@@ -18,7 +18,7 @@ pub fn add(cases: &mut Cases<'_>) {
 }
 
 /// Adds a valid entry of Alice again, with another value at a JSON pointer.
-fn add_edited(cases: &mut Cases<'_>, of: &str, name: &str, pointer: &str, value: Value) {
+pub fn add_edited(cases: &mut Cases<'_>, of: &str, name: &str, pointer: &str, value: Value) {
     let (valid, why) = (cases.valid, format!("{of} with another value at {pointer}"));
     let craft = valid.craft(of);
     let mut payload: Value = serde_json::from_str(&craft.json()).unwrap();

@@ -1,6 +1,6 @@
 //! Contents of a file that merge or conflict: section 3 of `version-2.md`.
 
-use git_quorum::lines::{is_mergeable, merge};
+use git_quorum::lines::{Merging, is_mergeable, merge_as};
 use serde_json::{Value, json};
 
 /// What a case shows; O, N and S1 to Sk; and the result. A comma stands for LF.
@@ -33,28 +33,174 @@ const CASES: &[(&str, &str, Option<&str>)] = &[
     ("a NUL byte", "a,b, X,b, a,b,\0,", None),
 ];
 
+/// The same for version 3, with two results: outside `lists`, and within.
+const CASES_OF_VERSION_3: &[(&str, &str, [Option<&str>; 2])] = &[
+    (
+        "an anchor between",
+        "a,b,c, X,b,c, a,b,Y,",
+        [Some("X,b,Y,"); 2],
+    ),
+    ("an equal edit", "a,b,c, X,b,Z, X,b,c,", [Some("X,b,Z,"); 2]),
+    (
+        "an equal insertion",
+        "a,b, a,X,b,Z, a,X,b,",
+        [Some("a,X,b,Z,"); 2],
+    ),
+    (
+        "an equal removal",
+        "a,b,c, a,c,Z, a,c,",
+        [Some("a,c,Z,"); 2],
+    ),
+    (
+        "an equal edit after another one",
+        "a,b, X,b,Z, Y,b, X,b,",
+        [Some("X,b,Z,"); 2],
+    ),
+    (
+        "an equal edit beside another one",
+        "a,b, X,b, X,Y,",
+        [None; 2],
+    ),
+    ("taken back", "a,b, a,X,b, a,X,b, a,b,", [None; 2]),
+    (
+        "a moved line was removed",
+        "a,M,b,c, a,b,c,M, a,b,c,",
+        [None; 2],
+    ),
+    (
+        "two moves of one line",
+        "a,M,b,c,d, a,b,c,d,M, a,b,M,c,d,",
+        [None; 2],
+    ),
+    (
+        "an equal move",
+        "a,M,b,c, Z,a,b,M,c, a,b,M,c,",
+        [Some("Z,a,b,M,c,"); 2],
+    ),
+    (
+        "a kept line was removed",
+        "a,b,c, X,a,b,c, a,b,",
+        [Some("X,a,b,"); 2],
+    ),
+    (
+        "two insertions at one place",
+        "a,b, a,X,b, a,Y,b,",
+        [None, Some("a,X,Y,b,")],
+    ),
+    (
+        "three insertions at one place",
+        "a,b, a,X,b, a,Y,b, a,Z,Y,b,",
+        [None, Some("a,X,Z,Y,b,")],
+    ),
+    (
+        "insertions into an empty file",
+        " X, Y,",
+        [None, Some("X,Y,")],
+    ),
+    (
+        "another insertion was taken back",
+        "a, a,X, a,Y, a,",
+        [None, Some("a,X,")],
+    ),
+    ("an insertion was replaced", "a, a,X, a,X, a,Y,", [None; 2]),
+    ("an insertion is there already", "a, a,X, a,Y,X,", [None; 2]),
+    ("insertions share a line", "a, a,X,Z, a,Y,Z,", [None; 2]),
+    (
+        "insertions share an empty line",
+        "a,,b,, a,,X,,b,, a,,Y,,b,,",
+        [None, Some("a,,X,,Y,,b,,")],
+    ),
+    (
+        "insertions share CR LF",
+        "a, a,X,\r, a,Y,\r,",
+        [None, Some("a,X,\r,Y,\r,")],
+    ),
+    ("insertions share a tab", "a, a,X,\t, a,Y,\t,", [None; 2]),
+    ("the longest beginning", "a, a,X,a, a,a,", [None; 2]),
+    (
+        "the longest beginning of empty lines",
+        ", ,X,, ,,",
+        [None, Some(",X,,,")],
+    ),
+    (
+        "insertions between equal lines",
+        "a,a, a,X,a, a,Y,a,",
+        [None, Some("a,X,Y,a,")],
+    ),
+    (
+        "insertions at two places of a piece",
+        "a,a, X,a,a, a,a,Y,",
+        [None; 2],
+    ),
+    (
+        "an insertion beside an edit",
+        "a,b,c, a,X,b,c, a,Y,c,",
+        [None; 2],
+    ),
+    (
+        "an insertion beside a removal",
+        "a,b,c, a,X,b,c, a,c,",
+        [None; 2],
+    ),
+    (
+        "an insertion beside an earlier edit",
+        "a,b, a,X,b, a,Z, a,Y,b,",
+        [None; 2],
+    ),
+    ("the change has no last LF", "a, a,X a,Y,", [None; 2]),
+    (
+        "the decision has no last LF",
+        "a, a,X, a,Y",
+        [None, Some("a,X,Y")],
+    ),
+];
+
 /// Returns the contents of `merges.json`. Panics if the program finds another result.
 pub fn all() -> Value {
+    let merges = CASES
+        .iter()
+        .map(|(about, contents, result)| case(Merging::SeparateEdits, about, contents, *result));
+    json!({"merges": merges.collect::<Vec<_>>()})
+}
+
+/// Returns the contents of `merges-version-3.json`. Panics if the program finds another result.
+pub fn of_version_3() -> Value {
     let mut merges = Vec::new();
-    for (about, contents, result) in CASES {
-        let texts: Vec<_> = contents.split(' ').map(with_line_feeds).collect();
-        let files: Vec<_> = texts.iter().map(String::as_bytes).collect();
-        let found = if files.iter().all(|file| is_mergeable(file)) {
-            merge(files[0], files[1], &files[2..]).ok()
-        } else {
-            None
-        };
-        let result = result.map(with_line_feeds);
-        assert_eq!(found, result.clone().map(String::into_bytes), "{about}");
-        merges.push(json!({
-            "about": about,
-            "new": texts[1],
-            "old": texts[0],
-            "result": result,
-            "since": texts[2..],
-        }));
+    for (about, contents, results) in CASES_OF_VERSION_3 {
+        for (merging, result) in [Merging::EqualEdits, Merging::List]
+            .into_iter()
+            .zip(results)
+        {
+            let mut item = case(merging, about, contents, *result);
+            item["list"] = json!(merging == Merging::List);
+            item["version"] = json!(3);
+            merges.push(item);
+        }
     }
     json!({"merges": merges})
+}
+
+fn case(merging: Merging, about: &str, contents: &str, result: Option<&str>) -> Value {
+    let texts: Vec<_> = contents.split(' ').map(with_line_feeds).collect();
+    let files: Vec<_> = texts.iter().map(String::as_bytes).collect();
+    let found = if files.iter().all(|file| is_mergeable(file)) {
+        merge_as(merging, files[0], files[1], &files[2..]).ok()
+    } else {
+        None
+    };
+    let result = result.map(with_line_feeds);
+    assert_eq!(
+        found,
+        result.clone().map(String::into_bytes),
+        "{about}, {merging:?}"
+    );
+    json!({
+        "about": about,
+        "new": texts[1],
+        "old": texts[0],
+        "result": result,
+        "since": texts[2..],
+    })
 }
 
 fn with_line_feeds(text: &str) -> String {

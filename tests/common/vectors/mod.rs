@@ -8,6 +8,7 @@ pub mod invalid;
 mod invalid_form;
 mod invalid_payload;
 mod invalid_place;
+mod invalid_policy;
 mod invalid_signature;
 mod invalid_version;
 pub mod ledgers;
@@ -36,6 +37,10 @@ pub fn files() -> BTreeMap<String, Vec<u8>> {
         ("allowed-signers".to_owned(), allowed_signers().into_bytes()),
         ("keys.json".to_owned(), pretty(&keys())),
         ("merges.json".to_owned(), pretty(&merges::all())),
+        (
+            "merges-version-3.json".to_owned(),
+            pretty(&merges::of_version_3()),
+        ),
         ("paths.json".to_owned(), pretty(&paths::all())),
     ]);
     for entry in valid.entries() {

@@ -20,8 +20,8 @@ use sha2::{Digest as _, Sha512};
 
 use super::craft::{Craft, sign_with_nonce};
 use crate::lab::{
-    NONCE, approve, charter_with_steps, comment_on, edited, name, oid_of, prevote, public_key,
-    sign, signing_key, voter,
+    NONCE, approve, charter_with_steps, comment_on, edited, in_version_3, name, oid_of,
+    override_of, overrule, prevote, public_key, sign, signing_key, voter,
 };
 
 /// The largest payload, in bytes, to repeat in the JSON file. A payload that many parsers find
@@ -67,6 +67,8 @@ pub fn all() -> Valid {
     let time = valid.time;
     add_version_2(&mut valid);
     add_upgrade(&mut valid);
+    add_version_3(&mut valid);
+    add_second_upgrade(&mut valid);
     valid.time = time;
     valid
 }
@@ -1113,6 +1115,105 @@ fn add_upgrade(valid: &mut Valid) {
         ("alice", PROPOSE),
         &[PROPOSE],
         vec![said],
+    );
+}
+
+fn add_version_3(valid: &mut Valid) {
+    const GENESIS: &str = "version-3-genesis";
+    const PROPOSE: &str = "version-3-propose-charter";
+    let plain = in_version_3(&charter_with_steps(&["alice", "bob", "carol", "dave"]));
+    let policy = json!({
+        "history": "linear",
+        "lines_except": ["/CODEOWNERS", "/keys/"],
+        "lists": ["CHANGELOG.md"],
+        "objections": true,
+        "override": {"member": "alice"},
+    });
+    let guard = json!([{
+        "by": {"member": "alice"},
+        "charter": true,
+        "count": 1,
+        "name": "guard",
+        "not_author": false,
+        "paths": [],
+        "refs": [],
+    }]);
+    let first = edited(
+        &edited(&plain, "/policy", policy),
+        "/rules/requirements",
+        guard,
+    );
+    let about = "a genesis with every field of a policy, whose charter one member guards";
+    valid.found((GENESIS, about), "alice", first);
+
+    let patterns: Vec<_> = (0..limits::PATTERNS).map(|n| format!("{n:02}")).collect();
+    let mut next = edited(&plain, "/policy/override", json!({"kind": "agent"}));
+    for pointer in ["/policy/lines_except", "/policy/lists"] {
+        next = edited(&next, pointer, json!(patterns));
+    }
+    let said = proposing(valid.id(GENESIS), next);
+    valid.add(
+        (PROPOSE, "a policy at its limits"),
+        ("alice", GENESIS),
+        &[GENESIS],
+        vec![said],
+    );
+
+    let p = valid.id(PROPOSE);
+    for (about, member, parent, said) in [
+        (
+            ("version-3-override", "an approval with an override"),
+            "alice",
+            PROPOSE,
+            vec![approve(p), override_of(p)],
+        ),
+        (
+            ("version-3-overrule", "an approval that overrules a member"),
+            "alice",
+            PROPOSE,
+            vec![approve(p), overrule("bob", p)],
+        ),
+        (
+            (
+                "version-3-amendments-in-vain",
+                "amendments that do not count",
+            ),
+            "bob",
+            GENESIS,
+            vec![overrule("carol", p), approve(p), override_of(p)],
+        ),
+    ] {
+        let mut parents = vec![parent, PROPOSE];
+        parents.dedup();
+        valid.add(about, (member, GENESIS), &parents, said);
+    }
+}
+
+/// Goes on with the ledger of [`add_upgrade`].
+fn add_second_upgrade(valid: &mut Valid) {
+    let [one, two, three] = ["upgrade-genesis", "upgrade-propose", "version-3-upgrade"];
+    let next = in_version_3(&crate::lab::charter(&["alice", "bob"]));
+    let [jump, upgrade] = [one, two].map(|base| vec![proposing(valid.id(base), next.clone())]);
+    valid.add(
+        (three, "an upgrade from version 2"),
+        ("alice", two),
+        &["upgrade-too-early"],
+        upgrade,
+    );
+    let about = "a charter of version 3 on one of version 1, which is no upgrade";
+    valid.add(
+        ("version-3-jump", about),
+        ("bob", one),
+        &["upgrade-and-more"],
+        jump,
+    );
+    let about = "an entry of version 3 under an upgrade that is not decided";
+    let said = vec![override_of(valid.id(three))];
+    valid.add(
+        ("version-3-too-early", about),
+        ("alice", three),
+        &[three],
+        said,
     );
 }
 

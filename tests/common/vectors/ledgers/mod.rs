@@ -13,6 +13,7 @@ mod renewal;
 pub mod rules;
 mod story;
 mod version_2;
+mod version_3;
 mod voting;
 
 pub use story::Named;
@@ -31,6 +32,7 @@ pub fn all() -> Vec<Named> {
         charter_change::vectors(),
         evidence::vectors(),
         version_2::vectors(),
+        version_3::vectors(),
     ]
     .into_iter()
     .flatten()

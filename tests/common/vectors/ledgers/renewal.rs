@@ -35,7 +35,7 @@ fn beaten(charter: Charter) -> (Story, EntryId, EntryId) {
 }
 
 /// The renewal of `first` on the decision `base`.
-fn renewal(story: &Story, first: EntryId, base: EntryId) -> RefProposal {
+pub fn renewal(story: &Story, first: EntryId, base: EntryId) -> RefProposal {
     RefProposal {
         base,
         from: story.change(base).to,

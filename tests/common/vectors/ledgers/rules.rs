@@ -286,6 +286,24 @@ pub const RULES: &[Rule] = &[
         "A `comment` has the fields `proposal` and `text`",
     ),
     rule("version 2, tag", "**Tags in agreements.**"),
+    rule("version 3, upgrade", "`v` is one higher"),
+    rule("version 3, same steps", "`lines_except` and `lists`"),
+    rule("version 3, renewal", "*by its own member*"),
+    rule("version 3, author", "The *author* of every version"),
+    rule(
+        "version 3, withdrawal",
+        "and so may the author (NOT_THE_PROPOSER)",
+    ),
+    rule(
+        "version 3, amendment",
+        "whether or not that approval counts (NO_APPROVAL)",
+    ),
+    rule(
+        "version 3, overrider",
+        "holds `override` under its charter (NOT_AN_OVERRIDER)",
+    ),
+    rule("version 3, override", "holds `override` under C too"),
+    of_verifiers("version 3, objection", "No rule of validity reads them"),
 ];
 
 /// The name of a vector's file, without its ending.

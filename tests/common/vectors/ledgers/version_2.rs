@@ -41,21 +41,21 @@ fn change(story: &Story, n: u8, touches: &[&str]) -> RefProposal {
     change
 }
 
-fn make(story: &mut Story, member: &str, change: RefProposal) -> EntryId {
+pub fn make(story: &mut Story, member: &str, change: RefProposal) -> EntryId {
     story.propose_as(member, MAIN, change.base, Statement::Propose(change))
 }
 
-fn propose(story: &mut Story, member: &str, n: u8, touches: &[&str]) -> EntryId {
+pub fn propose(story: &mut Story, member: &str, n: u8, touches: &[&str]) -> EntryId {
     make(story, member, change(story, n, touches))
 }
 
-fn pass(story: &mut Story, members: &[&str], proposal: EntryId) {
+pub fn pass(story: &mut Story, members: &[&str], proposal: EntryId) {
     for member in members {
         story.say(member, vec![pass_tests(proposal)]);
     }
 }
 
-fn prevote_in_vain(story: &mut Story, proposal: EntryId) {
+pub fn prevote_in_vain(story: &mut Story, proposal: EntryId) {
     story.say_in_vain("dave", vec![prevote(proposal, 0)], &[(0, "NOT_APPROVED")]);
 }
 
