@@ -70,6 +70,10 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
         reached.iter().any(|r| r.broken > 0),
         "no input has a slot with two decisions"
     );
+    assert!(
+        reached.iter().any(|r| r.overridden > 0) && reached.iter().any(|r| r.objections > 0),
+        "no input has a decision by override, or none has an objection"
+    );
     let refused: BTreeSet<_> = reached
         .iter()
         .flat_map(|r| r.refused.iter().copied())

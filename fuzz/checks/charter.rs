@@ -7,7 +7,8 @@ use std::fmt::{Debug, Display};
 use std::str::FromStr;
 
 use git_quorum::charter::{
-    Charter, FORMAT_VERSION, MemberName, ProposedCharter, PublicKey, RefName, RefPattern, Threshold,
+    Charter, FORMAT_VERSION, MemberName, Policy, ProposedCharter, PublicKey, RefName, RefPattern,
+    Threshold,
 };
 use git_quorum::consensus::Subject;
 use git_quorum::ledger::to_canonical;
@@ -21,6 +22,7 @@ pub fn check(input: &[u8]) {
             return texts(text);
         };
         check_alone(&charter);
+        check_policy(&charter);
         match line.last() {
             Some(before) if charter.check_follows(before).is_ok() => line.push(charter),
             Some(_) => return,
@@ -81,6 +83,28 @@ fn check_alone(charter: &Charter) {
     }
     for name in charter.protected().iter().filter_map(RefPattern::exact) {
         assert!(charter.protects(&name), "{name}");
+    }
+}
+
+fn check_policy(charter: &Charter) {
+    let policy = charter.policy();
+    assert!(charter.version().has_policy || *policy == Policy::default());
+    for patterns in [&policy.lines_except, &policy.lists] {
+        assert!(
+            patterns.len() <= 64 && patterns.is_sorted_by(|a, b| a.to_string() < b.to_string())
+        );
+    }
+    assert_eq!(
+        charter
+            .members()
+            .iter()
+            .any(|m| charter.may_override(&m.name)),
+        policy.overriders.is_some(),
+        "somebody holds `override`"
+    );
+    if let Some(upgrade) = charter.next_upgrade() {
+        assert_eq!(upgrade.version().number, charter.version().number + 1);
+        assert_eq!(upgrade.policy(), policy, "an upgrade turns nothing on");
     }
 }
 

@@ -12,7 +12,7 @@ use std::hash::{Hash as _, Hasher as _};
 use std::time::Duration;
 
 use git_quorum::charter::{
-    Charter, CharterRules, FORMAT_VERSION, Member, MemberKind, MemberName, ProposedCharter,
+    Charter, CharterRules, Holders, Member, MemberKind, MemberName, Policy, ProposedCharter,
     PublicKey, RefPattern, Removal, Threshold,
 };
 use git_quorum::consensus::{
@@ -21,8 +21,9 @@ use git_quorum::consensus::{
 };
 use git_quorum::id::{Digest, EntryId, LedgerNonce, ObjectFormat, Oid};
 use git_quorum::ledger::{
-    CharterProposal, Dag, EntryIndex, GenesisPayload, ParsedEntry, Payload, Precommit, Prevote,
-    RefProposal, Review, Round, Statement, Verdict, Withdraw, armour, encode, parse, parse_again,
+    CharterProposal, Dag, EntryIndex, GenesisPayload, Override, Overrule, ParsedEntry, Payload,
+    Precommit, Prevote, RefProposal, Review, Round, Statement, Verdict, Withdraw, armour, encode,
+    parse, parse_again,
 };
 use serde_json::json;
 
@@ -111,6 +112,9 @@ pub struct Reached {
     /// Decisions, and decisions under another charter than the first one.
     pub decided: usize,
     pub later: usize,
+    /// Decisions with an override, and objections that stand.
+    pub overridden: usize,
+    pub objections: usize,
     /// Pairs of votes that convict, and slots with two decisions.
     pub convicting: usize,
     pub broken: usize,
@@ -137,6 +141,14 @@ pub fn reached(input: &[u8]) -> Reached {
             .count(),
         decided: decisions.len(),
         later: decisions.iter().filter(|d| d.charter != first).count(),
+        overridden: decisions
+            .iter()
+            .filter(|d| !tally.overriders(d.charter, d.proposal).is_empty())
+            .count(),
+        objections: tally
+            .proposals()
+            .map(|p| tally.objections(p.id).len())
+            .sum(),
         convicting: tally.evidence().len(),
         broken: tally.broken_slots().count(),
         refused: tally
@@ -148,8 +160,9 @@ pub fn reached(input: &[u8]) -> Reached {
 }
 
 /// The setting of an input. Byte 0: number of members (bits 0 to 2), whether own approvals count
-/// (3), whether the quorum is larger (4). Byte 1: the liars, one bit each. Byte 2: the order of the
-/// second arrival. Byte 3: where the written bytes of the tally are damaged.
+/// (3), whether the quorum is larger (4), whether the first charter has a policy (5). Byte 1: the
+/// liars, one bit each. Byte 2: the order of the second arrival. Byte 3: where the written bytes of
+/// the tally are damaged.
 #[derive(Clone, Copy)]
 struct Setting([u8; SETTING]);
 
@@ -160,6 +173,10 @@ impl Setting {
 
     fn lies(self, member: usize) -> bool {
         self.0[1] >> member & 1 == 1
+    }
+
+    fn has_policy(self) -> bool {
+        self.0[0] >> 5 & 1 == 1
     }
 
     fn rules(self, voters: usize) -> CharterRules {
@@ -247,6 +264,14 @@ fn voter(member: usize) -> Member {
     }
 }
 
+/// Returns a policy with objections, under which this member holds `override`.
+fn policy(overrider: usize) -> Policy {
+    let mut policy = Policy::default();
+    policy.objections = true;
+    policy.overriders = Some(Holders::Member(name(overrider)));
+    policy
+}
+
 fn patterns(refs: &[&str]) -> Vec<RefPattern> {
     refs.iter()
         .map(|name| name.parse().expect("a pattern"))
@@ -266,14 +291,17 @@ fn founded(setting: Setting) -> Tally {
     let make = || {
         let members: Vec<_> = (0..setting.members()).map(voter).collect();
         let rules = setting.rules(members.len());
-        let charter =
+        let mut charter =
             Charter::new(members, patterns(&REFS[..2]), vec![], rules).expect("a good charter");
+        if setting.has_policy() {
+            charter = charter.with_policy(policy(0)).expect("a good policy");
+        }
         let genesis = GenesisPayload {
             succeeds: None,
+            v: charter.version().number,
             charter,
             member: name(0),
             nonce: LedgerNonce::new([0; 16]),
-            v: FORMAT_VERSION,
         };
         let unsigned = git_quorum::ledger::encode_genesis(&genesis, ObjectFormat::Sha1, 1)
             .expect("a good genesis");
@@ -291,7 +319,7 @@ fn founded(setting: Setting) -> Tally {
     };
     KNOWN.with_borrow_mut(|known| {
         known
-            .entry(setting.0[0] & 0x1f)
+            .entry(setting.0[0] & 0x3f)
             .or_insert_with(make)
             .clone()
     })
@@ -748,6 +776,7 @@ impl World {
                     round,
                     signature: [0; 64],
                 })),
+                7 if tally.dag().version(charter).has_policy => Some(amendment(proposal, arg)),
                 _ => None,
             };
             said.extend(next);
@@ -796,6 +825,15 @@ fn review(proposal: EntryId, verdict: Verdict) -> Statement {
     })
 }
 
+/// Returns an override or an overruling (bit 3 of the argument) of a member (bits 0 to 2).
+fn amendment(proposal: EntryId, arg: u8) -> Statement {
+    if arg & 8 == 0 {
+        return Statement::Override(Override { proposal });
+    }
+    let member = name(usize::from(arg & 7));
+    Statement::Overrule(Overrule { member, proposal })
+}
+
 /// Returns a variation of the charter that an entry is made under.
 fn propose_charter(setting: Setting, tally: &Tally, base: EntryId, arg: u8) -> Option<Statement> {
     let before = &tally.dag().charter(base)?.charter;
@@ -830,11 +868,18 @@ fn propose_charter(setting: Setting, tally: &Tally, base: EntryId, arg: u8) -> O
     let rules = setting.rules(members.iter().filter(|m| m.vote).count());
     let version = before.version().number + 1;
     let charter = match variation {
-        7 if arg & 8 != 0 => ProposedCharter::Known(Box::new(before.upgraded())),
+        7 if arg & 8 != 0 => ProposedCharter::Known(Box::new(before.next_upgrade()?)),
         7 => ProposedCharter::Newer {
             version,
             value: json!({"v": version}),
         },
+        // Bits 4 to 6 name the holder of `override`.
+        _ if before.version().has_policy => ProposedCharter::Known(Box::new(
+            Charter::new(members, protect, removed, rules)
+                .ok()?
+                .with_policy(policy(usize::from(arg >> 4 & 7)))
+                .ok()?,
+        )),
         _ => ProposedCharter::Known(Box::new(
             Charter::new(members, protect, removed, rules)
                 .ok()?
@@ -859,6 +904,9 @@ struct Told {
     evidence: Vec<Evidence>,
     broken: Vec<Slot>,
     proposals: Vec<(Option<Decision>, Option<ProposalReport>)>,
+    /// The standing objections and overrides, by proposal and member.
+    objections: BTreeSet<(EntryId, MemberName)>,
+    overrides: BTreeSet<(EntryId, MemberName)>,
     chains: Vec<Option<Chain>>,
     upgrade: Option<u64>,
     history: Vec<EntryId>,
@@ -876,7 +924,15 @@ impl Told {
             )
         });
         let subjects = tally.subjects().chain([&Subject::Charter]);
+        let (mut objections, mut overrides) = (BTreeSet::new(), BTreeSet::new());
+        for id in tally.proposals().map(|p| p.id) {
+            objections.extend(tally.objections(id).into_iter().map(|o| (id, o.member)));
+            let members = tally.overriders(tally.charter_in_force(), id).into_keys();
+            overrides.extend(members.map(|member| (id, member.clone())));
+        }
         Told {
+            objections,
+            overrides,
             refused: refused.collect(),
             evidence: tally.evidence(),
             broken: tally.broken_slots().cloned().collect(),

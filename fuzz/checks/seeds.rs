@@ -223,8 +223,12 @@ const APPROVE: u8 = 3;
 const VIEW: u8 = 4;
 const PREVOTE: u8 = 5;
 const PRECOMMIT: u8 = 6;
+const AMEND: u8 = 7;
 
-/// The variation of a charter that is its upgrade to format version 2.
+/// The bit of a setting that gives the first charter a policy.
+const POLICY: u8 = 1 << 5;
+
+/// The variation of a charter that is its upgrade to the next format version.
 const UPGRADE: u8 = 15;
 
 /// Returns an entry of a member that cites the last entries of all members.
@@ -309,6 +313,32 @@ fn lanes() -> Vec<Vec<u8>> {
             &[proposed(0), changed(3, variation), honest(4)].concat(),
         ));
     }
+    // Two upgrades. Then an override, an overruled objection, and amendments that do not count.
+    let upgrades = [
+        changed(1, UPGRADE),
+        changed(1, UPGRADE),
+        proposed(0),
+        voted(1),
+    ];
+    seeds.push(build([0, 0xff, 0, 0], &upgrades.concat()));
+    let (overriding, rejected) = ([(APPROVE, 0), (AMEND, 0)], each(3..4, &[(VIEW, 0)]));
+    let votes = [each(0..4, &[]), each(0..4, &[]), each(0..4, &[])].concat();
+    for said in [
+        each(0..1, &overriding),
+        each(0..3, &[(APPROVE, 0), (AMEND, 8 | 3)]),
+        each(3..4, &[(AMEND, 0), (APPROVE, 0), (AMEND, 0)]),
+    ] {
+        let ops = [proposed(0), rejected.clone(), said, votes.clone()];
+        seeds.push(build([3 | POLICY, 0x08, 0, 0], &ops.concat()));
+    }
+    // The next charter gives `override` to another member.
+    let ops = [
+        proposed(0),
+        each(0..1, &overriding),
+        changed(3, 4 | 1 << 4),
+        each(0..1, &[(PREVOTE | 8, 0)]),
+    ];
+    seeds.push(build([3 | POLICY, 0xff, 0, 0], &ops.concat()));
     // The liar writes under its own upgrade, which is not decided.
     let early = vec![op(3, 0, &[(CHARTER, UPGRADE)]), op(3 | 5 << 5, 0, &[])];
     seeds.push(build([3, 0x08, 0, 0], &[early, honest(3)].concat()));
