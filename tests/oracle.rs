@@ -1583,6 +1583,35 @@ fn the_tally_agrees_with_the_oracle_in_version_3() {
     );
 }
 
+/// Only the renewal touches the requirement that e holds. So e may object to that version alone.
+#[test]
+fn the_objections_to_a_renewal_follow_its_own_requirements() {
+    let mut first = in_version_3(&charter_with_steps(&["a", "b", "c", "d", "e"]));
+    for (pointer, value) in [
+        ("/members/4/vote", json!(false)),
+        ("/policy/objections", json!(true)),
+        ("/rules/quorum", json!(3)),
+    ] {
+        first = edited(&first, pointer, value);
+    }
+    let mut lab = Lab::found("a", first);
+    let [p, q] = [1, 2].map(|n| lab.say("a", vec![propose(lab.ledger, n)]));
+    lab.support(&["a", "b", "c"], p);
+    for member in ["a", "b", "c"] {
+        lab.say(member, vec![lab.precommit(member, lab.ledger, p, 0)]);
+    }
+    let renewal = RefProposal {
+        base: p,
+        from: lab.tally.ref_change(p).unwrap().to,
+        renews: Some(q),
+        touches: vec![name("design")],
+        ..lab.tally.ref_change(q).unwrap().clone()
+    };
+    let r = lab.say("a", vec![Statement::Propose(renewal)]);
+    lab.say("e", vec![review(r, Verdict::Reject)]);
+    assert_eq!([q, r].map(|id| lab.tally.objections(id).len()), [0, 1]);
+}
+
 /// Counts what happened in the ledger, to show that the cases are not trivial.
 fn count(lab: &Lab, seen: &mut BTreeMap<String, usize>) {
     let mut note = |what: String| *seen.entry(what).or_default() += 1;

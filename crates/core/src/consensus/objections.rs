@@ -65,9 +65,14 @@ impl Tally {
     /// Returns the objections to a proposal that stand under the charter in force, by member. Those
     /// to a batch are those to its parts.
     pub fn objections(&self, id: EntryId) -> Vec<Objection> {
-        self.changes_in(id)
-            .into_iter()
-            .filter_map(|id| self.conditions(self.charter_in_force(), self.proposal(id)?))
+        // Not the first version: a renewal can have other requirements, and its own overrides.
+        let changes = match self.parts(id) {
+            [] => std::slice::from_ref(&id),
+            parts => parts,
+        };
+        changes
+            .iter()
+            .filter_map(|id| self.conditions(self.charter_in_force(), self.proposal(*id)?))
             .flat_map(|conditions| conditions.that_stand().objections())
             .collect()
     }
