@@ -1,4 +1,4 @@
-//! Compares `lines::merge` with a word for word reading of `ledger-spec/version-2.md`, section 3,
+//! Compares `lines::merge` with a word for word reading of `ledger-spec/merging.md`,
 //! and shows what a merge does not keep. Compares the merges of version 3 with `verify.py` and Git.
 //!
 //! `MERGE_LINES=4 MERGE_CASES=100000 cargo test --profile search --test search merged_lines::`
