@@ -1,4 +1,4 @@
-//! Finds the requirements and checks that a charter drops or weakens. Compares charters only.
+//! Finds the rules that a charter drops or weakens. Compares charters only.
 
 use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::consensus::{ConditionKind, Tally};
@@ -17,13 +17,9 @@ pub(crate) struct Weakening {
 
 /// Compares a proposed charter with the one that it follows. Empty for any other proposal.
 pub(crate) fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
-    let dag = tally.dag();
-    let base = tally.charter_change(proposal).map(|change| change.base);
-    let (Some(before), Some(after)) = (base.and_then(|id| dag.charter(id)), dag.charter(proposal))
-    else {
+    let Some((before, after)) = base_and_proposed(tally, proposal) else {
         return Vec::new();
     };
-    let (before, after) = (&before.charter, &after.charter);
     let (old_rules, new_rules) = (before.rules(), after.rules());
     let mut found = Vec::new();
     for (kind, old_list, new_list) in [
@@ -59,6 +55,18 @@ pub(crate) fn weakenings(tally: &Tally, proposal: EntryId) -> Vec<Weakening> {
         }
     }
     found
+}
+
+/// Returns whether a proposed charter takes `override` away from a member.
+pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &MemberName) -> bool {
+    base_and_proposed(tally, proposal)
+        .is_some_and(|(before, after)| before.may_override(member) && !after.may_override(member))
+}
+
+fn base_and_proposed(tally: &Tally, proposal: EntryId) -> Option<(&Charter, &Charter)> {
+    let dag = tally.dag();
+    let base = dag.charter(tally.charter_change(proposal)?.base)?;
+    Some((&base.charter, &dag.charter(proposal)?.charter))
 }
 
 /// Returns whether `new` needs as many holders as `old`, for at least the same changes.

@@ -8,7 +8,7 @@ use crate::client::{
 use crate::quote::{shell_word, without_credentials};
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, Resettled, Untracked};
-use crate::wording::kind_name;
+use crate::wording::{kind_name, with_commas};
 
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {
@@ -90,6 +90,28 @@ fn sentences(note: &Note) -> String {
                 "The {state} charter {id} {verb} the rule {rule}, which you hold. See how: \
                  git quorum charter diff {id}"
             )
+        }
+        Note::OverrideTaken { charter, is_decided } => {
+            let state = if *is_decided { "decided" } else { "proposed" };
+            let id = charter.short();
+            format!(
+                "The {state} charter {id} TAKES override away from you. See how: \
+                 git quorum charter diff {id}"
+            )
+        }
+        Note::NoPolicy => {
+            "Consider --history linear (one commit for each change), --objections (one rejection \
+             stops a change), --lists and --override: git quorum charter set -h"
+                .to_owned()
+        }
+        Note::ListsInLines(patterns) => format!(
+            "Lists apply only within `lines`, so `lines` now has {} too.",
+            quoted(patterns)
+        ),
+        Note::GameWithoutPolicy => {
+            "The game counts approvals only. It leaves out objections and override, so this charter \
+             can stop more or fewer bad changes."
+                .to_owned()
         }
         Note::QuorumCanDrop { rule, by, domains_lacking } => format!(
             "The quorum can remove the requirement {rule} without its holders. {}",
@@ -245,12 +267,19 @@ fn how_to_guard(by: &Holders, domains_lacking: usize) -> String {
         Holders::Role(role) if domains_lacking == 0 => {
             format!("To prevent that: {command} --role {role}")
         }
+        Holders::Member(name) if domains_lacking == 0 => {
+            format!("To prevent that: {command} --member {name}")
+        }
         _ => format!(
             "No single holder may block a change of the charter. To guard the rule, give its \
              holders and {domains_lacking} more in other fault domains one role, then: \
              {command} --role ROLE"
         ),
     }
+}
+
+fn quoted(patterns: &[String]) -> String {
+    with_commas(patterns.iter().map(|pattern| format!("{pattern:?}")))
 }
 
 /// The former address of a remote, for a sentence. The name can still exist, with another address.
@@ -314,6 +343,21 @@ pub fn describe_warning(warning: &CharterWarning) -> String {
              together. One failure there can break every guarantee.",
             f.max(&1)
         ),
+        CharterWarning::ProgramsOverride { members } => format!(
+            "The charter does not call {} a person. With override, one faulty program can replace \
+             the approvals of a quorum.",
+            with_commas(members)
+        ),
+        CharterWarning::ListsOutsideLines { patterns } => format!(
+            "Lists apply only within `lines`, and not within `lines_except`. So these patterns may \
+             have no effect: {}.",
+            quoted(patterns)
+        ),
+        CharterWarning::ExceptionsWithoutLines => {
+            "`lines_except` has no effect without `lines`. To merge all other paths: \
+             git quorum charter set --lines '**'"
+                .to_owned()
+        }
         CharterWarning::Spellings { patterns, more } => {
             let more = if *more > 0 {
                 format!(" and {more} more")

@@ -48,6 +48,12 @@ pub enum Note {
     FalseProposal(EntryId),
     /// The charter merges no lines. It could list these patterns.
     NoLines(Vec<String>),
+    /// The charter has neither linear history nor objections, lists or override.
+    NoPolicy,
+    /// These patterns of `lists` are in `lines` now, because lists apply only there.
+    ListsInLines(Vec<String>),
+    /// The game of review leaves out the objections or the override of the charter.
+    GameWithoutPolicy,
     /// A key was given without a member, so nothing is signed.
     KeyWithoutMember,
     /// A remote showed something that its operator or a member should explain.
@@ -78,6 +84,13 @@ pub enum Note {
         rule: MemberName,
         /// Whether no rule of this name is left.
         is_dropped: bool,
+        /// Whether the charter is decided.
+        is_decided: bool,
+    },
+    /// A charter takes `override` away from the member.
+    OverrideTaken {
+        /// The proposal of the charter.
+        charter: EntryId,
         /// Whether the charter is decided.
         is_decided: bool,
     },
@@ -261,6 +274,18 @@ pub enum CharterWarning {
         /// How many more there are.
         more: usize,
     },
+    /// Members that are no persons hold `override`.
+    ProgramsOverride {
+        /// These members.
+        members: Vec<MemberName>,
+    },
+    /// Patterns of `lists` name paths that are not merged line by line.
+    ListsOutsideLines {
+        /// These patterns.
+        patterns: Vec<String>,
+    },
+    /// The charter has `lines_except`, and no `lines`.
+    ExceptionsWithoutLines,
 }
 
 /// Describes that a remote refuses the commit of a proposal, and quotes the remote.

@@ -1,16 +1,19 @@
 //! What a change of the charter changes, in words.
 
+use super::names::{describe_holders, kind_name, with_commas};
+use super::policy::policy_changes;
 use super::workflow::workflow_changes;
 use std::cmp::Ordering;
 
-use crate::charter::{Charter, Condition, Holders, Member, MemberKind};
+use crate::charter::{Charter, Condition, Member};
 
 /// Returns what differs between two charters, one sentence part for each difference. The most
-/// important come first: format version, thresholds, members, protected refs, rules, workflow.
+/// important come first: format version, thresholds, members, policy, protected refs, rules, workflow.
 pub fn charter_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let mut changes = Vec::from_iter(version_change(before, after));
     changes.extend(threshold_changes(before, after));
     changes.extend(member_changes(before, after));
+    changes.extend(policy_changes(before, after));
     let (old, new) = (before.protected(), after.protected());
     changes.extend(
         new.iter()
@@ -145,22 +148,9 @@ fn describe(member: &Member) -> String {
     format!("{kind} that {vote} (domain {}{roles})", member.domain)
 }
 
-/// Returns the name of a kind of member, as charters have it.
-pub fn kind_name(kind: MemberKind) -> &'static str {
-    match kind {
-        MemberKind::Agent => "agent",
-        MemberKind::Ci => "ci",
-        MemberKind::Human => "human",
-    }
-}
-
 /// Returns a requirement or check in one line: its name, its holders, and the changes it covers.
 pub fn describe_condition(condition: &Condition) -> String {
-    let by = match &condition.by {
-        Holders::Kind(kind) => format!("kind {}", kind_name(*kind)),
-        Holders::Member(name) => name.to_string(),
-        Holders::Role(role) => format!("role {role}"),
-    };
+    let by = describe_holders(&condition.by);
     let count = match condition.count {
         1 => String::new(),
         count => format!(" of {count} fault domains"),
@@ -185,10 +175,4 @@ pub fn describe_scope(condition: &Condition) -> String {
         (_, paths, "") => paths.to_owned(),
         (_, paths, refs) => format!("{paths} on {refs}"),
     }
-}
-
-/// Joins items with commas.
-pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
-    let texts: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
-    texts.join(", ")
 }

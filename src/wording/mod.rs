@@ -6,10 +6,14 @@ mod approvals;
 mod charter;
 mod discount;
 mod fault;
+mod names;
+mod policy;
 mod workflow;
 
 pub use approvals::approval_count;
-pub use charter::{charter_changes, describe_condition, describe_scope, kind_name, with_commas};
+pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};
+pub use names::{kind_name, with_commas};
+pub(crate) use policy::describe_policy;
 pub use workflow::describe_workflow;

@@ -147,6 +147,7 @@ fn charter() -> CharterPeriod {
         members: MEMBERS.map(member).to_vec(),
         protects: vec!["refs/heads/main".parse().unwrap()],
         changes: Vec::new(),
+        policy: Vec::new(),
     }
 }
 

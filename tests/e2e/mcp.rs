@@ -172,3 +172,40 @@ fn a_call_that_does_not_wait_ignores_its_timeout_and_a_closed_input_ends_a_wait(
     assert!(result.contains("the input was closed"), "{result}");
     assert!(server.wait().unwrap().success());
 }
+
+#[test]
+fn the_review_tool_answers_an_objection_and_cannot_override() {
+    let team = Team::with_options(
+        &["alice", "bob", "carol"],
+        &["--objections", "--override", "alice"],
+    );
+    let id = team.seats[0].propose("one");
+    team.seats[2].ok(&["reject", &id, "-m", "It leaks."]);
+    let mut server = start(&team.seats[1]);
+    let mut approve = |name: &str, value: Value| {
+        let review =
+            json!({"id": id, "verdict": "approve", "message": "It does not.", name: value});
+        call(&mut server, "review", review)
+    };
+    assert!(
+        approve("anyway", json!(false))
+            .unwrap_err()
+            .contains("It leaks.")
+    );
+    assert!(
+        approve("override", json!(true))
+            .unwrap_err()
+            .contains("no argument")
+    );
+    assert!(
+        approve("anyway", json!(true))
+            .unwrap()
+            .contains("carol objects")
+    );
+    assert!(
+        !approve("overrule", json!(["carol"]))
+            .unwrap()
+            .contains("carol objects")
+    );
+    assert!(server.wait().unwrap().success());
+}

@@ -7,6 +7,7 @@ mod branches;
 mod bypass;
 mod causes;
 mod charter;
+mod charter_policy;
 mod charter_workflow;
 mod check_reports;
 mod checks;

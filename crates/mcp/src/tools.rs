@@ -140,6 +140,16 @@ pub const TOOLS: &[Tool] = &[
             required("message", Text, "What you checked, or what to mend"),
             EVIDENCE,
             optional("seen", Text, "For a charter: the digest of its changes"),
+            optional(
+                "overrule",
+                Texts,
+                "With approve: members whose objections you found wrong",
+            ),
+            optional(
+                "anyway",
+                Flag,
+                "With approve: despite an objection or a withdrawal",
+            ),
         ],
     },
     Tool {

@@ -67,7 +67,7 @@ impl Flow<'_> {
             .filter(|author| self.groups(step, author).len() < step.needed)
             .map(|author| author.name.as_str())
             .collect();
-        if blocked.is_empty() {
+        if blocked.is_empty() || !step.overriders.is_empty() {
             return None;
         }
         let (kind, authors) = if blocked.len() == members.len() {

@@ -16,6 +16,7 @@ use crate::charter::{Charter, Condition, Member, MemberName};
 use crate::wording::describe_scope;
 pub use findings::{Finding, FindingKind};
 pub use part::{Neighbour, Part, Turn};
+pub(crate) use routes::example_path;
 pub use routes::{Route, Routes};
 pub use silence::{Silence, Stopper};
 
@@ -60,6 +61,14 @@ pub struct FlowStep {
     pub answer: bool,
     /// The command of a check. `None` if the charter names none.
     pub run: Option<String>,
+    /// The members of which each can end the step alone, by an override. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overriders: Vec<MemberName>,
+    /// Whether one rejection holds the step up. Absent if not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(default)]
+    pub objections: bool,
 }
 
 /// The choreography of one charter.
@@ -74,7 +83,13 @@ impl<'a> Flow<'a> {
     /// Derives the steps from the rules and the workflow of a charter.
     pub fn of(charter: &'a Charter) -> Self {
         let rules = charter.rules();
+        let names = charter.members().iter().map(|member| &member.name);
         let mut steps = vec![FlowStep {
+            overriders: names
+                .filter(|name| charter.may_override(name))
+                .cloned()
+                .collect(),
+            objections: charter.policy().objections,
             after: texts(&charter.workflow().review_after),
             not_author: !rules.own_approval_counts,
             ..quorum_step(charter, REVIEWS, StepKind::Reviews)
@@ -155,6 +170,8 @@ fn quorum_step(charter: &Charter, name: &str, kind: StepKind) -> FlowStep {
         scope: "every change".to_owned(),
         answer: false,
         run: None,
+        overriders: Vec::new(),
+        objections: false,
     }
 }
 
@@ -175,6 +192,8 @@ fn condition_step(charter: &Charter, condition: &Condition, kind: StepKind) -> F
         scope: describe_scope(condition),
         answer: in_workflow.is_some_and(|step| step.answer),
         run: in_workflow.and_then(|step| step.run.clone()),
+        overriders: Vec::new(),
+        objections: false,
     }
 }
 

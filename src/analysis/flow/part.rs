@@ -38,7 +38,10 @@ pub struct Neighbour {
 impl Flow<'_> {
     /// Returns the part of a member. It has no turns if the member holds no step.
     pub fn part_of(&self, member: &MemberName) -> Part {
-        let own = self.steps.iter().filter(|step| step.by.contains(member));
+        let own = self
+            .steps
+            .iter()
+            .filter(|step| step.by.contains(member) || step.overriders.contains(member));
         let turns = own.map(|step| Turn {
             step: step.clone(),
             waits_for: self.neighbours(|other| step.after.contains(&other.name)),

@@ -42,6 +42,19 @@ impl Flow<'_> {
         let mut stopped: BTreeMap<&MemberName, Vec<MemberName>> = BTreeMap::new();
         for author in members {
             let mut groups = self.groups(step, author);
+            if !step.overriders.is_empty() {
+                // The step stops when all holders of `override` are silent, and too few others speak.
+                groups.retain(|group| group.iter().all(|name| !step.overriders.contains(name)));
+                let others_to_stop = (groups.len() + 1).saturating_sub(step.needed);
+                spares.push(step.overriders.len() + others_to_stop - 1);
+                if let [only] = step.overriders.as_slice()
+                    && others_to_stop == 0
+                    && *only != author.name
+                {
+                    stopped.entry(only).or_default().push(author.name.clone());
+                }
+                continue;
+            }
             let Some(surplus) = groups.len().checked_sub(step.needed) else {
                 continue;
             };

@@ -1,6 +1,5 @@
 use std::path::Path;
 
-use super::routes::example_path;
 use super::*;
 use crate::charter::{PathPattern, PublicKey};
 use crate::client::charter::file::CharterFile;
@@ -163,4 +162,20 @@ fn a_part_has_only_the_steps_of_its_member_and_their_neighbours() {
         names(&turn.awaited_by),
         ["the reviews [ann, bob, cid, dot]"]
     );
+}
+
+#[test]
+fn an_override_ends_the_reviews_so_they_are_not_dead_and_bear_more_silence() {
+    let strict = charter(
+        "own_approval_counts = false\nquorum = 4\noverride = { member = 'eve' }",
+        "",
+    );
+    let flow = Flow::of(&strict);
+    assert_eq!(flow.findings(), []);
+    assert_eq!(flow.silences()[0].stoppers[0].member.as_str(), "eve");
+    assert_eq!(flow.part_of(&"eve".parse().unwrap()).turns.len(), 1);
+    for (holder, spare) in [("eve", 2), ("bob", 1)] {
+        let charter = charter(&format!("override = {{ member = '{holder}' }}"), "");
+        assert_eq!(Flow::of(&charter).silences()[0].spare, spare, "{holder}");
+    }
 }

@@ -14,12 +14,14 @@ use crate::cli::{CommandResult, Failure, people, shell};
 use crate::client::charter::file::{
     CharterFile, RulesInput, assemble, broken_rule, in_version, parse_pattern,
 };
-use crate::client::charter::first_check::{note_on_lines, with_tests};
+use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use crate::client::charter::policy::{inherited_policy, note_on_lists};
 use crate::client::charter::workflow::parse_paths;
 use crate::client::setup::init::{Founded, Init, init};
 use crate::client::setup::switch_ledger::found_successor;
-use crate::client::{Code, Result, parse_name, public_key};
+use crate::client::{Code, Note, Result, Session, parse_name, public_key};
 use crate::quote;
+use crate::repo::Repo;
 
 /// Create a ledger in this repository and push it.
 ///
@@ -73,12 +75,14 @@ pub struct InitArgs {
     /// Read the first charter from a TOML file, instead of the options above.
     #[arg(long, value_name = "FILE.toml")]
     charter: Option<PathBuf>,
-    /// The format version [default: the latest]. Choose 1 while a member or the server has a
-    /// program that knows no other. `git quorum charter upgrade` moves on later.
+    /// The format version [default: 2, or 3 with --history linear, --lines-except, --lists,
+    /// --objections or --override]. Choose 1 while a member or the server has a program that knows
+    /// no other. `git quorum charter upgrade` moves on later.
     #[arg(long, value_name = "VERSION", value_parser = parse_version)]
     format: Option<Version>,
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
-    /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`.
+    /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
+    /// --charter and --format, it keeps the history, lists, objections and override of the old one.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
     /// The member that founds the ledger.
@@ -105,6 +109,10 @@ pub const EXAMPLES: Examples = &[
         "Four people, of whom one may be faulty, protect main.",
     ),
     (
+        "git quorum init ... --history linear --objections --override alice",
+        "One commit for each change. One rejection stops a change, and alice has the last word.",
+    ),
+    (
         "git quorum init --as alice --key alice --charter first.toml",
         "The same from a file; `git quorum charter show --toml` shows the form.",
     ),
@@ -118,18 +126,14 @@ pub const DATA: Data = Data::of::<Founded>();
 
 pub fn run(args: InitArgs) -> CommandResult {
     let repo = shell::open_repo()?;
-    let version = args.format.unwrap_or(Version::LATEST);
-    let mut charter = in_version(first_charter(&args)?, version)?;
-    let mut advice = None;
-    if let Some(command) = &args.check {
-        charter = with_tests(&charter, command, parse_paths(&args.lines)?)?;
-        advice = note_on_lines(&repo, &charter)?;
+    let charter = whole_charter(&repo, &args)?;
+    let mut advice = Vec::new();
+    if args.check.is_some() {
+        advice.extend(note_on_lists(&parse_paths(&args.lines)?, &charter));
+        advice.extend(note_on_lines(&repo, &charter)?);
     }
-    let policy = args.policy.policy()?;
-    if policy != Policy::default() {
-        charter = charter
-            .with_policy(policy)
-            .map_err(|error| broken_rule(&error))?;
+    if args.charter.is_none() && args.format.is_none() && *charter.policy() == Policy::default() {
+        advice.push(Note::NoPolicy);
     }
     let request = Init {
         charter,
@@ -150,6 +154,50 @@ pub fn run(args: InitArgs) -> CommandResult {
             Ok(reply(founded.notes(advice), text_for_members, never)?.with_notes(man::advice()))
         }
     }
+}
+
+/// The first charter with its check and its policy, in its format version.
+fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, Failure> {
+    let edits = args.policy.edits()?;
+    if args.charter.is_some() && !edits.is_empty() {
+        let message = "--charter reads the whole charter from a file, so options cannot add to it.";
+        let hint =
+            "write history, lines_except, lists, objections and override under [rules] in the file";
+        return Err(Failure::of_code(Code::Usage, message).hint(hint));
+    }
+    let mut charter = first_charter(args)?;
+    if !charter.version().has_policy {
+        charter = in_version(charter, args.format.unwrap_or(Version::LATEST))?;
+    }
+    if let Some(command) = &args.check {
+        charter = with_tests(&charter, command, parse_paths(&args.lines)?)?;
+    }
+    // If the old ledger cannot be opened, founding its successor reports why.
+    if args.succeeds.is_some()
+        && args.charter.is_none()
+        && args.format.is_none()
+        && let Ok(session) = Session::open(repo.clone(), &shell::context())
+        && let Ok((_, old)) = session.charter()
+        && old.version().has_policy
+    {
+        let policy = inherited_policy(old, &charter);
+        charter = charter
+            .with_policy(policy)
+            .map_err(|error| broken_rule(&error))?;
+    }
+    charter = with_policy_edits(charter, &edits)?;
+    if let Some(asked) = args.format
+        && asked < charter.version()
+    {
+        let message = format!(
+            "Format version {} has no linear history, lines_except, lists, objections or override.",
+            asked.number
+        );
+        return Err(
+            Failure::of_code(Code::BadCharter, message).hint("leave out --format, or these rules")
+        );
+    }
+    Ok(charter)
 }
 
 pub(super) fn parse_version(text: &str) -> std::result::Result<Version, String> {

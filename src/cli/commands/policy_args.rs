@@ -1,43 +1,55 @@
 //! The options that set the policy of a first charter.
 
-use crate::charter::{History, Holders, Policy};
+use crate::charter::History;
+use crate::client::Result;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::policy::parse_holders;
 use crate::client::charter::workflow::parse_paths;
-use crate::client::{Result, parse_name};
 
 #[derive(Debug, clap::Args)]
 pub struct PolicyArgs {
-    /// With linear, each change lands as one commit.
-    #[arg(long, value_name = "merges|linear", value_parser = ["merges", "linear"], hide_possible_values = true)]
-    history: Option<String>,
-    /// Paths that --lines does not cover. Repeat for each.
+    /// With linear, each change lands as one commit [default: merges].
+    #[arg(long, value_name = "linear|merges", value_parser = parse_history)]
+    history: Option<History>,
+    /// Paths whose lines are never merged, although --lines covers them. Repeat for each.
     #[arg(long, value_name = "PATTERN")]
     lines_except: Vec<String>,
-    /// Paths within --lines in which two insertions at one place both stay. Repeat for each.
+    /// Paths in which two insertions at one place both stay, such as CHANGELOG.md. They are added
+    /// to --lines, and need --check. Repeat for each.
     #[arg(long, value_name = "PATTERN")]
     lists: Vec<String>,
-    /// Let one rejection stop a change.
+    /// Let one rejection stop a change, until it is answered or overruled.
     #[arg(long)]
     objections: bool,
-    /// The member whose override replaces the approvals of a quorum.
-    #[arg(long = "override", value_name = "MEMBER")]
-    overrider: Option<String>,
+    /// Who can replace the approvals of a quorum alone: a member, role=ROLE or kind=KIND.
+    #[arg(long = "override", value_name = "WHO")]
+    overriders: Option<String>,
 }
 
 impl PolicyArgs {
-    pub fn policy(&self) -> Result<Policy> {
-        let mut policy = Policy::default();
-        if self.history.as_deref() == Some("linear") {
-            policy.history = History::Linear;
+    /// Returns one change for each option that was given.
+    pub fn edits(&self) -> Result<Vec<CharterEdit>> {
+        let mut edits = Vec::from_iter(self.history.map(CharterEdit::History));
+        if !self.lines_except.is_empty() {
+            edits.push(CharterEdit::LinesExcept(parse_paths(&self.lines_except)?));
         }
-        policy.lines_except = parse_paths(&self.lines_except)?;
-        policy.lists = parse_paths(&self.lists)?;
-        policy.objections = self.objections;
-        policy.overriders = self
-            .overrider
-            .as_deref()
-            .map(parse_name)
-            .transpose()?
-            .map(Holders::Member);
-        Ok(policy)
+        if !self.lists.is_empty() {
+            edits.push(CharterEdit::Lists(parse_paths(&self.lists)?));
+        }
+        if self.objections {
+            edits.push(CharterEdit::Objections(true));
+        }
+        if let Some(who) = &self.overriders {
+            edits.push(CharterEdit::Override(Some(parse_holders(who)?)));
+        }
+        Ok(edits)
+    }
+}
+
+pub(super) fn parse_history(text: &str) -> std::result::Result<History, &'static str> {
+    match text {
+        "linear" => Ok(History::Linear),
+        "merges" => Ok(History::Merges),
+        _ => Err("write linear or merges"),
     }
 }

@@ -15,6 +15,13 @@ use crate::quote;
 
 const GUIDE: &str = include_str!("prime.txt");
 
+/// What the guide adds under a charter with objections.
+const OBJECTIONS: &str = "
+One rejection stops a change here. Reject only for a fault that you can name; approving ends your objection.
+If approve shows another's objection, check it. Right: reject too. Wrong:
+  git quorum approve ID --overrule MEMBER -m WHY
+";
+
 /// The line that leads an agent to this command.
 pub const AGENTS_LINE: &str =
     "Changes here need a quorum: run `git quorum prime` first, and follow it.";
@@ -61,8 +68,12 @@ pub fn run(args: PrimeArgs) -> CommandResult {
         (None, NextStep::Join)
     };
     let protected = charter.protected().iter().map(ToString::to_string);
+    let mut guide = GUIDE.replace("origin/main", &start_point(&session)?);
+    if charter.policy().objections {
+        guide.push_str(OBJECTIONS);
+    }
     let primer = Primer {
-        guide: GUIDE.replace("origin/main", &start_point(&session)?),
+        guide,
         member: agenda.as_ref().map(|agenda| agenda.member.clone()),
         protected: Bounded::first(protected.collect(), REFS_SHOWN),
         quorum: charter.threshold().q,

@@ -43,6 +43,15 @@ pub fn terms(step: &FlowStep) -> Vec<String> {
     if step.not_author {
         facts.push("the author's fault domain does not count".to_owned());
     }
+    if step.objections {
+        facts.push("one rejection stops the change, until it is answered or overruled".to_owned());
+    }
+    if !step.overriders.is_empty() {
+        facts.push(format!(
+            "or one override, by {}",
+            with_commas(&step.overriders)
+        ));
+    }
     if step.answer {
         facts.push("the author must cite a decided answer".to_owned());
     }

@@ -1,6 +1,6 @@
 //! The notes that every daily command adds to its answer.
 
-use crate::audit::weakening::weakenings;
+use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::MemberName;
 use crate::client::note::Note;
 use crate::client::session::Session;
@@ -58,16 +58,25 @@ impl Session {
         let is_author = tally
             .proposal(charter)
             .is_some_and(|it| it.author == *member);
-        if found.is_empty() || is_author || tally.opinion(member, charter) == Some(Verdict::Approve)
-        {
+        let loses_override = takes_override_from(tally, charter, member);
+        let is_affected = loses_override || !found.is_empty();
+        if !is_affected || is_author || tally.opinion(member, charter) == Some(Verdict::Approve) {
             return Vec::new();
         }
-        let notes = found.into_iter().map(|weakening| Note::RuleWeakened {
+        let is_decided = tally.is_decided(charter);
+        let mut notes = Vec::new();
+        if loses_override {
+            notes.push(Note::OverrideTaken {
+                charter,
+                is_decided,
+            });
+        }
+        notes.extend(found.into_iter().map(|weakening| Note::RuleWeakened {
             charter,
             rule: weakening.name,
             is_dropped: weakening.is_dropped,
-            is_decided: tally.is_decided(charter),
-        });
-        notes.collect()
+            is_decided,
+        }));
+        notes
     }
 }

@@ -1,11 +1,12 @@
 //! Changes of the charter, one at a time: a member more or less, another key, a protected ref, a
 //! rule. Turns the charter in force into the next one. Knows no files and no command line.
 
-use super::file::{RulesInput, assemble, broken_rule};
-use super::workflow::{drop_step, edit_step, normalized};
+use super::file::{RulesInput, assemble_in, broken_rule};
+use super::policy::covers_example;
+use super::workflow::{drop_step, edit_step};
 use crate::charter::{
-    Charter, CharterError, Condition, Holders, Member, MemberName, PathPattern, PublicKey,
-    RefPattern, Removal, Threshold, Workflow, WorkflowError,
+    Charter, CharterError, Condition, History, Holders, Member, MemberName, PathPattern, Policy,
+    PolicyError, PublicKey, RefPattern, Removal, Threshold, Workflow, WorkflowError,
 };
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -61,6 +62,17 @@ pub enum CharterEdit {
     ReviewAfter(Vec<MemberName>),
     /// Makes several changes in this order. Only the result must be a valid charter.
     Several(Vec<CharterEdit>),
+    /// Sets the shape of the history.
+    History(History),
+    /// Sets the paths that `lines` does not cover.
+    LinesExcept(Vec<PathPattern>),
+    /// Sets the paths in which two insertions at one place both stay. Adds a pattern to `lines` if
+    /// `lines` does not cover it.
+    Lists(Vec<PathPattern>),
+    /// Sets whether one rejection stops a change.
+    Objections(bool),
+    /// Sets the holders of `override`. `None` means nobody.
+    Override(Option<Holders>),
 }
 
 /// The parts of a charter while they change.
@@ -69,6 +81,7 @@ struct Draft {
     protect: Vec<RefPattern>,
     rules: RulesInput,
     workflow: Workflow,
+    policy: Policy,
 }
 
 impl CharterEdit {
@@ -83,7 +96,14 @@ impl CharterEdit {
             Self::Require(condition) => format!("Require {}", condition.name),
             Self::Check(condition) => format!("Ask for the check {}", condition.name),
             Self::Drop(name) => format!("No longer ask for {name}"),
-            Self::Set { .. } | Self::Lines(_) | Self::ReviewAfter(_) => "Change rules".to_owned(),
+            Self::Set { .. }
+            | Self::Lines(_)
+            | Self::ReviewAfter(_)
+            | Self::History(_)
+            | Self::LinesExcept(_)
+            | Self::Lists(_)
+            | Self::Objections(_)
+            | Self::Override(_) => "Change rules".to_owned(),
             Self::Run(name, _) => format!("Change the command of {name}"),
             Self::After(name, _) | Self::AskForAnswer(name) => format!("Change the step {name}"),
             Self::Several(edits) => edits.first().map(Self::title).unwrap_or_default(),
@@ -104,20 +124,43 @@ impl CharterEdit {
             protect: charter.protected().to_vec(),
             rules: RulesInput::of(charter),
             workflow: charter.workflow().clone(),
+            policy: charter.policy().clone(),
         };
         draft.change(self)?;
         draft.rules.quorum = quorum.or(draft.rules.quorum);
         let removed = removed(&draft.members);
-        let next = assemble(draft.members, draft.protect, removed, draft.rules)?;
-        let carries_over = next.rules().carry_over;
-        let changed = next.with_workflow(charter.version(), normalized(draft.workflow));
-        changed.map_err(|error| match error {
-            CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
-                let remedy = self.remedy_for_lines(charter, carries_over, count);
-                broken_rule(&error).remedied(Some(remedy))
-            }
-            _ => broken_rule(&error),
+        let carries_over = draft.rules.carry_over;
+        let moves_override = draft.policy.overriders != charter.policy().overriders;
+        let changed = assemble_in(
+            charter.version(),
+            (draft.members, draft.protect, removed),
+            (draft.rules, draft.workflow, draft.policy),
+        );
+        changed.map_err(|error| {
+            let remedy = match &error {
+                CharterError::Workflow(WorkflowError::NoMergeCheck(count)) => {
+                    self.remedy_for_lines(charter, carries_over, *count)
+                }
+                CharterError::Policy(PolicyError::NoOverrider) if !moves_override => {
+                    "first give it to another member, or end it: git quorum charter set --no-override"
+                        .to_owned()
+                }
+                CharterError::Unsatisfiable { name, .. } if moves_override => format!(
+                    "so few holders suffice only while they hold `override`; first: \
+                     git quorum charter unrequire {name}"
+                ),
+                _ => return broken_rule(&error),
+            };
+            broken_rule(&error).remedied(Some(remedy))
         })
+    }
+
+    /// Returns whether this change, or one of its parts, is one of those that `is_meant` selects.
+    pub(super) fn includes(&self, is_meant: fn(&Self) -> bool) -> bool {
+        match self {
+            Self::Several(edits) => edits.iter().any(|edit| edit.includes(is_meant)),
+            _ => is_meant(self),
+        }
     }
 
     /// What helps if this change leaves `lines` without `carry_over`, or without its check.
@@ -126,7 +169,7 @@ impl CharterEdit {
         if !carries_over && had_lines {
             "end both at once: git quorum charter set --carry-over false --lines".to_owned()
         } else if !carries_over {
-            "give --lines only together with --carry-over true".to_owned()
+            "give --lines and --lists only together with --carry-over true".to_owned()
         } else if matches!(self, Self::Drop(_)) {
             "end `lines` first: git quorum charter set --lines".to_owned()
         } else {
@@ -164,6 +207,9 @@ impl Draft {
                         condition.by = Holders::Member(name.clone());
                     }
                 }
+                if self.policy.overriders == Some(Holders::Member(member.clone())) {
+                    self.policy.overriders = Some(Holders::Member(name.clone()));
+                }
             }
             CharterEdit::Protect(pattern) => self.protect.push(pattern.clone()),
             CharterEdit::Unprotect(pattern) => {
@@ -192,6 +238,16 @@ impl Draft {
             }
             CharterEdit::Lines(paths) => self.workflow.lines.clone_from(paths),
             CharterEdit::ReviewAfter(before) => self.workflow.review_after.clone_from(before),
+            CharterEdit::History(history) => self.policy.history = *history,
+            CharterEdit::LinesExcept(paths) => self.policy.lines_except.clone_from(paths),
+            CharterEdit::Lists(paths) => {
+                self.policy.lists.clone_from(paths);
+                let mut outside = paths.clone();
+                outside.retain(|pattern| !covers_example(&self.workflow.lines, pattern));
+                self.workflow.lines.extend(outside);
+            }
+            CharterEdit::Objections(objections) => self.policy.objections = *objections,
+            CharterEdit::Override(holders) => self.policy.overriders.clone_from(holders),
             CharterEdit::Several(edits) => {
                 for edit in edits {
                     self.change(edit)?;
@@ -270,6 +326,7 @@ fn not_listed(what: &str, name: &impl std::fmt::Display) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::client::charter::file::assemble;
     use crate::client::charter::file::tests::member;
     use crate::wording::charter_changes;
 

@@ -6,11 +6,13 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 
+use super::policy::sorted_policy;
 use super::typo::{List, Mistake, Source, parse_error};
 use super::workflow::{normalized, parse_names, parse_paths};
 use crate::charter::{
-    Charter, CharterError, CharterRules, Condition, Holders, Member, MemberKind, MemberName,
-    RefNameError, RefPattern, Removal, Step, Threshold, Version, Workflow, WorkflowError, limits,
+    Charter, CharterError, CharterRules, Condition, History, Holders, Member, MemberKind,
+    MemberName, Policy, PolicyError, RefNameError, RefPattern, Removal, Step, Threshold, Version,
+    Workflow, WorkflowError, limits,
 };
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
@@ -53,6 +55,16 @@ struct RulesTable {
     lines: Vec<String>,
     #[serde(default)]
     review_after: Vec<String>,
+    #[serde(default)]
+    history: History,
+    #[serde(default)]
+    lines_except: Vec<String>,
+    #[serde(default)]
+    lists: Vec<String>,
+    #[serde(default)]
+    objections: bool,
+    #[serde(rename = "override")]
+    overriders: Option<Holders>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -155,11 +167,22 @@ impl Default for RulesInput {
 
 /// Builds a charter: sorts its lists, and fills in the smallest quorum.
 pub fn assemble(
-    mut members: Vec<Member>,
-    mut protect: Vec<RefPattern>,
-    mut removed: Vec<Removal>,
+    members: Vec<Member>,
+    protect: Vec<RefPattern>,
+    removed: Vec<Removal>,
     rules: RulesInput,
 ) -> Result<Charter> {
+    let rules = (rules, Workflow::default(), Policy::default());
+    assemble_in(Version::ONE, (members, protect, removed), rules)
+        .map_err(|error| broken_rule(&error))
+}
+
+/// The same as [`assemble`], in any format version. Some rules are valid only with their policy.
+pub(super) fn assemble_in(
+    version: Version,
+    (mut members, mut protect, mut removed): (Vec<Member>, Vec<RefPattern>, Vec<Removal>),
+    (rules, workflow, policy): (RulesInput, Workflow, Policy),
+) -> std::result::Result<Charter, CharterError> {
     for member in &mut members {
         member.roles.sort();
         member.roles.dedup();
@@ -186,7 +209,11 @@ pub fn assemble(
         quorum: rules.quorum.unwrap_or(Threshold::of(n).q),
         requirements,
     };
-    Charter::new(members, protect, removed, rules).map_err(|error| broken_rule(&error))
+    Charter::in_version(
+        version,
+        (members, protect, removed),
+        (rules, normalized(workflow), sorted_policy(policy)),
+    )
 }
 
 /// Returns the charter in this format version and with this workflow.
@@ -229,6 +256,15 @@ fn remedy(error: &CharterError) -> Option<String> {
         CharterError::Limit { what, .. } => format!("list fewer {what}"),
         CharterError::Workflow(WorkflowError::NoMergeCheck(_)) => {
             "leave out `lines`, or keep `carry_over` on and list such a check".to_owned()
+        }
+        CharterError::Policy(PolicyError::NeedsUpgrade) => {
+            "upgrade the ledger first: git quorum charter upgrade --format 3".to_owned()
+        }
+        CharterError::Policy(PolicyError::NoOverrider) => {
+            "give `override` to a member, or to a role or kind that a member has".to_owned()
+        }
+        CharterError::Policy(PolicyError::TooManyPatterns(..)) => {
+            "list fewer patterns: one pattern can cover a whole directory".to_owned()
         }
         CharterError::NameReturns(_)
         | CharterError::Version(_)
@@ -416,7 +452,7 @@ impl CharterFile {
     /// Builds the charter that the file describes. Key files are looked up from `folder`.
     /// `removed` lists former members, given the members of the file.
     ///
-    /// The charter has the first format version, or the latest one if the file has a workflow.
+    /// The charter has the lowest format version that can hold its workflow and its policy.
     pub fn charter(
         &self,
         folder: &Path,
@@ -453,14 +489,33 @@ impl CharterFile {
             checks,
         };
         let removed = removed(&members);
-        let charter = assemble(members, protect, removed, rules)?;
-        let workflow = self.workflow()?;
-        if workflow == Workflow::default() {
-            return Ok(charter);
-        }
-        charter
-            .with_workflow(Version::LATEST, workflow)
-            .map_err(|error| self.located(&error))
+        let (workflow, policy) = (self.workflow()?, self.policy()?);
+        let version = if policy != Policy::default() {
+            Version::THREE
+        } else if workflow != Workflow::default() {
+            Version::TWO
+        } else {
+            Version::ONE
+        };
+        assemble_in(
+            version,
+            (members, protect, removed),
+            (rules, workflow, policy),
+        )
+        .map_err(|error| self.located(&error))
+    }
+
+    fn policy(&self) -> Result<Policy> {
+        let table = &self.rules;
+        let paths =
+            |key, texts| parse_paths(texts).map_err(|error| self.source.in_rules(key, error));
+        let mut policy = Policy::default();
+        policy.history = table.history;
+        policy.lines_except = paths("lines_except", &table.lines_except)?;
+        policy.lists = paths("lists", &table.lists)?;
+        policy.objections = table.objections;
+        policy.overriders.clone_from(&table.overriders);
+        Ok(policy)
     }
 
     fn step_tables(&self) -> [(List, &[StepTable]); 2] {
@@ -489,11 +544,18 @@ impl CharterFile {
         }))
     }
 
-    /// Says which value of the file breaks a rule of the workflow.
+    /// Says which value of the file breaks a rule of the workflow or the policy.
     fn located(&self, broken: &CharterError) -> Error {
         let error = broken_rule(broken);
-        let CharterError::Workflow(cause) = broken else {
-            return error;
+        let cause = match broken {
+            CharterError::Workflow(cause) => cause,
+            CharterError::Policy(PolicyError::TooManyPatterns(key, _)) => {
+                return self.source.in_rules(key, error);
+            }
+            CharterError::Policy(PolicyError::NoOverrider) => {
+                return self.source.in_rules("override", error);
+            }
+            _ => return error,
         };
         for (list, tables) in self.step_tables() {
             for (index, table) in tables.iter().enumerate() {
@@ -547,6 +609,9 @@ pub(crate) fn to_toml_protecting(
     let workflow = charter.workflow();
     text.push_str(&list_line("lines", &workflow.lines));
     text.push_str(&list_line("review_after", &workflow.review_after));
+    if charter.version().has_policy {
+        text.push_str(&policy_lines(charter.policy()));
+    }
     for member in charter.members() {
         text.push_str(&format!(
             "\n[[members]]\nname = \"{}\"\nkey = \"{}\"\nkind = {}\nvote = {}\nroles = [{}]\ndomain = \"{}\"\n",
@@ -572,6 +637,28 @@ pub(crate) fn to_toml_protecting(
         }
     }
     text
+}
+
+fn policy_lines(policy: &Policy) -> String {
+    let mut text = format!(
+        "history = {}\nobjections = {}\n",
+        toml_value(&policy.history),
+        policy.objections
+    );
+    text.push_str(&list_line("lines_except", &policy.lines_except));
+    text.push_str(&list_line("lists", &policy.lists));
+    if let Some(holders) = &policy.overriders {
+        text.push_str(&format!("override = {}\n", holders_table(holders)));
+    }
+    text
+}
+
+fn holders_table(holders: &Holders) -> String {
+    match holders {
+        Holders::Kind(kind) => format!("{{ kind = {} }}", toml_value(kind)),
+        Holders::Member(name) => format!("{{ member = {} }}", toml_value(name)),
+        Holders::Role(role) => format!("{{ role = {} }}", toml_value(role)),
+    }
 }
 
 /// Writes what the workflow says about a requirement or check.
@@ -611,13 +698,9 @@ pub(crate) fn condition_table(list: &str, condition: &Condition) -> String {
 
 /// Writes the fields of a requirement or check, without those that have their usual value.
 fn condition_lines(condition: &Condition) -> String {
-    let by = match &condition.by {
-        Holders::Kind(kind) => format!("kind = {}", toml_value(kind)),
-        Holders::Member(name) => format!("member = {}", toml_value(name)),
-        Holders::Role(role) => format!("role = {}", toml_value(role)),
-    };
+    let by = holders_table(&condition.by);
     let mut text = format!(
-        "name = {}\nby = {{ {by} }}\ncount = {}\n",
+        "name = {}\nby = {by}\ncount = {}\n",
         toml_value(&condition.name),
         condition.count
     );
@@ -819,6 +902,48 @@ pub(crate) mod tests {
         }
         let long = format!("{} = 1\n{good}", "x".repeat(100_000));
         assert!(refused(&long).chars().count() < 1000);
+    }
+
+    #[test]
+    fn a_policy_is_read_back_from_its_toml_and_a_mistake_in_it_has_a_place() {
+        let with = |line: &str| {
+            toml_of(&charter(4, None, "main")).replace("[rules]\n", &format!("[rules]\n{line}\n"))
+        };
+        for line in [
+            "history = 'linear'",
+            "objections = true",
+            "lists = ['b', 'a\"', 'b']",
+            "lines_except = ['/z/', '/keys/', '/z/']",
+            "override = { member = 'm1' }",
+            "override = { role = 'security' }",
+            "override = { kind = 'agent' }",
+        ] {
+            let charter = read(&with(line)).unwrap();
+            assert_eq!(charter.version(), Version::THREE, "{line}");
+            assert_eq!(read(&toml_of(&charter)).unwrap(), charter, "{line}");
+        }
+        assert_eq!(
+            read(&with("history = 'merges'")).unwrap().version(),
+            Version::ONE
+        );
+        let many: Vec<_> = (0..65).map(|n| format!("'{n}'")).collect();
+        for (line, expected) in [
+            ("history = 'liner'", "column 11: unknown variant"),
+            ("objections = 'yes'", "column 14: invalid type"),
+            ("lists = ['']", "column 9: "),
+            ("lines_except = ['']", "column 16: "),
+            (
+                "override = { member = 'eve' }",
+                "column 12: The charter breaks",
+            ),
+            (
+                &format!("lists = [{}]", many.join(",")),
+                "column 9: The charter breaks",
+            ),
+        ] {
+            let found = refused(&with(line));
+            assert!(found.contains(&format!("line 6, {expected}")), "{found}");
+        }
     }
 
     #[test]

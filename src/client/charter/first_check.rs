@@ -1,10 +1,10 @@
-//! The first check of a team: tests that its members run for each other.
+//! What options add to a first charter: tests that its members run for each other, and a policy.
 
 use std::collections::BTreeSet;
 
 use super::edit::CharterEdit;
-use super::file::{RulesInput, assemble, with_workflow};
-use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern};
+use super::file::{RulesInput, assemble_in, broken_rule, in_version};
+use crate::charter::{Charter, Condition, Holders, MemberKind, PathPattern, Policy, Version};
 use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
@@ -61,9 +61,44 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
         CharterEdit::Lines(lines),
     ]);
     let protect = charter.protected().to_vec();
-    let with_roles = assemble(members, protect, Vec::new(), RulesInput::of(charter))?;
-    let base = with_workflow(with_roles, charter.version(), charter.workflow().clone())?;
+    let rules = (
+        RulesInput::of(charter),
+        charter.workflow().clone(),
+        charter.policy().clone(),
+    );
+    let base = assemble_in(charter.version(), (members, protect, Vec::new()), rules)
+        .map_err(|error| broken_rule(&error))?;
     edit.apply(&base, None, |_| charter.removed().to_vec())
+}
+
+/// Returns a first charter after these changes of its policy. Raises the format version only if the
+/// policy needs that.
+pub(crate) fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Result<Charter> {
+    let edit = CharterEdit::Several(edits.to_vec());
+    let has_lists = edit.includes(|it| matches!(it, CharterEdit::Lists(_)));
+    if has_lists && !may_merge_lines(&charter) {
+        let message =
+            "--lists merges lines, and somebody else than the author must test merged lines.";
+        let remedy = if !charter.rules().carry_over {
+            "leave out --no-carry-over or --lists"
+        } else if charter.rules().checks.is_empty() {
+            "name the tests with --check COMMAND, or leave out --lists"
+        } else {
+            "add a member that runs the tests, or leave out --lists"
+        };
+        return Err(Error::new(Code::BadCharter, message).remedied(Some(remedy.to_owned())));
+    }
+    let base = in_version(charter.clone(), charter.version().max(Version::THREE))?;
+    let edited = edit.apply(&base, None, |_| Vec::new())?;
+    if *edited.policy() == Policy::default() {
+        return in_version(edited, charter.version());
+    }
+    Ok(edited)
+}
+
+fn may_merge_lines(charter: &Charter) -> bool {
+    let rules = charter.rules();
+    rules.carry_over && rules.checks.iter().any(|check| check.not_author)
 }
 
 /// How many folders a note suggests.
@@ -72,9 +107,7 @@ const SUGGESTED: usize = 8;
 /// Suggests the folders of `HEAD` for `lines`. Returns `None` if the charter from [`with_tests`]
 /// lists paths already, or cannot list any.
 pub fn note_on_lines(repo: &Repo, charter: &Charter) -> Result<Option<Note>> {
-    let rules = charter.rules();
-    let may_merge = rules.carry_over && rules.checks.iter().any(|check| check.not_author);
-    if !may_merge || !charter.workflow().lines.is_empty() {
+    if !may_merge_lines(charter) || !charter.workflow().lines.is_empty() {
         return Ok(None);
     }
     // The note is only advice, so files that cannot be listed are no error.

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::file::{CharterFile, condition_table, protect_line, to_toml_protecting};
+use super::file::{CharterFile, condition_table, in_version, protect_line, to_toml_protecting};
 use super::warnings::spelling_warning;
 use crate::charter::{Charter, RefPattern, Version};
 use crate::client::answer::Answer;
@@ -195,7 +195,8 @@ fn can_be_proposed(toml: &str, in_force: &Charter) -> bool {
         return false;
     };
     let next = file.charter(Path::new("."), |_| in_force.removed().to_vec());
-    next.is_ok_and(|next| next.upgraded() != in_force.upgraded())
+    next.and_then(|next| in_version(next, in_force.version()))
+        .is_ok_and(|next| next != *in_force)
 }
 
 /// The next step for a draft that would be refused as it is.

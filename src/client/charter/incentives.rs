@@ -11,7 +11,7 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, Note};
 use crate::wording::with_commas;
 
 // Examples for numbers that are neither given nor measured.
@@ -74,7 +74,11 @@ pub fn incentives(
     } else {
         None
     };
-    Ok(solve(table, given, measured)?.notes(session.notes.clone()))
+    let mut notes = session.notes.clone();
+    if charter.policy().objections || charter.policy().overriders.is_some() {
+        notes.push(Note::GameWithoutPolicy);
+    }
+    Ok(solve(table, given, measured)?.notes(notes))
 }
 
 /// Solves the game of a team of this size with the usual rules. Its members are `m1`, `m2`, and so on.

@@ -6,6 +6,7 @@ pub mod first_check;
 pub mod flow;
 pub mod import;
 pub mod incentives;
+pub(crate) mod policy;
 pub mod propose;
 pub mod show;
 pub(crate) mod typo;

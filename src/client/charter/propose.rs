@@ -9,8 +9,9 @@ use serde::Serialize;
 use super::edit::CharterEdit;
 use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
+use super::policy::note_on_lists;
 use super::warnings::all_charter_warnings;
-use crate::charter::{Charter, Member, ProposedCharter, Removal};
+use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal};
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
@@ -81,18 +82,28 @@ pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<Char
         f: threshold.f,
         q: threshold.q,
     };
-    let notes = notes_about(session, in_force, &charter)?;
+    let notes = notes_about(session, next, &charter)?;
     Ok(Answer::yes(plan).notes(notes))
 }
 
 /// Returns what everyone should know before the next charter is decided.
-fn notes_about(session: &Session, in_force: &Charter, next: &Charter) -> Result<Vec<Note>> {
+fn notes_about(session: &Session, asked: &NextCharter, next: &Charter) -> Result<Vec<Note>> {
+    let (_, in_force) = session.charter()?;
     let mut added = next.protected().to_vec();
     added.retain(|pattern| !in_force.protected().contains(pattern));
     let warnings = all_charter_warnings(next).into_iter().map(Note::Charter);
     let mut notes: Vec<_> = warnings.collect();
     notes.extend(missing_refs(&session.repo, &added)?);
     notes.extend(unguarded_requirements(in_force, next));
+    notes.extend(note_on_lists(&in_force.workflow().lines, next));
+    if let NextCharter::Edited { edit, .. } = asked
+        && edit.includes(|it| matches!(it, CharterEdit::Set { .. }))
+        && [in_force, next]
+            .iter()
+            .all(|it| *it.policy() == Policy::default())
+    {
+        notes.push(Note::NoPolicy);
+    }
     Ok(notes)
 }
 
@@ -105,8 +116,12 @@ fn unguarded_requirements(in_force: &Charter, next: &Charter) -> Vec<Note> {
         if !is_guarded && !in_force.rules().requirements.contains(rule) {
             let holders = next.members().iter().filter(|it| rule.by.include(it));
             let domains: BTreeSet<_> = holders.map(|member| &member.domain).collect();
-            // No holder may block its own removal (`ledger-spec/charter.md`, section 4).
-            let needed = next.threshold().f.max(1) + 1;
+            // Only holders of `override` may block their own removal (`ledger-spec/charter.md`).
+            let needed = if next.policy().overriders.as_ref() == Some(&rule.by) {
+                1
+            } else {
+                next.threshold().f.max(1) + 1
+            };
             notes.push(Note::QuorumCanDrop {
                 domains_lacking: needed.saturating_sub(domains.len()),
                 rule: rule.name.clone(),
@@ -155,7 +170,7 @@ pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<
     let (base, in_force) = session.charter()?;
     let charter = next_charter(session, &request.next)?;
     let changes = charter_changes(in_force, &charter);
-    let notes = notes_about(session, in_force, &charter)?;
+    let notes = notes_about(session, &request.next, &charter)?;
     let existing = find_existing(writer, base, &charter);
     let id = match existing {
         Some(id) => id,

@@ -30,6 +30,11 @@ const KEYS: [(&str, &[&str]); 4] = [
             "patience_seconds",
             "lines",
             "review_after",
+            "history",
+            "lines_except",
+            "lists",
+            "objections",
+            "override",
         ],
     ),
     (

@@ -1,6 +1,7 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
-use crate::charter::{Charter, PathPattern};
+use super::policy::covers_example;
+use crate::charter::{Charter, MemberKind, PathPattern};
 use crate::client::note::CharterWarning;
 
 /// Returns what everyone should know about the members and rules of a charter.
@@ -57,6 +58,34 @@ pub fn all_charter_warnings(charter: &Charter) -> Vec<CharterWarning> {
     if !charter.version().folds_paths {
         let conditions = charter.rules().conditions();
         warnings.extend(spelling_warning(conditions.flat_map(|c| &c.paths)));
+    }
+    warnings.extend(policy_warnings(charter));
+    warnings
+}
+
+fn policy_warnings(charter: &Charter) -> Vec<CharterWarning> {
+    let (policy, lines) = (charter.policy(), &charter.workflow().lines);
+    let mut warnings = Vec::new();
+    let members: Vec<_> = charter
+        .members()
+        .iter()
+        .filter(|member| member.kind != MemberKind::Human && policy.may_override(member))
+        .map(|member| member.name.clone())
+        .collect();
+    if !members.is_empty() {
+        warnings.push(CharterWarning::ProgramsOverride { members });
+    }
+    let patterns: Vec<_> = policy
+        .lists
+        .iter()
+        .filter(|list| !covers_example(lines, list) || covers_example(&policy.lines_except, list))
+        .map(|list| list.as_str().to_owned())
+        .collect();
+    if !patterns.is_empty() {
+        warnings.push(CharterWarning::ListsOutsideLines { patterns });
+    }
+    if lines.is_empty() && !policy.lines_except.is_empty() {
+        warnings.push(CharterWarning::ExceptionsWithoutLines);
     }
     warnings
 }

@@ -75,7 +75,7 @@ pub fn page(report: &Report) -> String {
             period.since.clone(),
             format!("{} of {}", period.quorum, period.voters),
             members.join(", "),
-            period.changes.join("; "),
+            period.news().join("; "),
         ]
     });
     page.table(["Id", "Since", "Quorum", "Members", "Changes"], charters);

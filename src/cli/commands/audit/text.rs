@@ -205,7 +205,7 @@ pub fn period_text(period: &CharterPeriod) -> Text {
             members.join(", ")
         ),
     );
-    for change in &period.changes {
+    for change in period.news() {
         text.push_str(&format!("\n      {change}"));
     }
     text

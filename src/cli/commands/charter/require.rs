@@ -12,7 +12,7 @@ use crate::client::charter::propose::CharterPlan;
 ///
 /// The quorum can remove the rule again without its holders, who then get a note. To prevent that,
 /// add a second requirement for the same holders with --charter. It needs holders in at least two
-/// fault domains, so that none of them can block its own removal.
+/// fault domains, so that none of them can block its own removal. Holders of override are exempt.
 #[derive(Debug, clap::Args)]
 pub struct RequireArgs {
     #[command(flatten)]

@@ -1,16 +1,21 @@
 //! `git quorum charter set`: proposes other rules.
 
 use super::change::{EditArgs, propose};
+use crate::charter::History;
 use crate::cli::CommandResult;
+use crate::cli::commands::policy_args::parse_history;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::propose::Proposed;
 use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::policy::parse_holders;
 use crate::client::charter::propose::CharterPlan;
 use crate::client::charter::workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
+///
+/// --history linear, --lines-except, --lists, --objections and --override need format version 3.
 #[derive(Debug, clap::Args)]
-#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum", "lines", "review_after"])]
+#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
 pub struct SetArgs {
     /// Whether approvals from the author's own fault domain count.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
@@ -31,14 +36,39 @@ pub struct SetArgs {
     /// All requirements and checks that come before the reviews. Without a name: none.
     #[arg(long, value_name = "NAME", num_args = 0..)]
     review_after: Option<Vec<String>>,
+    /// With linear, each change lands as one commit.
+    #[arg(long, value_name = "linear|merges", value_parser = parse_history)]
+    history: Option<History>,
+    /// All paths whose lines are never merged, although --lines covers them. Without a pattern: none.
+    #[arg(long, value_name = "PATTERN", num_args = 0..)]
+    lines_except: Option<Vec<String>>,
+    /// All paths in which two insertions at one place both stay, such as CHANGELOG.md. They are
+    /// added to --lines. Without a pattern: none.
+    #[arg(long, value_name = "PATTERN", num_args = 0..)]
+    lists: Option<Vec<String>>,
+    /// Whether one rejection stops a change, until it is answered or overruled. Without a value: true.
+    #[arg(long, value_name = "true|false", hide_possible_values = true, num_args = 0..=1, default_missing_value = "true")]
+    objections: Option<bool>,
+    /// Who can replace the approvals of a quorum alone: a member, role=ROLE or kind=KIND.
+    #[arg(long = "override", value_name = "WHO")]
+    overriders: Option<String>,
+    /// Let nobody replace the approvals of a quorum.
+    #[arg(long, conflicts_with = "overriders")]
+    no_override: bool,
     #[command(flatten)]
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum charter set --own-approval false --patience 30",
-    "Change two rules at once.",
-)];
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum charter set --own-approval false --patience 30",
+        "Change two rules at once.",
+    ),
+    (
+        "git quorum charter set --history linear --objections --override role=lead",
+        "One commit for each change. One rejection stops a change, and leads have the last word.",
+    ),
+];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
@@ -54,6 +84,19 @@ pub fn run(args: SetArgs) -> CommandResult {
     }
     if let Some(names) = &args.review_after {
         edits.push(CharterEdit::ReviewAfter(parse_names(names)?));
+    }
+    edits.extend(args.history.map(CharterEdit::History));
+    if let Some(patterns) = &args.lines_except {
+        edits.push(CharterEdit::LinesExcept(parse_paths(patterns)?));
+    }
+    if let Some(patterns) = &args.lists {
+        edits.push(CharterEdit::Lists(parse_paths(patterns)?));
+    }
+    edits.extend(args.objections.map(CharterEdit::Objections));
+    if let Some(who) = &args.overriders {
+        edits.push(CharterEdit::Override(Some(parse_holders(who)?)));
+    } else if args.no_override {
+        edits.push(CharterEdit::Override(None));
     }
     propose(CharterEdit::Several(edits), args.edit)
 }

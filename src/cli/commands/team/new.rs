@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::commands::{init, install, man};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -39,12 +40,18 @@ pub struct NewArgs {
     /// .gitignore. Repeat for each.
     #[arg(long, value_name = "PATTERN", requires = "check")]
     lines: Vec<String>,
+    #[command(flatten)]
+    policy: PolicyArgs,
 }
 
 pub const EXAMPLES: Examples = &[
     (
         "git quorum team new alice bob carol dave --check 'make test' --lines /src/",
         "Four agents that test each other's changes.",
+    ),
+    (
+        "git quorum team new alice bob carol dave --check 'make test' --history linear \\\n    --objections --lists CHANGELOG.md",
+        "One commit for each change, one rejection stops it, and changelog entries merge.",
     ),
     (
         "git quorum team new alice bob carol dave --clones --dir ../team",
@@ -64,8 +71,14 @@ pub fn run(args: NewArgs) -> CommandResult {
         clones: args.clones,
         nonce: shell::new_nonce()?,
     };
+    let policy = args.policy.edits()?;
     let (repo, program) = (shell::open_repo()?, install::this_program()?);
-    let team = new_team_with_hooks(&repo, &shell::context(), &request, Some(&program))?;
+    let team = new_team_with_hooks(
+        &repo,
+        &shell::context(),
+        (&request, &policy),
+        Some(&program),
+    )?;
     Ok(reply(team, text, never)?.with_notes(man::advice()))
 }
 

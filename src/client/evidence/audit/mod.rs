@@ -28,7 +28,7 @@ use crate::consensus::{ConditionKind, Subject, Tally};
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::time::rfc3339;
-use crate::wording::charter_changes;
+use crate::wording::{charter_changes, describe_policy};
 use period::{History, Moment, Period};
 use questions::{approval_matrix, delays, exceptions};
 use report::Question::AgentsOnly;
@@ -398,6 +398,7 @@ fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
             voters: charter.threshold().n,
             members: charter.members().iter().map(view_member).collect(),
             protects: charter.protected().to_vec(),
+            policy: describe_policy(charter),
             changes,
         });
         before = Some(charter);

@@ -276,6 +276,20 @@ pub struct CharterPeriod {
     pub protects: Vec<RefPattern>,
     /// What it changed, in words. Empty for the first charter.
     pub changes: Vec<String>,
+    /// What its policy says, in words. Absent if it says nothing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub policy: Vec<String>,
+}
+
+impl CharterPeriod {
+    /// What is new with this charter: its changes, or the policy of the first one.
+    pub(crate) fn news(&self) -> &[String] {
+        match self.title {
+            Some(_) => &self.changes,
+            None => &self.policy,
+        }
+    }
 }
 
 /// A member of a charter.

@@ -9,8 +9,10 @@ use serde::Serialize;
 use super::branch::{default_branch, no_remote, pushed_value};
 use super::places;
 use crate::charter::{Charter, Member, MemberKind, MemberName, PathPattern, RefPattern, Version};
+use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
-use crate::client::charter::first_check::{note_on_lines, with_tests};
+use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use crate::client::charter::policy::note_on_lists;
 use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::setup::init::{Founded, Init, init_as, refuse_second_ledger};
@@ -83,17 +85,18 @@ pub struct TeamMember {
 /// Makes a team and pushes its ledger. This clone becomes an observer, so that a further worktree
 /// does not sign in a member's name. The same request again continues an interrupted run.
 pub fn new_team(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Answer<Team>> {
-    new_team_with_hooks(repo, context, request, None)
+    new_team_with_hooks(repo, context, (request, &[]), None)
 }
 
 /// The same as [`new_team`], and installs hooks that call `program` in this clone and in new ones.
+/// `policy` changes the policy of the first charter.
 pub(crate) fn new_team_with_hooks(
     repo: &Repo,
     context: &Context,
-    request: &NewTeam,
+    (request, policy): (&NewTeam, &[CharterEdit]),
     program: Option<&Path>,
 ) -> Result<Answer<Team>> {
-    let plan = Plan::make(repo, context, request)?;
+    let plan = Plan::make(repo, context, request, policy)?;
     plan.check_address()?;
     plan.check_ledger()?;
     let mut waiting = Vec::new();
@@ -205,6 +208,7 @@ struct Plan<'a> {
     repo: &'a Repo,
     context: &'a Context,
     request: &'a NewTeam,
+    policy: &'a [CharterEdit],
     remote: String,
     branch: RefPattern,
     /// The commit that new folders check out.
@@ -216,7 +220,12 @@ struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    fn make(repo: &'a Repo, context: &'a Context, request: &'a NewTeam) -> Result<Self> {
+    fn make(
+        repo: &'a Repo,
+        context: &'a Context,
+        request: &'a NewTeam,
+        policy: &'a [CharterEdit],
+    ) -> Result<Self> {
         if request.names.len() == 1 && !request.lines.is_empty() {
             let message = "A team of one has nobody but the author to test merged lines.";
             let remedy = "leave out --lines, or name a second member";
@@ -226,7 +235,10 @@ impl<'a> Plan<'a> {
         let Some(remote) = choose_remote(repo, None)? else {
             return Err(no_remote(repo, request.protect.as_deref())?);
         };
-        let repaired = team_to_repair(repo, context, request)?;
+        let repaired = match policy {
+            [] => team_to_repair(repo, context, request)?,
+            _ => None,
+        };
         let mut branch = request.protect.as_deref().map(parse_pattern).transpose()?;
         if let Some(session) = &repaired {
             let mut protected = session.charter()?.1.protected().iter();
@@ -259,6 +271,7 @@ impl<'a> Plan<'a> {
             repo,
             context,
             request,
+            policy,
             remote,
             branch,
             start,
@@ -273,7 +286,11 @@ impl<'a> Plan<'a> {
         // Recorded first, so that the next run finds every key that the charter may list.
         places::record_keys(self.repo, &self.keys)?;
         let charter = self.make_keys_and_charter()?;
-        let advice = note_on_lines(self.repo, &charter)?;
+        let mut advice = Vec::from_iter(note_on_lines(self.repo, &charter)?);
+        advice.extend(note_on_lists(&self.request.lines, &charter));
+        if !charter.version().has_policy {
+            advice.push(Note::NoPolicy);
+        }
         let init = Init {
             charter,
             founder: founder.name.clone(),
@@ -403,11 +420,11 @@ impl<'a> Plan<'a> {
             Vec::new(),
             RulesInput::default(),
         )?;
-        let charter = in_version(plain, Version::LATEST)?;
-        match &self.request.check {
-            Some(command) => with_tests(&charter, command, self.request.lines.clone()),
-            None => Ok(charter),
+        let mut charter = in_version(plain, Version::LATEST)?;
+        if let Some(command) = &self.request.check {
+            charter = with_tests(&charter, command, self.request.lines.clone())?;
         }
+        with_policy_edits(charter, self.policy)
     }
 
     fn make_folder(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {

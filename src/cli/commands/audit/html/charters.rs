@@ -110,8 +110,8 @@ fn charter(period: &CharterPeriod, place: usize, index: &Index<'_>) -> Markup {
                 (period.quorum) " of " (period.voters) " members decide about "
                 (said(&protects.join(", "))) "."
             }
-            @if !period.changes.is_empty() {
-                ul { @for change in &period.changes { li { (said(change)) } } }
+            @if !period.news().is_empty() {
+                ul { @for change in period.news() { li { (said(change)) } } }
             }
         }
     }
@@ -154,6 +154,7 @@ mod tests {
             members: names.iter().map(member).collect(),
             protects: Vec::new(),
             changes: Vec::new(),
+            policy: Vec::new(),
         }
     }
 

@@ -1,0 +1,62 @@
+//! The policy of a charter as people write it: holders in a word, and patterns in any order.
+
+use crate::analysis::flow::example_path;
+use crate::charter::{Charter, Holders, MemberKind, PathPattern, Policy};
+use crate::client::code::Code;
+use crate::client::error::{Error, Result};
+use crate::client::input::parse_name;
+use crate::client::note::Note;
+
+/// Parses `NAME`, `member=NAME`, `role=ROLE` or `kind=KIND`.
+pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
+    match text.split_once('=').unwrap_or(("member", text)) {
+        ("member", name) => Ok(Holders::Member(parse_name(name)?)),
+        ("role", role) => Ok(Holders::Role(parse_name(role)?)),
+        ("kind", "human") => Ok(Holders::Kind(MemberKind::Human)),
+        ("kind", "agent") => Ok(Holders::Kind(MemberKind::Agent)),
+        ("kind", "ci") => Ok(Holders::Kind(MemberKind::Ci)),
+        _ => {
+            let message = format!("{text:?} names no member, role or kind.");
+            let remedy = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
+            Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())))
+        }
+    }
+}
+
+/// Returns the policy in its only valid form: sorted, and without repetitions.
+pub(super) fn sorted_policy(mut policy: Policy) -> Policy {
+    for patterns in [&mut policy.lines_except, &mut policy.lists] {
+        patterns.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        patterns.dedup();
+    }
+    policy
+}
+
+/// Returns whether one of the patterns covers a typical path of `other`.
+pub(super) fn covers_example(patterns: &[PathPattern], other: &PathPattern) -> bool {
+    let path = example_path(other);
+    patterns.iter().any(|it| it.covers(path.as_bytes()))
+}
+
+/// Returns a note on the patterns of `lists` that are new in `lines`. `before` are the old `lines`.
+pub(crate) fn note_on_lists(before: &[PathPattern], charter: &Charter) -> Option<Note> {
+    let mut added = Vec::new();
+    for pattern in &charter.policy().lists {
+        if charter.workflow().lines.contains(pattern) && !before.contains(pattern) {
+            added.push(pattern.as_str().to_owned());
+        }
+    }
+    if added.is_empty() {
+        return None;
+    }
+    Some(Note::ListsInLines(added))
+}
+
+/// Returns the policy of `old` for a charter that succeeds it. `override` ends if no holder is left.
+pub(crate) fn inherited_policy(old: &Charter, new: &Charter) -> Policy {
+    let mut policy = old.policy().clone();
+    if !new.members().iter().any(|it| policy.may_override(it)) {
+        policy.overriders = None;
+    }
+    policy
+}

@@ -1,0 +1,26 @@
+//! Names of kinds and holders, and lists of names.
+
+use crate::charter::{Holders, MemberKind};
+
+/// Returns the name of a kind of member, as charters have it.
+pub fn kind_name(kind: MemberKind) -> &'static str {
+    match kind {
+        MemberKind::Agent => "agent",
+        MemberKind::Ci => "ci",
+        MemberKind::Human => "human",
+    }
+}
+
+pub(super) fn describe_holders(holders: &Holders) -> String {
+    match holders {
+        Holders::Kind(kind) => format!("kind {}", kind_name(*kind)),
+        Holders::Member(name) => name.to_string(),
+        Holders::Role(role) => format!("role {role}"),
+    }
+}
+
+/// Joins items with commas.
+pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
+    let texts: Vec<_> = items.into_iter().map(|item| item.to_string()).collect();
+    texts.join(", ")
+}
