@@ -65,14 +65,18 @@ impl Tally {
     /// Returns the objections to a proposal that stand under the charter in force, by member. Those
     /// to a batch are those to its parts.
     pub fn objections(&self, id: EntryId) -> Vec<Objection> {
-        // Not the first version: a renewal can have other requirements, and its own overrides.
+        self.objections_under(self.charter_in_force(), id)
+    }
+
+    /// The same as [`Tally::objections`] under another charter, such as the one of a decision.
+    pub fn objections_under(&self, charter: EntryId, id: EntryId) -> Vec<Objection> {
         let changes = match self.parts(id) {
             [] => std::slice::from_ref(&id),
             parts => parts,
         };
         changes
             .iter()
-            .filter_map(|id| self.conditions(self.charter_in_force(), self.proposal(*id)?))
+            .filter_map(|id| self.conditions(charter, self.proposal(*id)?))
             .flat_map(|conditions| conditions.that_stand().objections())
             .collect()
     }
