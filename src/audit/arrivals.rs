@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::panic::resume_unwind;
 use std::sync::mpsc;
 
+use super::cherry_picks::cherry_picks;
 use crate::charter::RefName;
 use crate::consensus::{Proposal, Subject, Tally};
 use crate::id::{EntryId, Oid};
@@ -224,7 +225,7 @@ impl Search<'_> {
 ///
 /// Reads each commit once, however many refs have it. Leaves out commits that cannot be read.
 pub fn commits_let_in(tally: &Tally, objects: &Objects) -> BTreeMap<EntryId, usize> {
-    let (mut counts, mut graph) = (BTreeMap::new(), CommitGraph::default());
+    let (mut counts, mut graph) = (BTreeMap::<_, usize>::new(), CommitGraph::default());
     let refs = tally.subjects().filter(|it| it.ref_name().is_some());
     for subject in refs {
         graph.start_series();
@@ -235,17 +236,20 @@ pub fn commits_let_in(tally: &Tally, objects: &Objects) -> BTreeMap<EntryId, usi
             if let Some(from) = change.from {
                 graph.count_new(objects, from);
             }
+            let picks = cherry_picks(tally, objects, id);
             for brought in tally.parts(id).iter().chain([&id]) {
-                let Some(to) = tally.ref_change(*brought).and_then(|change| change.to) else {
-                    continue;
-                };
-                let count = graph.count_new(objects, to);
-                if count > 0 {
-                    counts.insert(*brought, count);
+                let mut to = tally.ref_change(*brought).and_then(|change| change.to);
+                if let Some(pick) = picks.get(brought) {
+                    *counts.entry(id).or_default() += graph.count_new(objects, pick.onto);
+                    to = Some(pick.commit);
+                }
+                if let Some(to) = to {
+                    *counts.entry(*brought).or_default() += graph.count_new(objects, to);
                 }
             }
         }
     }
+    counts.retain(|_, count| *count > 0);
     counts
 }
 

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
+use super::grounds::grounds;
 use crate::charter::{MemberKind, RefName, Threshold};
 use crate::consensus::{ConditionKind, PAYLOAD_TYPE, Tally, dsse_encoding};
 use crate::id::{Digest, EntryId, Oid};
@@ -49,12 +50,25 @@ impl SourceSummary {
     /// Returns the verified levels and properties.
     pub fn levels(&self) -> Vec<String> {
         let Threshold { n, q, .. } = self.threshold;
-        let level = format!("SLSA_SOURCE_LEVEL_{}", self.level);
-        vec![level, format!("ORG_SOURCE_QUORUM_{q}_OF_{n}")]
+        self.levels_with(format!("ORG_SOURCE_QUORUM_{q}_OF_{n}"))
+    }
+
+    /// The same as [`SourceSummary::levels`], for a decision that rests on an override.
+    pub(crate) fn levels_by_override(&self) -> Vec<String> {
+        self.levels_with("ORG_SOURCE_OVERRIDE".to_owned())
+    }
+
+    fn levels_with(&self, property: String) -> Vec<String> {
+        vec![format!("SLSA_SOURCE_LEVEL_{}", self.level), property]
     }
 
     /// Returns the in-toto statement to sign, and the data that the signature must cover.
     pub fn to_statement(&self) -> (String, Vec<u8>) {
+        self.statement_with(&self.levels())
+    }
+
+    /// The same as [`SourceSummary::to_statement`], with these levels and properties.
+    pub(crate) fn statement_with(&self, levels: &[String]) -> (String, Vec<u8>) {
         let mut digest = json!({"gitCommit": self.commit});
         if self.value != self.commit
             && let Some(digests) = digest.as_object_mut()
@@ -78,7 +92,7 @@ impl SourceSummary {
                     "since": self.since,
                 },
                 "verificationResult": "PASSED",
-                "verifiedLevels": self.levels(),
+                "verifiedLevels": levels,
                 "verifier": {"id": self.verifier, "version": {"git-quorum": version}},
             },
             "predicateType": "https://slsa.dev/verification_summary/v1",
@@ -141,8 +155,8 @@ fn keeps_history(tally: &Tally, before: Option<&EntryId>, id: EntryId) -> bool {
     !change.rewrite && change.to.is_some()
 }
 
-/// Whether two persons agreed to each change of a decision: its proposer, and members that approved
-/// it.
+/// Whether two persons agreed to each change of a decision: its author, and members that approved
+/// it. A member that only renewed it does not count.
 ///
 /// One person can hold several keys. So two persons are members of two fault domains.
 fn had_two_persons(tally: &Tally, id: EntryId) -> bool {
@@ -165,11 +179,12 @@ fn persons_behind(tally: &Tally, charter: EntryId, change: EntryId) -> usize {
     let Some(node) = tally.dag().charter(charter) else {
         return 0;
     };
-    let mut agreed = tally.approvers(charter, change);
-    agreed.insert(&proposal.proposer);
+    let grounds = grounds(tally, charter, change);
+    let mut agreed: BTreeSet<_> = grounds.approvers.union(&grounds.overriders).collect();
+    agreed.insert(&proposal.author);
     for condition in &report.conditions {
         if condition.kind != ConditionKind::Check {
-            agreed.extend(&condition.by);
+            agreed.extend(condition.by.difference(&grounds.late));
         }
     }
     let mut domains = BTreeSet::new();

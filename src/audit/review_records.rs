@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 
 use super::arrivals::decisions_about;
+use super::cherry_picks::cherry_picks;
 use super::judgements::judging;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
 use crate::charter::RefName;
@@ -168,7 +169,7 @@ fn withdrawals(tally: &Tally) -> HashMap<EntryId, Vec<EntryIndex>> {
             if let Statement::Withdraw(withdraw) = statement
                 && let Some(proposal) = tally.proposal(withdraw.proposal)
                 && let Some(old) = tally.ref_change(proposal.id)
-                && proposal.proposer == entry.member
+                && proposal.author == entry.member
                 && tally
                     .ref_change(entry.id)
                     .is_none_or(|new| new.change != old.change)
@@ -188,6 +189,7 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
     for subject in tally.subjects() {
         let (mut by_inverse, mut by_commit) = (HashMap::new(), HashMap::new());
         for decision in decisions_about(tally, subject) {
+            let picks = cherry_picks(tally, objects, decision);
             for id in changes_of(tally, decision) {
                 let change_id = tally.first_version(id);
                 let (Some(change), Some(first)) =
@@ -196,8 +198,13 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
                     continue;
                 };
                 reverted.extend(by_inverse.remove(&change.change));
-                let named = first.to.and_then(|to| objects.reverted_by(to).ok());
-                for commit in named.into_iter().flatten() {
+                let pick = picks.get(&change_id).map(|pick| pick.commit);
+                let named = first
+                    .to
+                    .into_iter()
+                    .chain(pick)
+                    .flat_map(|to| objects.reverted_by(to));
+                for commit in named.flatten() {
                     reverted.extend(by_commit.remove(&commit));
                 }
                 // An empty change is its own inverse.
@@ -206,7 +213,7 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
                 {
                     by_inverse.insert(inverse, change_id);
                 }
-                for commit in change.to.into_iter().chain(first.to) {
+                for commit in [change.to, first.to, pick].into_iter().flatten() {
                     by_commit.insert(commit, change_id);
                 }
             }

@@ -63,6 +63,16 @@ pub(crate) fn takes_override_from(tally: &Tally, proposal: EntryId, member: &Mem
         .is_some_and(|(before, after)| before.may_override(member) && !after.may_override(member))
 }
 
+/// Returns whether a proposed charter gives a member `override`, or ends objections.
+pub(crate) fn weakens_policy(tally: &Tally, proposal: EntryId) -> bool {
+    let Some((before, after)) = base_and_proposed(tally, proposal) else {
+        return false;
+    };
+    let mut names = after.members().iter().map(|member| &member.name);
+    names.any(|name| after.may_override(name) && !before.may_override(name))
+        || (before.policy().objections && !after.policy().objections)
+}
+
 fn base_and_proposed(tally: &Tally, proposal: EntryId) -> Option<(&Charter, &Charter)> {
     let dag = tally.dag();
     let base = dag.charter(tally.charter_change(proposal)?.base)?;

@@ -72,6 +72,10 @@ fn sentences(note: &Note) -> String {
             "AGREEMENT IS BROKEN: {subject} has two decisions for one slot. See who voted for both: \
              git quorum faults"
         ),
+        Note::FirstVersionsMissing(count) => format!(
+            "The commits that reviewers read are not all here. So the cherry-picks of {count} of the \
+             decisions were NOT compared with them. Fetch them: git quorum sync"
+        ),
         Note::Bypassed(found) => format!(
             "{} Nothing lands there until the members decide about it.\n{}",
             bypass::sentence(found),

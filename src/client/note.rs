@@ -74,6 +74,8 @@ pub enum Note {
     },
     /// This subject has two decisions for one slot.
     AgreementBroken(Subject),
+    /// This many decisions have cherry-picks of commits that are not here, and were not compared.
+    FirstVersionsMissing(usize),
     /// A protected ref has a value that nobody decided.
     Bypassed(Bypass),
     /// A charter drops or weakens a requirement or check that the member holds.

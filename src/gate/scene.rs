@@ -16,7 +16,7 @@ use crate::ledger::{EntryIndex, LedgerRefs, RefProposal};
 use crate::quote::shell_word;
 use crate::repo::CheckedOut;
 use crate::store::LaneProblem;
-use crate::wording::approval_count;
+use crate::wording::{approval_count, override_clause};
 
 /// Everything that a push is judged by.
 pub struct Scene<'a> {
@@ -225,11 +225,7 @@ impl Scene<'_> {
         if !report.approvals.is_empty() {
             has = format!("{has} ({})", list(&report.approvals));
         }
-        let overriders = self.tally.overriders(self.tally.charter_in_force(), id);
-        if !overriders.is_empty() {
-            let members = overriders.into_keys().cloned().collect();
-            has = format!("{has}, and an override ({})", list(&members));
-        }
+        has += &override_clause(self.tally.overriders(report.charter, id).into_keys());
         if report.missing.is_empty() {
             return has;
         }

@@ -1,5 +1,8 @@
 //! How many approvals a proposal has.
 
+use super::names::with_commas;
+use crate::charter::MemberName;
+
 /// Says how many members approve, and how many make a quorum.
 pub fn approval_count(approvals: usize, quorum: usize) -> String {
     if approvals > quorum {
@@ -7,6 +10,27 @@ pub fn approval_count(approvals: usize, quorum: usize) -> String {
     } else {
         format!("{approvals} of {quorum} approvals")
     }
+}
+
+/// Returns a clause that names who overrides the quorum. Empty if nobody does.
+pub(crate) fn override_clause<'a>(overriders: impl IntoIterator<Item = &'a MemberName>) -> String {
+    let names = with_commas(overriders);
+    if names.is_empty() {
+        return names;
+    }
+    format!("; OVERRIDE by {names} in place of a quorum's approvals")
+}
+
+/// Says who approved a change, and who overrode the quorum.
+pub(crate) fn approved_by<'a>(
+    approvers: impl IntoIterator<Item = &'a MemberName>,
+    overriders: impl IntoIterator<Item = &'a MemberName>,
+) -> String {
+    let (names, overridden) = (with_commas(approvers), override_clause(overriders));
+    if names.is_empty() {
+        return format!("approved by no voter{overridden}");
+    }
+    format!("approved by {names}{overridden}")
 }
 
 #[cfg(test)]

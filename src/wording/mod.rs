@@ -11,6 +11,7 @@ mod policy;
 mod workflow;
 
 pub use approvals::approval_count;
+pub(crate) use approvals::{approved_by, override_clause};
 pub use charter::{charter_changes, describe_condition, describe_scope};
 pub use discount::{discount_detail, discount_reason};
 pub use fault::{broken_slot, fault_kind, fault_rule, fault_sentence};

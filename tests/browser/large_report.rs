@@ -182,6 +182,11 @@ fn decision(number: usize, hostile: &str) -> DecisionRow {
     exceptions.extend((number == 4).then_some(Question::UnexplainedStart));
     let dossier = Dossier {
         merges: Vec::new(),
+        renewed_by: None,
+        cherry_pick: None,
+        overrides: Vec::new(),
+        overrulings: Vec::new(),
+        objections: Vec::new(),
         proposal: id(number),
         subject: Subject::Ref(main()),
         title: format!("Change {number} {hostile}"),
@@ -196,6 +201,8 @@ fn decision(number: usize, hostile: &str) -> DecisionRow {
         conditions: Vec::new(),
         decision: Some(DecisionFact {
             batch: None,
+            overridden_by: Default::default(),
+            approved_later: Default::default(),
             charter: id(0),
             quorum: 4,
             voters: MEMBERS.len(),

@@ -10,6 +10,7 @@ mod compare;
 mod example;
 mod export;
 mod history;
+mod policy;
 mod tampering;
 
 use std::collections::BTreeMap;

@@ -16,6 +16,7 @@ use crate::quote;
 /// envelope. Build systems can check it without the ledger.
 ///
 /// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
+/// A decision that rests on an override has ORG_SOURCE_OVERRIDE instead.
 ///
 /// The key must not belong to a member. An attestation says what an auditor has seen. It is no
 /// vote.

@@ -8,12 +8,15 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::certificate::{Certified, write_certificate};
 use crate::quote;
+use crate::wording::override_clause;
 
 /// Write the certificate of a decision: one file that anybody can check without the ledger.
 ///
 /// The file is a DSSE envelope with an in-toto statement and the signatures of a quorum. It also
 /// holds the charter, which says whose signatures count. Other tools need the keys of the members:
 /// --json lists them in hexadecimal and as PEM. They must count keys, not signatures.
+///
+/// The signatures are votes. The file does not show who approved, or whether a member overrode.
 #[derive(Debug, clap::Args)]
 pub struct CertificateArgs {
     /// The id of a decided proposal, or of a part of a decided batch; the first digits are enough.
@@ -43,11 +46,12 @@ fn written_text(written: &Certified) -> Text {
         format!("\n    it brought the change of {}", written.asked.short())
     };
     Text::from(format!(
-        "{}: {} was decided, signed by at least {} of {} members\n    {:#}  {}{asked}\ncharter {}",
+        "{}: {} was decided, signed by at least {} of {} members{}\n    {:#}  {}{asked}\ncharter {}",
         quote::path(&written.file),
         written.proposal.short(),
         written.quorum,
         written.keys.len(),
+        override_clause(&written.overridden_by),
         written.subject,
         written.title,
         written.charter

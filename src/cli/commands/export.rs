@@ -66,6 +66,10 @@ fn exported_text(exported: &Exported) -> Text {
         let line = format!("{} VIOLATIONS: see report.html", exported.violations);
         lines.push(Text::of(Role::Bad, line));
     }
+    if let Some(count) = exported.overridden {
+        let line = format!("changes with an OVERRIDE: {count}; see report.html");
+        lines.push(Text::of(Role::Pending, line));
+    }
     if exported.unexplained > 0 {
         let count = exported.unexplained;
         let line = format!("moves WITHOUT A DECISION: {count}; see report.html");

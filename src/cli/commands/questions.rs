@@ -7,6 +7,7 @@ use crate::cli::texts::question::ids;
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
 use crate::client::questions::list::{QuestionList, QuestionView, questions};
+use crate::wording::approved_by;
 
 /// Show what was asked and answered.
 #[derive(Debug, clap::Args)]
@@ -90,10 +91,10 @@ fn question_text(question: &QuestionView) -> Text {
         }
         return text;
     };
-    let approvals = texts::proposal::names(&answer.approvals);
+    let approvals = approved_by(&answer.approvals, &answer.overridden_by);
     text.push_str(&format!("\n    ANSWER: {}", answer.answer));
     text.push_str(&format!(
-        "\n    decided as {}, approved by {approvals}",
+        "\n    decided as {}, {approvals}",
         answer.id.short()
     ));
     text.push_str(&texts::entry::indented(&answer.text));

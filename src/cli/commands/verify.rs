@@ -10,6 +10,7 @@ use crate::client::SHOWN;
 use crate::client::evidence::verify::{AuditedDecision, Verified, Verify, verify};
 use crate::id::EntryId;
 use crate::quote;
+use crate::wording::override_clause;
 
 /// Verify that protected refs hold what was decided.
 ///
@@ -174,8 +175,13 @@ fn decision_line(decision: &AuditedDecision) -> String {
         format!("; not compared with its commits: {}", quote::line(why))
     });
     let merges = texts::dossier::merge_lines(&decision.merges);
+    let renewed = decision
+        .renewed_by
+        .as_ref()
+        .map_or(String::new(), |member| format!(", renewed by {member}"));
+    let overridden = override_clause(&decision.overridden_by);
     format!(
-        "  decision {} {:#}: {} (proposed by {}, round {}, agreed by {}){unchecked}{merges}",
+        "  decision {} {:#}: {} (proposed by {}{renewed}, round {}, agreed by {}){overridden}{unchecked}{merges}",
         decision.proposal.short(),
         decision.subject,
         decision.title,

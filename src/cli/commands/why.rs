@@ -15,10 +15,11 @@ const IN_FULL: usize = 1;
 /// Show who decided a line, a commit or a proposal, and why.
 ///
 /// Finds the commit that wrote the line (`git blame -M -C`), and the decision that let this commit
-/// into the protected ref, also from within a branch or a merge.
+/// into the protected ref, also from within a branch or a merge. A proposed commit that landed as a
+/// cherry-pick leads to the decision about that.
 ///
 /// Line numbers are those of the file that is checked out here. Without such a file they are those
-/// of the protected ref. Times are claims of whoever signed.
+/// of the protected ref. Times are claims of whoever signed, and so are the authors of commits.
 ///
 /// Exit status 6: no decision let a part of it in. It is older than the first decision, not in the
 /// protected ref, or came there without a decision.
@@ -147,12 +148,16 @@ fn origin_lines(path: Option<&str>, origin: &Origin) -> Vec<Text> {
         Some(path) => format!(", there in {}", quote::path(path)),
         None => String::new(),
     };
+    let picked = match origin.cherry_pick {
+        Some(pick) => format!("; cherry-picked as {}", pick.short()),
+        None => String::new(),
+    };
     let role = match origin.state {
         OriginState::Decided => Role::Plain,
         _ => Role::Bad,
     };
     let written = format!(
-        "    commit {} by {}: {}{moved}; ",
+        "    commit {} by {}: {}{moved}{picked}; ",
         commit.short(),
         quote::line(&origin.author),
         quote::line(&origin.title)

@@ -3,14 +3,16 @@
 use super::entry::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
+use crate::client::Bounded;
 use crate::client::changes::merged::MergeFact;
+use crate::client::evidence::amendments::{AmendmentFact, ObjectionFact};
 use crate::client::evidence::decision_record::{
     CheckFact, DecisionFact, Dossier, ReviewFact, Signer,
 };
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
 use crate::quote;
-use crate::wording::kind_name;
+use crate::wording::{approved_by, kind_name, override_clause, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.
 pub fn lines(dossier: &Dossier) -> Text {
@@ -26,11 +28,20 @@ pub fn lines(dossier: &Dossier) -> Text {
     text.push_str(&indented(&dossier.text));
     let by = signer(&dossier.proposer);
     text.push_str(&format!("\n    proposed by {by}, {}", dossier.proposed));
+    if let Some(member) = &dossier.renewed_by {
+        text.push_str(&format!("\n    renewed by {member}"));
+    }
+    if let Some(words) = cherry_pick_words(dossier) {
+        text.push_str(&format!("\n    {words}"));
+    }
     if dossier.rewrite {
         text.push_str("\n    REWRITES HISTORY");
     }
     for fact in &dossier.reviews {
         text.push_str(&review(fact, dossier.is_taken_back(fact)));
+    }
+    for words in exception_words(dossier) {
+        text = text.with(Role::Bad, format!("\n    {}", quote::line(&words)));
     }
     text.push_str(&merge_lines(&dossier.merges));
     for fact in &dossier.checks {
@@ -57,15 +68,25 @@ pub fn merge_lines(merges: &[MergeFact]) -> String {
 
 /// What a tool merged, who approved the change, and which checks passed on the result.
 pub fn merge_words(fact: &MergeFact) -> String {
-    let mut text = format!("a tool merged lines of {}", quote::paths(&fact.files.shown));
-    if fact.files.more > 0 {
-        text.push_str(&format!(" and {} more files", fact.files.more));
+    let mut parts = Vec::new();
+    if !fact.files.shown.is_empty() {
+        parts.push(format!("a tool merged lines of {}", files(&fact.files)));
     }
-    text.push_str(&format!(
-        "; change {} approved by {}",
-        fact.change_id.short(),
-        texts::proposal::names(&fact.approvals)
-    ));
+    if !fact.lists.is_empty() {
+        parts.push(format!(
+            "as lists, where insertions at one place both stay: {}",
+            quote::paths(&fact.lists)
+        ));
+    }
+    if let Some(left_out) = &fact.left_out {
+        parts.push(format!(
+            "a tool left out {}, whose edits the ref had already",
+            files(left_out)
+        ));
+    }
+    let approved = approved_by(&fact.approvals, &fact.overridden_by);
+    parts.push(format!("change {} {approved}", fact.change_id.short()));
+    let mut text = parts.join("; ");
     for (check, by) in &fact.checks {
         text.push_str(&format!(
             "; check {check} passed on the result ({})",
@@ -74,6 +95,78 @@ pub fn merge_words(fact: &MergeFact) -> String {
     }
     if fact.checks.is_empty() {
         text.push_str("; no check has passed on the result");
+    }
+    text
+}
+
+fn files(files: &Bounded<String>) -> String {
+    match files.more {
+        0 => quote::paths(&files.shown),
+        more => format!("{} and {more} more files", quote::paths(&files.shown)),
+    }
+}
+
+/// The cherry-pick of a change. `None` if it has none.
+pub fn cherry_pick_words(dossier: &Dossier) -> Option<String> {
+    let commit = dossier.cherry_pick?.short();
+    Some(format!(
+        "cherry-picked as {commit}, whose Git author is only a claim"
+    ))
+}
+
+/// The overrides, overrulings and standing objections of a change. The caller quotes them, because
+/// they end with the words of members.
+pub fn exception_words(dossier: &Dossier) -> Vec<String> {
+    let overrides = dossier.overrides.iter().map(override_words);
+    let overrulings = dossier.overrulings.iter().map(overruling_words);
+    let objections = dossier.objections.iter().map(objection_words);
+    overrides.chain(overrulings).chain(objections).collect()
+}
+
+pub fn override_words(fact: &AmendmentFact) -> String {
+    let mut text = format!("OVERRIDE by {}", fact.member);
+    if !fact.over.is_empty() {
+        text += &format!(", over the rejection by {}", with_commas(&fact.over));
+    }
+    text + &timing_and_reason(fact.known_to_votes, &fact.reason)
+}
+
+pub fn overruling_words(fact: &AmendmentFact) -> String {
+    let rest = timing_and_reason(fact.known_to_votes, &fact.reason);
+    format!(
+        "{} OVERRULED {}{rest}",
+        fact.member,
+        with_commas(&fact.over)
+    )
+}
+
+pub fn objection_words(fact: &ObjectionFact) -> String {
+    let rest = timing_and_reason(fact.known_to_votes, &fact.reason);
+    format!(
+        "OBJECTION STANDS: {} rejected {}{rest}",
+        fact.member,
+        fact.rejected.short()
+    )
+}
+
+fn timing_and_reason(is_known_to_votes: bool, reason: &str) -> String {
+    let timing = if is_known_to_votes {
+        ""
+    } else {
+        " (no deciding vote knew this)"
+    };
+    let colon = if reason.is_empty() { "" } else { ": " };
+    format!("{timing}{colon}{reason}")
+}
+
+/// Says that a decision rests on an override, and who approved only afterwards. Empty otherwise.
+pub fn grounds_clause(decision: &DecisionFact) -> String {
+    let mut text = override_clause(&decision.overridden_by);
+    if !decision.approved_later.is_empty() {
+        text += &format!(
+            "; {} approved only afterwards",
+            with_commas(&decision.approved_later)
+        );
     }
     text
 }
@@ -167,7 +260,12 @@ fn agreement(decision: &DecisionFact) -> String {
         format!("\n    carried by the batch {}", batch.short())
     });
     format!(
-        "{batch}\n    decided by {votes} in round {}, {}; {} of {} had to agree\n    charter in force: {}",
-        decision.round, decision.time, decision.quorum, decision.voters, decision.charter
+        "{batch}\n    decided by {votes} in round {}, {}; {} of {} had to agree{}\n    charter in force: {}",
+        decision.round,
+        decision.time,
+        decision.quorum,
+        decision.voters,
+        grounds_clause(decision),
+        decision.charter
     )
 }

@@ -13,7 +13,7 @@ use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
 use crate::repo::{Expect, RefEdit};
 use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
-use crate::wording::approval_count;
+use crate::wording::{approval_count, override_clause};
 
 /// Refs that were moved.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -227,10 +227,11 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
 fn not_decided(participant: &Participant, id: EntryId) -> Result<Error> {
     let view = participant.session().view(id)?;
     let message = format!(
-        "Proposal {} is {}, not decided. It has {}.",
+        "Proposal {} is {}, not decided. It has {}{}.",
         view.change_id.short(),
         view.state,
-        approval_count(view.approvals.len(), view.quorum)
+        approval_count(view.approvals.len(), view.quorum),
+        override_clause(&view.status.overridden_by)
     );
     Ok(Error::new(Code::NotDecided, message)
         .next(NextStep::Status(view.change_id))

@@ -5,14 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::cherry_picks::tool_commits;
+use crate::audit::grounds::grounds;
 use crate::charter::MemberName;
 use crate::client::list::{Bounded, SHOWN};
 use crate::consensus::{ConditionKind, Tally};
 use crate::id::EntryId;
+use crate::lines::Merging;
 use crate::repo::Objects;
 use crate::store::merged_paths;
 
-/// A change whose files a tool merged line by line with other changes.
+/// A change whose files a tool merged line by line with other changes, or left out.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct MergeFact {
     /// The first version of the change.
@@ -21,8 +24,19 @@ pub struct MergeFact {
     pub result: EntryId,
     /// The merged files.
     pub files: Bounded<String>,
+    /// The shown files that are lists: two insertions at one place both stay. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub lists: Vec<String>,
+    /// The files that were left out, because the ref had their edits already. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub left_out: Option<Bounded<String>>,
     /// The members whose approvals of the change count.
     pub approvals: BTreeSet<MemberName>,
+    /// The members whose override replaced the approvals of a quorum. Absent if there are none.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: BTreeSet<MemberName>,
     /// The checks that passed on the result, each with the members that say so.
     pub checks: BTreeMap<MemberName, BTreeSet<MemberName>>,
 }
@@ -47,12 +61,18 @@ fn merge_of(
     result: EntryId,
     change_id: EntryId,
 ) -> Option<MergeFact> {
-    let made_under = tally.dag().charter(tally.proposal(result)?.charter)?;
-    if made_under.charter.workflow().lines.is_empty() {
-        return None;
+    let charter = &tally
+        .dag()
+        .charter(tally.proposal(result)?.charter)?
+        .charter;
+    let (mut paths, mut left_out) = (Vec::new(), Vec::new());
+    if !charter.workflow().lines.is_empty() {
+        paths = merged_paths(tally, objects, tally.ref_change(result)?, change_id).ok()?;
     }
-    let paths = merged_paths(tally, objects, tally.ref_change(result)?, change_id).ok()?;
-    if paths.is_empty() {
+    if charter.version().merges_equal_edits {
+        left_out = left_out_paths(tally, objects, result, change_id)?;
+    }
+    if paths.is_empty() && left_out.is_empty() {
         return None;
     }
     let report = tally.report(result)?;
@@ -62,15 +82,43 @@ fn merge_of(
             checks.insert(condition.name?, condition.by);
         }
     }
-    let files = paths
-        .iter()
-        .map(|path| String::from_utf8_lossy(path).into_owned());
-    let approvals = tally.approvers(report.charter, change_id);
+    let mut lists: Vec<_> = paths.iter().take(SHOWN).cloned().collect();
+    lists.retain(|path| charter.merging_of(path) == Some(Merging::List));
+    let grounds = grounds(tally, report.charter, change_id);
     Some(MergeFact {
         change_id,
         result,
-        files: Bounded::first(files.collect(), SHOWN),
-        approvals: approvals.into_iter().cloned().collect(),
+        files: shown(&paths),
+        lists: shown(&lists).shown,
+        left_out: (!left_out.is_empty()).then(|| shown(&left_out)),
+        approvals: grounds.approvers,
+        overridden_by: grounds.overriders,
         checks,
     })
+}
+
+/// Returns the paths of a change that its commit in a renewal or batch does not change. Returns
+/// `None` if commits are missing.
+fn left_out_paths(
+    tally: &Tally,
+    objects: &Objects,
+    result: EntryId,
+    change_id: EntryId,
+) -> Option<Vec<Vec<u8>>> {
+    let change = tally.ref_change(change_id)?;
+    let made = tool_commits(tally, objects, result).remove(&change_id)?;
+    let brought = objects
+        .changed_paths(Some(made.onto), Some(made.commit))
+        .ok()?;
+    let brought = BTreeSet::from_iter(brought);
+    let mut paths = objects.changed_paths(change.from, change.to).ok()?;
+    paths.retain(|path| !brought.contains(path));
+    Some(paths)
+}
+
+fn shown(paths: &[Vec<u8>]) -> Bounded<String> {
+    let texts = paths
+        .iter()
+        .map(|path| String::from_utf8_lossy(path).into_owned());
+    Bounded::first(texts.collect(), SHOWN)
 }

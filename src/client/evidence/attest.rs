@@ -8,6 +8,7 @@ use serde::Serialize;
 use super::verify::{Verify, audited_values, view_violation};
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
+use crate::audit::grounds::grounds;
 use crate::audit::uri::{normal_uri, repository_uri};
 use crate::audit::{Place, Policy, RefAudit};
 use crate::charter::RefName;
@@ -78,14 +79,20 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
         &key,
         &backed_value(&session, &name)?,
     )?;
-    let (statement, signed_data) = summary.to_statement();
+    let grounds = grounds(&session.loaded.tally, summary.charter, summary.decision);
+    let levels = if grounds.overriders.is_empty() {
+        summary.levels()
+    } else {
+        summary.levels_by_override()
+    };
+    let (statement, signed_data) = summary.statement_with(&levels);
     let signature = EnvelopeSignature::new(&key.public(), &key.sign_attestation(&signed_data)?);
     let keyid = signature.keyid.clone();
     let envelope = Envelope::new(PAYLOAD_TYPE, &statement, vec![signature]);
     write_new(&request.file, json_line(&envelope)?.as_bytes())?;
     let view = Attested {
         file: request.file.clone(),
-        levels: summary.levels(),
+        levels,
         name: summary.name,
         commit: summary.commit,
         decision: summary.decision,

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::audit::certificate::{Agreed, Certificate, certify, check};
+use crate::audit::grounds::grounds;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -43,6 +44,11 @@ pub struct Certified {
     pub quorum: usize,
     /// The keys of all voting members, for other tools.
     pub keys: Vec<SignerKey>,
+    /// The members whose override replaced the approvals of a quorum. The certificate holds only the
+    /// votes, and does not show this. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: Vec<MemberName>,
 }
 
 /// The key of a voting member, in the forms that other tools read.
@@ -114,6 +120,7 @@ pub fn write_certificate(
         charter: digest.ok_or_else(missing)?,
         quorum: certificate.charter.threshold().q,
         keys: keys.collect(),
+        overridden_by: Vec::from_iter(grounds(tally, decision.charter, proposal).overriders),
     };
     Ok(Answer::yes(view).notes(session.notes))
 }

@@ -1,15 +1,20 @@
 //! Everything that the ledger knows about how one proposal was judged and decided.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::amendments::{
+    AmendmentFact, ObjectionFact, objection_facts, override_facts, overruling_facts,
+};
+use crate::audit::cherry_picks::cherry_picks;
+use crate::audit::grounds::grounds;
 use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::by_hand::is_by_hand;
 use crate::client::changes::merged::{MergeFact, merges};
-use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
+use crate::consensus::{ConditionKind, ConditionReport, Proposal, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Entry, Round, Statement, Verdict};
 use crate::repo::Objects;
@@ -39,8 +44,15 @@ pub struct Dossier {
     pub title: String,
     /// The description.
     pub text: String,
-    /// The member that made the proposal.
+    /// The author: the member that proposed the first version.
     pub proposer: Signer,
+    /// The member that made this renewal. Absent unless it is another one than the author.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub renewed_by: Option<MemberName>,
+    /// The commit that a tool cherry-picked for the change. Its Git author is copied from the first
+    /// version, and nothing proves it. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cherry_pick: Option<Oid>,
     /// When it was made. For a renewal, when its first version was made.
     pub proposed: String,
     /// The ref's value before. `None` if the ref was absent, or for a charter.
@@ -59,6 +71,18 @@ pub struct Dossier {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(default)]
     pub merges: Vec<MergeFact>,
+    /// The approvals that replace those of a quorum. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overrides: Vec<AmendmentFact>,
+    /// The approvals that answer an objection. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overrulings: Vec<AmendmentFact>,
+    /// The objections that stand although it is decided. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub objections: Vec<ObjectionFact>,
     /// How it was decided. `None` if it is not.
     pub decision: Option<DecisionFact>,
 }
@@ -89,7 +113,7 @@ impl Dossier {
     }
 
     /// Returns the members whose approvals stand and are no part of the quorum: holders of the
-    /// requirements, and persons outside the author's fault domain.
+    /// requirements and of `override`, and persons outside the author's fault domain.
     pub(crate) fn approvers_without_vote(&self) -> Vec<&Signer> {
         let mut members = BTreeMap::new();
         for review in &self.reviews {
@@ -101,13 +125,18 @@ impl Dossier {
                 member.kind == Some(MemberKind::Human) && member.domain != self.proposer.domain;
             if review.verdict == Verdict::Approve
                 && !self.is_taken_back(review)
-                && (is_holder || is_other_person)
+                && (is_holder
+                    || is_other_person
+                    || self.overrides.iter().any(|it| it.member == member.name))
             {
                 members.insert(&member.name, member);
             }
         }
-        for voter in self.decision.iter().flat_map(|it| &it.approvals) {
-            members.remove(&voter.name);
+        if let Some(decision) = &self.decision {
+            let voters = decision.approvals.iter().map(|voter| &voter.name);
+            for name in voters.chain(&decision.approved_later) {
+                members.remove(name);
+            }
         }
         members.into_values().collect()
     }
@@ -192,6 +221,15 @@ pub struct DecisionFact {
     pub voters: usize,
     /// The members whose approvals counted for the quorum.
     pub approvals: Vec<Signer>,
+    /// The members whose override replaced the approvals of a quorum, for a batch in any part.
+    /// Absent if there are none.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: BTreeSet<MemberName>,
+    /// The members that approved an overridden change only after its decision. Absent if there are none.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub approved_later: BTreeSet<MemberName>,
     /// The round of voting.
     pub round: Round,
     /// The precommits that decided it, by member.
@@ -222,7 +260,15 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
     let first = tally.proposal(tally.first_version(id))?;
     let entry = tally.dag().entry(first.place.entry);
     let checked = checked_as(tally, id);
-    let mut conditions = tally.report(id)?.conditions;
+    let report = tally.report(id)?;
+    let mut conditions = report.conditions;
+    let decision = decision(tally, id, entry.time);
+    let charter = decision.as_ref().map_or(report.charter, |it| it.charter);
+    // Another member can renew a change after its author has left.
+    let mut author = signer(tally, proposal.charter, &proposal.author);
+    if author.kind.is_none() {
+        author = signer(tally, first.charter, &proposal.author);
+    }
     if checked != id {
         let of_batch = tally.report(checked)?.conditions.into_iter();
         conditions.retain(|condition| condition.kind != ConditionKind::Check);
@@ -233,7 +279,11 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         subject: proposal.slot.subject.clone(),
         title: content.title().to_owned(),
         text: content.text().to_owned(),
-        proposer: signer(tally, proposal.charter, &proposal.proposer),
+        proposer: author,
+        renewed_by: renewer(proposal),
+        cherry_pick: cherry_picks(tally, objects, checked)
+            .get(&first.id)
+            .map(|pick| pick.commit),
         proposed: rfc3339(entry.time),
         from: change.and_then(|change| change.from),
         to: change.and_then(|change| change.to),
@@ -242,12 +292,23 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         checks: Vec::new(),
         conditions,
         merges: merges(tally, objects, id),
-        decision: decision(tally, id, entry.time),
+        overrides: override_facts(tally, charter, id),
+        overrulings: overruling_facts(tally, id),
+        objections: match decision {
+            Some(_) => objection_facts(tally, charter, id),
+            None => Vec::new(),
+        },
+        decision,
     };
     for entry in judging(tally, id) {
         add_judgements(tally, &mut dossier, entry);
     }
     Some(dossier)
+}
+
+/// The member that made a renewal. `None` if the author made the proposal.
+pub(super) fn renewer(proposal: &Proposal) -> Option<MemberName> {
+    (proposal.proposer != proposal.author).then(|| proposal.proposer.clone())
 }
 
 /// The proposal on which the checks of a proposal count: its decided batch, or else itself.
@@ -322,15 +383,19 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
         time: rfc3339(time_of(*entry)),
         entry: *entry,
     });
-    let approvals = tally.approvers(decision.charter, id).into_iter();
+    let grounds = grounds(tally, decision.charter, id);
     Some(DecisionFact {
         batch,
         charter: decision.charter,
         quorum,
         voters: charter.threshold().n,
-        approvals: approvals
+        approvals: grounds
+            .approvers
+            .iter()
             .map(|name| signer(tally, decision.charter, name))
             .collect(),
+        overridden_by: grounds.overriders,
+        approved_later: grounds.late,
         round: decision.round,
         votes: votes.collect(),
         time: rfc3339(time),

@@ -1,5 +1,6 @@
 //! What the ledger proves: verification, audits, certificates and faults.
 
+pub mod amendments;
 pub mod attest;
 pub mod audit;
 pub mod certificate;

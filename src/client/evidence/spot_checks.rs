@@ -44,7 +44,7 @@ pub struct Drawn {
     pub change_id: EntryId,
     /// Its title.
     pub title: String,
-    /// Who made it.
+    /// Who proposed its first version.
     pub proposer: MemberName,
 }
 
@@ -84,14 +84,14 @@ impl Session {
             {
                 if is_drawn(id, percent, &seed)
                     && let Some(proposal) = tally.proposal(id)
-                    && proposal.proposer != *member
+                    && proposal.author != *member
                     && tally.opinion(member, id).is_none()
                 {
                     due.push(Drawn {
                         proposal: id,
                         change_id: self.change_id(id),
                         title: tally.content(proposal).title().to_owned(),
-                        proposer: proposal.proposer.clone(),
+                        proposer: proposal.author.clone(),
                     });
                 }
             }

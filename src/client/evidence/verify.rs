@@ -5,8 +5,11 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::decision_record::renewer;
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
+use crate::audit::cherry_picks::missing_first_version;
+use crate::audit::grounds::grounds;
 use crate::audit::{
     Backing, DecisionAudit, Holder, ObjectCheck, Place, Policy, ProtectedValue, RefAudit,
     Verification, Violation, audit_ref, known_values, set_back_from, values_of,
@@ -80,8 +83,11 @@ pub struct AuditedDecision {
     pub subject: Subject,
     /// The proposal's title.
     pub title: String,
-    /// Who made the proposal.
+    /// Who proposed its first version.
     pub proposer: MemberName,
+    /// The member that made this renewal. Absent unless it is another one than the author.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub renewed_by: Option<MemberName>,
     /// The charter under which the proposal was decided.
     pub charter: EntryId,
     /// The round in which the proposal was decided.
@@ -90,6 +96,11 @@ pub struct AuditedDecision {
     pub precommits: BTreeMap<MemberName, EntryId>,
     /// Members whose approvals counted.
     pub approvals: Vec<MemberName>,
+    /// Members whose override replaced the approvals of a quorum, for a batch in any part. Absent
+    /// if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: Vec<MemberName>,
     /// What a tool merged line by line. Absent if it merged nothing.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(default)]
@@ -111,17 +122,19 @@ impl AuditedDecision {
         let (proposal, decision) = (tally.proposal(id)?, tally.decision(id)?);
         let content = tally.content(proposal);
         let change = content.as_ref_change();
-        let approvals = tally.approvers(decision.charter, id);
-        let (problem, unchecked) = problem_of(&audit.objects);
+        let grounds = grounds(tally, decision.charter, id);
+        let (problem, unchecked) = problem_of(tally, objects, audit);
         Some(Self {
             proposal: id,
             subject: proposal.slot.subject.clone(),
             title: content.title().to_owned(),
-            proposer: proposal.proposer.clone(),
+            proposer: proposal.author.clone(),
+            renewed_by: renewer(proposal),
             charter: decision.charter,
             round: decision.round,
             precommits: decision.precommits,
-            approvals: approvals.into_iter().cloned().collect(),
+            approvals: Vec::from_iter(grounds.approvers),
+            overridden_by: Vec::from_iter(grounds.overriders),
             merges: match audit.objects {
                 ObjectCheck::Same => merges(tally, objects, id),
                 ObjectCheck::Differs(_) | ObjectCheck::Unreadable(_) => Vec::new(),
@@ -135,8 +148,19 @@ impl AuditedDecision {
 }
 
 /// Returns how the commits of a decision differ from what was decided, and why they could not be read.
-pub(crate) fn problem_of(objects: &ObjectCheck) -> (Option<String>, Option<String>) {
-    match objects {
+pub(crate) fn problem_of(
+    tally: &Tally,
+    objects: &Objects,
+    audit: &DecisionAudit,
+) -> (Option<String>, Option<String>) {
+    if let Some(change) = missing_first_version(tally, objects, audit) {
+        let why = format!(
+            "the commit that was proposed as {} is not here, only its cherry-pick",
+            change.short()
+        );
+        return (None, Some(why));
+    }
+    match &audit.objects {
         ObjectCheck::Same => (None, None),
         ObjectCheck::Differs(field) => (Some(differs(*field)), None),
         ObjectCheck::Unreadable(why) => (None, Some(why.to_string())),
@@ -253,6 +277,12 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         all if all.iter().all(is_behind) => Some(Code::NotLanded),
         _ => Some(Code::VerificationFailed),
     };
+    let lacking = found
+        .decisions
+        .iter()
+        .filter(|it| missing_first_version(&loaded.tally, loaded.objects(), it).is_some())
+        .count();
+    let not_compared = (lacking > 0).then_some(Note::FirstVersionsMissing(lacking));
     let view = view(&session, found, pin.is_some() || names_whole_id, request)?;
     let answer = if let Some(code) = code {
         Answer::no(code, view).next(next)
@@ -271,7 +301,11 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         of_ref.any(|it| it.value == bypass.found)
     });
     let ways_out = bypasses.into_iter().map(Note::Bypassed);
-    Ok(answer.notes(session.notes).notes(former).notes(ways_out))
+    Ok(answer
+        .notes(session.notes)
+        .notes(former)
+        .notes(ways_out)
+        .notes(not_compared))
 }
 
 /// The values to check, with the decisions that they were moved back from.

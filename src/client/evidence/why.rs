@@ -8,7 +8,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::decision_record::{Dossier, dossier};
-use crate::audit::{Arrival, History, arrivals, known_values};
+use crate::audit::cherry_picks::cherry_picks;
+use crate::audit::review_records::changes_of;
+use crate::audit::{Arrival, History, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -16,7 +18,7 @@ use crate::client::list::Bounded;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Code, NextStep, SHOWN};
-use crate::consensus::Tally;
+use crate::consensus::{Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::quote;
 use crate::repo::{BlamedLine, FileLines, Objects};
@@ -85,6 +87,9 @@ pub struct Origin {
     /// The decision that let it in, or the part of a decided batch. If there is none, the first
     /// decision after it came in, if one did.
     pub decision: Option<EntryId>,
+    /// The cherry-pick that came into the ref in place of the commit. Absent if there is none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cherry_pick: Option<Oid>,
 }
 
 /// Lines that follow each other.
@@ -197,7 +202,13 @@ fn explain(
                 };
                 (state, None)
             }
-            None => (OriginState::NotInRef, None),
+            None => match decided_cherry_pick(tally, objects, &name, commit) {
+                Some((id, pick)) => {
+                    origin.cherry_pick = Some(pick);
+                    (OriginState::Decided, Some(id))
+                }
+                None => (OriginState::NotInRef, None),
+            },
         };
     }
     let decided = origins
@@ -246,8 +257,13 @@ fn part_with(
     decided: EntryId,
     commit: Oid,
 ) -> Result<Option<EntryId>> {
+    let picks = cherry_picks(tally, objects, decided);
     for part in tally.parts(decided) {
-        if let Some(change) = tally.ref_change(*part)
+        if let Some(pick) = picks.get(part) {
+            if pick.commit == commit {
+                return Ok(Some(*part));
+            }
+        } else if let Some(change) = tally.ref_change(*part)
             && let Some(to) = change.to
             && objects.is_ancestor(commit, to)?
         {
@@ -255,6 +271,30 @@ fn part_with(
         }
     }
     Ok(None)
+}
+
+/// Finds the latest decided cherry-pick of a proposed commit. Returns the renewal or the part of the
+/// batch, and the cherry-pick.
+fn decided_cherry_pick(
+    tally: &Tally,
+    objects: &Objects,
+    name: &RefName,
+    commit: Oid,
+) -> Option<(EntryId, Oid)> {
+    let decisions = decisions_about(tally, &Subject::Ref(name.clone()));
+    for decided in decisions.into_iter().rev() {
+        for id in changes_of(tally, decided) {
+            let first = tally.first_version(id);
+            if tally
+                .ref_change(first)
+                .is_some_and(|change| change.to == Some(commit))
+                && let Some(pick) = cherry_picks(tally, objects, decided).get(&first)
+            {
+                return Some((id, pick.commit));
+            }
+        }
+    }
+    None
 }
 
 /// Explains a proposal that was asked about by its id.
@@ -522,6 +562,7 @@ impl Origin {
             text: None,
             moved_from: None,
             decision: None,
+            cherry_pick: None,
         }
     }
 

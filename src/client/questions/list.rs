@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::grounds::grounds;
 use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -73,6 +74,10 @@ pub struct AnswerView {
     pub proposer: MemberName,
     /// The members whose approvals counted.
     pub approvals: BTreeSet<MemberName>,
+    /// The members whose override replaced the approvals of a quorum. Absent if there are none.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub overridden_by: BTreeSet<MemberName>,
 }
 
 /// An answer that a proposal rests on.
@@ -201,13 +206,14 @@ impl Session {
     fn answer_view(&self, id: EntryId) -> Option<AnswerView> {
         let tally = &self.loaded.tally;
         let content = tally.content_of(id)?.as_answer()?;
-        let approvers = tally.approvers(tally.decision(id)?.charter, id);
+        let grounds = grounds(tally, tally.decision(id)?.charter, id);
         Some(AnswerView {
             id,
             answer: content.title.clone(),
             text: content.text.clone(),
             proposer: tally.proposal(id)?.proposer.clone(),
-            approvals: approvers.into_iter().cloned().collect(),
+            approvals: grounds.approvers,
+            overridden_by: grounds.overriders,
         })
     }
 

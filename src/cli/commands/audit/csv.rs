@@ -1,7 +1,9 @@
 //! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
 
 use crate::analysis::reviewers::Reviewer;
-use crate::cli::texts::dossier::{check_marks, signers};
+use crate::cli::texts::dossier::{
+    check_marks, objection_words, override_words, overruling_words, signers,
+};
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::decision_record::Signer;
 use crate::ledger::Verdict;
@@ -9,7 +11,7 @@ use crate::quote;
 use crate::wording::kind_name;
 
 /// The names of the columns.
-const COLUMNS: [&str; 26] = [
+const COLUMNS: [&str; 30] = [
     "number",
     "decision",
     "subject",
@@ -36,6 +38,10 @@ const COLUMNS: [&str; 26] = [
     "exceptions",
     "batch",
     "taken_back_by",
+    "renewed_by",
+    "overrides",
+    "overrulings",
+    "objections",
 ];
 
 /// The first characters that make a spreadsheet compute a cell, also in their wide forms.
@@ -156,11 +162,19 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         Cell::Text(exceptions.join(", ")),
         optional(row.batch()),
         Cell::Text(signers(dossier.taken_back_by())),
+        optional(dossier.renewed_by.as_ref()),
+        joined(dossier.overrides.iter().map(override_words)),
+        joined(dossier.overrulings.iter().map(overruling_words)),
+        joined(dossier.objections.iter().map(objection_words)),
     ]
 }
 
 fn text(text: &impl ToString) -> Cell {
     Cell::Text(text.to_string())
+}
+
+fn joined(texts: impl Iterator<Item = String>) -> Cell {
+    Cell::Text(Vec::from_iter(texts).join("; "))
 }
 
 fn number(number: usize) -> Cell {

@@ -1,7 +1,7 @@
 //! Writes the audit report as Markdown, for issues, wikis and pull requests.
 
 use super::reviewers;
-use super::text::{approved_by, count_words, delay_words, programs};
+use super::text::{approved_by, author, count_words, delay_words, programs};
 use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
@@ -94,7 +94,10 @@ pub fn page(report: &Report) -> String {
     );
     for row in &report.decisions {
         let merges = row.merges().iter().map(texts::dossier::merge_words);
-        page.items(merges.map(|words| format!("No. {}: {words}", row.number)));
+        let all = texts::dossier::exception_words(&row.dossier)
+            .into_iter()
+            .chain(merges);
+        page.items(all.map(|words| format!("No. {}: {words}", row.number)));
     }
     if let Some(delays) = &report.delays {
         page.line(&escaped(&delay_words(delays)));
@@ -128,7 +131,7 @@ fn decision(row: &DecisionRow) -> [String; 7] {
         decision.map_or(String::new(), |decision| decision.time.clone()),
         dossier.subject.to_string(),
         dossier.title.clone(),
-        dossier.proposer.name.to_string(),
+        author(row),
         [vec![approved_by(row)], programs(row)].concat().join("; "),
     ]
 }

@@ -220,11 +220,14 @@ fn decision(row: &DecisionRow) -> Text {
         "  {time}  {:#}  {} (by {}, approved by {})",
         dossier.subject,
         dossier.title,
-        dossier.proposer.name,
+        author(row),
         approved_by(row)
     ));
     if let Some(batch) = row.batch() {
         text.push_str(&format!(", in batch {}", batch.short()));
+    }
+    for words in texts::dossier::exception_words(dossier) {
+        text = text.with(Role::Bad, format!("\n        {}", quote::line(&words)));
     }
     for fact in row.merges() {
         text.push_str(&format!("\n        {}", texts::dossier::merge_words(fact)));
@@ -259,9 +262,27 @@ pub fn programs(row: &DecisionRow) -> Vec<String> {
     all.map(|line| quote::line(line)).collect()
 }
 
-/// The members whose approvals counted, and those that took theirs back.
+/// The author, and the member that renewed the change for it.
+pub fn author(row: &DecisionRow) -> String {
+    let name = &row.dossier.proposer.name;
+    match &row.dossier.renewed_by {
+        Some(member) => format!("{name}, renewed by {member}"),
+        None => name.to_string(),
+    }
+}
+
+/// The members whose approvals counted, those that overrode, and those that took theirs back.
 pub fn approved_by(row: &DecisionRow) -> String {
-    let approved = signers(row.approvers());
+    let mut approved = signers(row.approvers());
+    if approved.is_empty() {
+        approved.push_str("no voter");
+    }
+    approved.extend(
+        row.dossier
+            .decision
+            .as_ref()
+            .map(texts::dossier::grounds_clause),
+    );
     let taken_back = row.dossier.taken_back_by();
     if taken_back.is_empty() {
         return approved;

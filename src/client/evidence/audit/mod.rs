@@ -160,7 +160,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         .violations
         .iter()
         .map(|it| view_violation(session, it));
-    let exceptions = exceptions(&rows);
+    let exceptions = exceptions(&rows, session.charter()?.1.version().has_policy);
     let mut not_shown = Vec::new();
     if !session.pinned {
         not_shown.push(UNPINNED);
@@ -353,7 +353,7 @@ fn undecided(
                 proposal: proposal.id,
                 subject: proposal.slot.subject.clone(),
                 title: tally.content(proposal).title().to_owned(),
-                proposer: proposal.proposer.clone(),
+                proposer: proposal.author.clone(),
                 proposed: rfc3339(tally.dag().entry(proposal.place.entry).time),
                 state,
             }

@@ -28,7 +28,7 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
     let names: BTreeSet<_> = votes.chain(approvals.iter().map(|s| &s.name)).collect();
     let mut approving = dossier.reviews.iter().filter(|r| is_approval(r));
     let has_no_text = approving.all(ReviewFact::is_silent);
-    let mut questions = Question::ALL.to_vec();
+    let mut questions = all_questions(true);
     questions.retain(|question| match question {
         Question::OwnDomainOnly => {
             !approvals.is_empty() && domains.iter().all(|d| **d == dossier.proposer.domain)
@@ -45,9 +45,23 @@ pub(super) fn questions_about(dossier: &Dossier, suspects: &Suspects) -> Vec<Que
         Question::RemovedLater => names.iter().any(|name| suspects.removed.contains(*name)),
         Question::Convicted => names.iter().any(|name| suspects.convicted.contains(*name)),
         Question::Rewrite => dossier.rewrite,
+        Question::Overridden => !dossier.overrides.is_empty(),
+        Question::Overruled => !dossier.overrulings.is_empty(),
+        Question::StandingObjection => !dossier.objections.is_empty(),
         // These need more than the dossier.
-        Question::NotCompared | Question::UnexplainedStart | Question::WeakensRule => false,
+        Question::NotCompared
+        | Question::UnexplainedStart
+        | Question::WeakensRule
+        | Question::WeakensPolicy => false,
     });
+    questions
+}
+
+fn all_questions(has_policy: bool) -> Vec<Question> {
+    let mut questions = Question::ALL.to_vec();
+    if has_policy {
+        questions.extend(Question::OF_POLICY);
+    }
     questions
 }
 
@@ -66,9 +80,9 @@ fn last_reviews(dossier: &Dossier) -> impl Iterator<Item = &ReviewFact> {
 }
 
 /// Lists the decisions that each question finds.
-pub(super) fn exceptions(rows: &[DecisionRow]) -> Vec<Exception> {
+pub(super) fn exceptions(rows: &[DecisionRow], has_policy: bool) -> Vec<Exception> {
     let mut exceptions = Vec::new();
-    for question in Question::ALL {
+    for question in all_questions(has_policy) {
         let affected = rows.iter().filter(|row| row.exceptions.contains(&question));
         exceptions.push(Exception {
             question,

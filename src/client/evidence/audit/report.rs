@@ -143,10 +143,19 @@ pub enum Question {
     CheckedByAuthor,
     /// It is a charter that drops or weakens a requirement or check.
     WeakensRule,
+    /// A holder of `override` replaced the approvals of a quorum.
+    Overridden,
+    /// A member overruled an objection to it.
+    Overruled,
+    /// An objection to it stands, under the charter of its decision.
+    StandingObjection,
+    /// It is a charter that gives a member `override`, or ends objections.
+    WeakensPolicy,
 }
 
 impl Question {
-    /// Every question, in the order of the report.
+    /// The questions about every ledger, in the order of the report. From format version 3 on,
+    /// further ones follow.
     pub const ALL: [Question; 14] = [
         Self::OwnDomainOnly,
         Self::AgentsOnly,
@@ -162,6 +171,14 @@ impl Question {
         Self::PassedByHand,
         Self::CheckedByAuthor,
         Self::WeakensRule,
+    ];
+
+    /// The further questions about a ledger whose charter has a policy.
+    pub(crate) const OF_POLICY: [Question; 4] = [
+        Self::Overridden,
+        Self::Overruled,
+        Self::StandingObjection,
+        Self::WeakensPolicy,
     ];
 
     /// The name, as it is in JSON.
@@ -181,6 +198,10 @@ impl Question {
             Self::NotCompared => "not-compared",
             Self::UnexplainedStart => "unexplained-start",
             Self::WeakensRule => "weakens-rule",
+            Self::Overridden => "overridden",
+            Self::Overruled => "overruled",
+            Self::StandingObjection => "standing-objection",
+            Self::WeakensPolicy => "weakens-policy",
         }
     }
 
@@ -201,6 +222,10 @@ impl Question {
             Self::NotCompared => "its commits differ from what was decided, or are not here",
             Self::UnexplainedStart => "starts at a value that nothing decided",
             Self::WeakensRule => "drops or weakens a requirement or check",
+            Self::Overridden => "an override replaced the approvals of a quorum",
+            Self::Overruled => "an objection was overruled",
+            Self::StandingObjection => "decided although an objection stands",
+            Self::WeakensPolicy => "gives a member override, or ends objections",
         }
     }
 }
@@ -225,7 +250,7 @@ pub struct Undecided {
     pub subject: Subject,
     /// The title.
     pub title: String,
-    /// Who made it.
+    /// Who proposed its first version.
     pub proposer: MemberName,
     /// When it was made, as the proposer claims.
     pub proposed: String,

@@ -6,7 +6,7 @@ use super::period::{History, Moment};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
 use crate::audit::left_out::is_left_out;
-use crate::audit::weakening::weakenings;
+use crate::audit::weakening::{weakenings, weakens_policy};
 use crate::audit::{DecisionAudit, ObjectCheck, RefAudit, Verification, commits_let_in};
 use crate::charter::{Charter, MemberName};
 use crate::client::evidence::certificate::certificate_text;
@@ -130,7 +130,7 @@ impl<'a> RowMaker<'a> {
         let mut problem = None;
         // The commits of a batch are those of its parts, and merges of them.
         if found.decision.proposal == id {
-            let (differs, unchecked) = problem_of(&found.decision.objects);
+            let (differs, unchecked) = problem_of(self.tally, self.objects, found.decision);
             problem = differs.or(unchecked);
         }
         let mut exceptions = Vec::new();
@@ -146,6 +146,9 @@ impl<'a> RowMaker<'a> {
         }
         if !weakenings(self.tally, id).is_empty() {
             exceptions.push(Question::WeakensRule);
+        }
+        if weakens_policy(self.tally, id) {
+            exceptions.push(Question::WeakensPolicy);
         }
         exceptions.sort_unstable();
         let certificate = if self.with_certificates {

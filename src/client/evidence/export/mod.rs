@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::audit::report::{CharterPeriod, Report};
+use super::audit::report::{CharterPeriod, Question, Report};
 use super::audit::{Audit, report_of};
 use super::certificate::certificate_text;
 use crate::charter::Charter;
@@ -77,6 +77,9 @@ pub struct Exported {
     pub violations: usize,
     /// How many moves without a decision a later decision ratified or undid.
     pub unexplained: usize,
+    /// How many changes a holder of `override` overrode. Absent if there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overridden: Option<usize>,
 }
 
 /// The file that lists the exported refs and the digests of all other files.
@@ -98,7 +101,7 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
     let mut folder = NewFolder::begin(&request.folder)?;
     let session = Session::open_afresh(repo, context, None)?;
     let report = report_of(&session, &Audit::default())?;
-    let refs = refs_of(&session)?;
+    let refs = refs_of(&session, &report)?;
     let charters = charters_of(&session, &report)?;
     let evidence = Evidence { report, charters };
     for document in (request.documents)(&evidence)? {
@@ -129,7 +132,12 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
         .map_err(|error| Error::internal(error.to_string()))?;
     manifest.push('\n');
     folder.write("manifest.json", manifest.as_bytes())?;
+    let rows = report.decisions.iter();
+    let overridden = rows
+        .filter(|row| row.exceptions.contains(&Question::Overridden))
+        .count();
     let view = Exported {
+        overridden: (overridden > 0).then_some(overridden),
         folder: request.folder.clone(),
         ledger: session.ledger(),
         manifest: Digest::of(manifest.as_bytes()),
@@ -148,10 +156,24 @@ pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Ans
 
 /// Returns the refs of the bundle: those that carry the ledger, and the protected refs as the
 /// remote showed them last, or as they are here without a remote.
-fn refs_of(session: &Session) -> Result<BTreeMap<String, Oid>> {
+fn refs_of(session: &Session, report: &Report) -> Result<BTreeMap<String, Oid>> {
     let values = session.protected_values()?.into_iter();
     let mut refs = portable_refs(&session.loaded);
     refs.extend(values.map(|(name, value)| (name.to_string(), value)));
+    // No protected ref leads to the commit behind a cherry-pick, and `verify` compares the two.
+    let loaded = &session.loaded;
+    for row in report
+        .decisions
+        .iter()
+        .filter(|row| row.dossier.cherry_pick.is_some())
+    {
+        let first = loaded.tally.first_version(row.dossier.proposal);
+        if let Some(commit) = loaded.tally.ref_change(first).and_then(|change| change.to)
+            && loaded.objects().contains(commit)?
+        {
+            refs.insert(loaded.refs.proposal(first), commit);
+        }
+    }
     Ok(refs)
 }
 

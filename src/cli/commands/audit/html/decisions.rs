@@ -6,7 +6,9 @@ use maud::{Markup, html};
 
 use super::parts::{Index, day, minute, said, value};
 use crate::cli::commands::audit::text::duration;
-use crate::cli::texts::dossier::{check_marks, merge_words, signers};
+use crate::cli::texts::dossier::{
+    check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, signers,
+};
 use crate::client::evidence::audit::report::{DecisionRow, Report};
 use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier, ReviewFact};
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
@@ -90,6 +92,7 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
             }
             div id={ "d" (row.number) } {
                 @if let Some(problem) = &row.problem { p class="bad" { (said(problem)) } }
+                @for words in exception_words(dossier) { p class="bad" { (said(&words)) } }
                 (events(row, index))
                 dl {
                     dt { "Decision" } dd { code { (dossier.proposal) } }
@@ -104,6 +107,12 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                             @if dossier.rewrite { ", " strong class="bad" { "replaces history" } }
                             @if row.landed == Some(false) { ", not landed yet" }
                         }
+                    }
+                    @if let Some(member) = &dossier.renewed_by {
+                        dt { "Renewed by" } dd { (member) }
+                    }
+                    @if let Some(words) = cherry_pick_words(dossier) {
+                        dt { "Commit" } dd { (words) }
                     }
                     @for fact in &dossier.merges {
                         dt { "Merged" } dd { (said(&merge_words(fact))) }
@@ -202,7 +211,7 @@ fn agreement<'a>(decision: &'a DecisionFact, index: &Index<'_>) -> Event<'a> {
         b { (signers(decision.votes.iter().map(|vote| &vote.member))) }
         " decided it in round " (decision.round) ", " (duration(decision.seconds))
         " after the proposal. " (decision.quorum) " of " (decision.voters)
-        " had to agree under " (index.charter(decision.charter)) "."
+        " had to agree under " (index.charter(decision.charter)) (grounds_clause(decision)) "."
     };
     Event {
         time: &decision.time,

@@ -1,0 +1,144 @@
+//! What a decision rests on: the approvals of a quorum, or an override. Reads entries only.
+
+use std::collections::BTreeSet;
+
+use super::judgements::judging;
+use crate::charter::MemberName;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+use crate::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
+
+/// The members whose word let a change be decided.
+#[derive(Debug, Default)]
+pub(crate) struct Grounds {
+    /// The members whose approvals count for the quorum.
+    pub approvers: BTreeSet<MemberName>,
+    /// The members whose override the deciding votes knew.
+    pub overriders: BTreeSet<MemberName>,
+    /// The members that approved an overridden change only after the deciding votes. They are no
+    /// `approvers`: otherwise later approvals could make an override look like a review.
+    pub late: BTreeSet<MemberName>,
+}
+
+/// Returns the grounds of a proposal under a charter. A batch has the overriders of all its parts,
+/// and the approvers of the part that has the fewest.
+pub(crate) fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
+    if tally.parts(id).is_empty() {
+        return grounds_of_change(tally, charter, id);
+    }
+    let parts = tally.parts(id).iter();
+    let all: Vec<_> = parts
+        .map(|part| grounds_of_change(tally, charter, *part))
+        .collect();
+    let overriders = all
+        .iter()
+        .flat_map(|part| &part.overriders)
+        .cloned()
+        .collect();
+    let fewest = all.into_iter().min_by_key(|part| part.approvers.len());
+    Grounds {
+        overriders,
+        ..fewest.unwrap_or_default()
+    }
+}
+
+fn grounds_of_change(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
+    let mut grounds = Grounds {
+        approvers: tally.approvers(charter, id).into_iter().cloned().collect(),
+        ..Grounds::default()
+    };
+    let overrides = overrides(tally, charter, id);
+    if overrides.is_empty() {
+        return grounds;
+    }
+    let votes = DecidingVotes::of(tally, id);
+    let known = overrides.into_iter().filter(|entry| votes.know(entry));
+    grounds.overriders = known.map(|entry| entry.member.clone()).collect();
+    if grounds.overriders.is_empty() {
+        return grounds;
+    }
+    let (mut approving, mut in_time) = (BTreeSet::new(), BTreeSet::new());
+    for entry in judging(tally, id) {
+        if approval_in(tally, entry, id).is_some() {
+            approving.insert(entry.member.clone());
+            if votes.know(entry) {
+                in_time.insert(entry.member.clone());
+            }
+        }
+    }
+    grounds.approvers.retain(|name| in_time.contains(name));
+    grounds.late = &approving - &in_time;
+    grounds
+}
+
+/// Returns all entries that override a change, by members whose override counts under the charter.
+pub(crate) fn overrides(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<&Entry> {
+    let members = tally.overriders(charter, id);
+    if members.is_empty() {
+        return Vec::new();
+    }
+    let first = tally.first_version(id);
+    let is_override = |statement: &Statement| matches!(statement, Statement::Override(it) if tally.first_version(it.proposal) == first);
+    let mut entries = judging(tally, id);
+    entries.retain(|entry| {
+        members.contains_key(&entry.member) && entry.statements.iter().any(is_override)
+    });
+    entries
+}
+
+/// Returns the approval of a change, in any version, that an entry has.
+pub(crate) fn approval_in<'a>(tally: &Tally, entry: &'a Entry, id: EntryId) -> Option<&'a Review> {
+    entry
+        .statements
+        .iter()
+        .find_map(|statement| match statement {
+            Statement::Review(review)
+                if review.verdict == Verdict::Approve
+                    && tally.first_version(review.proposal) == tally.first_version(id) =>
+            {
+                Some(review)
+            }
+            _ => None,
+        })
+}
+
+/// The precommits that decided a change. Leaves out those that knew the decision already.
+pub(crate) struct DecidingVotes<'a> {
+    tally: &'a Tally,
+    entries: Vec<EntryIndex>,
+}
+
+impl<'a> DecidingVotes<'a> {
+    /// Finds the votes for any version of the change, or for its batch. There are none before the
+    /// decision.
+    pub fn of(tally: &'a Tally, id: EntryId) -> Self {
+        let dag = tally.dag();
+        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
+        let mut entries = Vec::new();
+        if let Some(decision) = carriers.find_map(|carrier| tally.decision(carrier))
+            && let Some(node) = dag.charter(decision.charter)
+        {
+            let all: Vec<_> = decision
+                .precommits
+                .values()
+                .filter_map(|it| dag.find(*it))
+                .collect();
+            for &vote in &all {
+                let earlier = all
+                    .iter()
+                    .filter(|other| **other != vote && dag.reaches(**other, vote));
+                if earlier.count() < node.charter.threshold().q {
+                    entries.push(vote);
+                }
+            }
+        }
+        Self { tally, entries }
+    }
+
+    /// Returns whether one of the votes builds on an entry.
+    pub fn know(&self, entry: &Entry) -> bool {
+        let dag = self.tally.dag();
+        dag.find(entry.id)
+            .is_some_and(|index| self.entries.iter().any(|vote| dag.reaches(index, *vote)))
+    }
+}
