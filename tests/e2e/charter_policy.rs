@@ -193,11 +193,12 @@ fn a_successor_keeps_the_policy_without_a_lost_holder_of_override() {
         "init --succeeds Lost --as alice --key {key} --protect main --member alice={key}.pub"
     );
     let founded = alice.ok(&words(&line));
-    let ledger = founded["ledger"].as_str().unwrap();
-    alice.git(&["config", "quorum.ledger", ledger]);
-    let policy = charter(alice)["policy"].take();
-    assert_eq!(
-        (&policy["objections"], &policy["override"]),
-        (&json!(true), &Value::Null)
-    );
+    let switched = alice.ok(&[
+        "switch-ledger",
+        founded["ledger"].as_str().unwrap(),
+        "--accept",
+    ]);
+    let changes = switched["changes"].to_string();
+    assert!(changes.contains("TAKES OVERRIDE from bob"), "{changes}");
+    assert_eq!(charter(alice)["policy"]["objections"], true);
 }

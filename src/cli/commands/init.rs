@@ -82,7 +82,8 @@ pub struct InitArgs {
     format: Option<Version>,
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
     /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
-    /// --charter and --format, it keeps the history, lists, objections and override of the old one.
+    /// --charter and --format, it keeps what --history, --lists, --lines-except, --objections and
+    /// --override say in the old charter.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
     /// The member that founds the ledger.
@@ -109,7 +110,7 @@ pub const EXAMPLES: Examples = &[
         "Four people, of whom one may be faulty, protect main.",
     ),
     (
-        "git quorum init ... --history linear --objections --override alice",
+        "git quorum init ... --member alice=alice.pub --history linear --objections --override alice",
         "One commit for each change. One rejection stops a change, and alice has the last word.",
     ),
     (
