@@ -68,7 +68,11 @@ fn assert_everywhere(seat: &Seat, change: &str, words: &str) {
         &["audit", "--format", "md"],
         &["audit", "--format", "html"],
     ] {
-        let text = seat.run(args).out;
+        // `Seat::run` refuses the line ends of CSV.
+        let mut command = seat
+            .world
+            .command(env!("CARGO_BIN_EXE_git-quorum"), &seat.dir);
+        let text = String::from_utf8(command.args(args).output().unwrap().stdout).unwrap();
         assert!(text.contains(words), "{args:?} lacks {words}: {text}");
     }
 }
@@ -157,6 +161,24 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
     );
     assert!(notes.contains("NOT compared"), "{notes}");
     assert_eq!(record(&copy, "c:1")["proposal"], json!(by_carol.0));
+
+    // A revert names the cherry-pick, and is not the exact inverse.
+    let pick = alice.git(&["log", "-1", "--format=%H", "--", "c"]);
+    alice.commit("c", "less\n");
+    alice.git(&[
+        "commit",
+        "-q",
+        "--amend",
+        "-m",
+        &format!("Undo\n\nThis reverts commit {pick}."),
+    ]);
+    bob.approve(&id(&alice.ok(&["propose", "-m", "Undo"])));
+    alice.sync();
+    bob.sync();
+    assert_eq!(
+        bob.ok(&["audit", "--reviewers"])["reviewers"][0]["reverted"],
+        1
+    );
 }
 
 #[test]
@@ -189,7 +211,7 @@ fn a_renewal_by_another_member_keeps_its_author_and_names_its_lists() {
             .out
             .contains("proposed by bob, renewed by carol")
     );
-    // Carol only renewed it, so she may check it, and its author may not.
+    // Carol only renewed it, so she may do its spot check.
     carol.ok(&["spot-checks", "100"]);
     let due = carol.run(&["next"]).out;
     assert!(due.contains(&change[..12]), "{due}");
