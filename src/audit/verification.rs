@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::backing::{Backing, Place, RefAudit};
-use super::cherry_picks::missing_first_version;
 use super::decisions::{DecisionAudit, ObjectCheck, audit_decisions};
 use crate::charter::RefName;
 use crate::consensus::{BrokenSlot, Fault, Subject, Tally};
@@ -96,7 +95,7 @@ pub fn verify(
         .collect();
     let decisions = audit_decisions(tally, objects, &subjects, progress);
     let faults = tally.faults();
-    let violations = violations((tally, objects), &refs, &decisions, &faults, policy);
+    let violations = violations(tally, &refs, &decisions, &faults, policy);
     Verification {
         refs,
         decisions,
@@ -106,7 +105,7 @@ pub fn verify(
 }
 
 fn violations(
-    (tally, objects): (&Tally, &Objects),
+    tally: &Tally,
     refs: &[RefAudit],
     decisions: &[DecisionAudit],
     faults: &[Fault],
@@ -147,7 +146,6 @@ fn violations(
             ObjectCheck::Same | ObjectCheck::Differs(_) => None,
         })
         .filter(|(decision, _)| must_be_readable(tally, refs, decision))
-        .filter(|(decision, _)| missing_first_version(tally, objects, decision).is_none())
         .map(|(decision, why)| Violation::DecisionUnreadable {
             proposal: decision.proposal,
             why: Arc::clone(why),

@@ -74,7 +74,8 @@ fn sentences(note: &Note) -> String {
         ),
         Note::FirstVersionsMissing(count) => format!(
             "The commits that reviewers read are not all here. So the cherry-picks of {count} of the \
-             decisions were NOT compared with them. Fetch them: git quorum sync"
+             decisions were NOT compared with them. If `git quorum sync` does not bring them, the \
+             server lacks its kept/ refs: a sync by any member that has them restores them."
         ),
         Note::Bypassed(found) => format!(
             "{} Nothing lands there until the members decide about it.\n{}",
@@ -356,6 +357,11 @@ pub fn describe_warning(warning: &CharterWarning) -> String {
             "Lists apply only within `lines`, and not within `lines_except`. So these patterns may \
              have no effect: {}.",
             quoted(patterns)
+        ),
+        CharterWarning::Vetoes { members } => format!(
+            "An objection by {} cannot be overruled, not even one to its own removal: too few voters \
+             are outside the author's fault domain. Spread the domains, or name a member with --override.",
+            with_commas(members)
         ),
         CharterWarning::ExceptionsWithoutLines => {
             "`lines_except` has no effect without `lines`. To merge all other paths: \

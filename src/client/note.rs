@@ -288,6 +288,11 @@ pub enum CharterWarning {
     },
     /// The charter has `lines_except`, and no `lines`.
     ExceptionsWithoutLines,
+    /// Too few voters are in other fault domains to overrule these members, whoever proposes.
+    Vetoes {
+        /// The members.
+        members: Vec<MemberName>,
+    },
 }
 
 /// Describes that a remote refuses the commit of a proposal, and quotes the remote.

@@ -134,7 +134,7 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
         .collect();
     assert_eq!(commits, [1, 0, 1, 1]);
 
-    // An export has the proposed commits. Without them nothing is compared, and nothing is wrong.
+    // An export has the proposed commits. Without them the branch is not certified.
     let ledger = alice.git(&["config", "quorum.ledger"]);
     alice.ok(&["export", "../evidence"]);
     let copy = alice.at(team.world.server("copy.git"));
@@ -150,8 +150,9 @@ fn each_cherry_pick_of_a_batch_leads_to_its_change_also_without_the_proposed_com
         }
     }
     copy.git(&["gc", "-q", "--prune=now"]);
-    let (verified, notes) = verify();
-    let last = &verified["decisions"]["shown"][1];
+    let refused = copy.no(7, "VERIFICATION_FAILED", &["verify", "--genesis", &ledger]);
+    let notes = refused["notes"].to_string();
+    let last = &refused["data"]["decisions"]["shown"][1];
     assert_eq!(last["proposal"], json!(batch));
     assert!(
         last["unchecked"]

@@ -1,7 +1,7 @@
 //! Warnings about the members and rules of a charter. Reads a charter and nothing else.
 
 use super::policy::covers_example;
-use crate::charter::{Charter, MemberKind, PathPattern};
+use crate::charter::{Charter, MemberKind, MemberName, PathPattern};
 use crate::client::note::CharterWarning;
 
 /// Returns what everyone should know about the members and rules of a charter.
@@ -87,12 +87,70 @@ fn policy_warnings(charter: &Charter) -> Vec<CharterWarning> {
     if lines.is_empty() && !policy.lines_except.is_empty() {
         warnings.push(CharterWarning::ExceptionsWithoutLines);
     }
+    let members = vetoes(charter);
+    if !members.is_empty() {
+        warnings.push(CharterWarning::Vetoes { members });
+    }
     warnings
+}
+
+/// Returns the voters that a quorum can do without, and whose objections nobody can end.
+fn vetoes(charter: &Charter) -> Vec<MemberName> {
+    let (policy, threshold) = (charter.policy(), charter.threshold());
+    if !policy.objections || policy.overriders.is_some() || threshold.q == threshold.n {
+        return Vec::new();
+    }
+    let mut members = Vec::new();
+    for objector in charter.voters() {
+        let mut authors = charter.members().iter().filter(|it| *it != objector);
+        let can_be_overruled = authors.any(|author| {
+            let others = charter
+                .voters()
+                .filter(|it| *it != objector && it.domain != author.domain);
+            others.count() > threshold.f
+        });
+        if !can_be_overruled {
+            members.push(objector.name.clone());
+        }
+    }
+    members
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::charter::Policy;
+    use crate::client::charter::file::tests::member;
+    use crate::client::charter::file::{RulesInput, assemble, parse_pattern};
+
+    #[test]
+    fn voters_of_one_fault_domain_cannot_overrule_each_other() {
+        let count_vetoes = |domains: &str| {
+            let mut members = Vec::new();
+            for (seed, domain) in (1..).zip(domains.chars()) {
+                let mut voter = member(&format!("m{seed}"), seed);
+                voter.domain = domain.to_string().parse().unwrap();
+                members.push(voter);
+            }
+            let rules = RulesInput {
+                allow_concentrated_domains: true,
+                ..RulesInput::default()
+            };
+            let mut policy = Policy::default();
+            policy.objections = true;
+            let charter = assemble(
+                members,
+                vec![parse_pattern("main").unwrap()],
+                Vec::new(),
+                rules,
+            );
+            vetoes(&charter.unwrap().with_policy(policy).unwrap()).len()
+        };
+        assert_eq!(
+            ["abcd", "aaaa", "aaab", "aa"].map(count_vetoes),
+            [0, 4, 1, 0]
+        );
+    }
 
     #[test]
     fn patterns_with_several_spellings_are_named() {
