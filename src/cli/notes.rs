@@ -246,6 +246,40 @@ fn sentences(note: &Note) -> String {
              `git log --first-parent`.",
             commit.short()
         ),
+        Note::Squashed { commit, landed } => {
+            let commit = commit.short();
+            match landed.map(|id| id.short()) {
+                Some(id) => format!(
+                    "History is linear, so one commit was made of {commit}. It has only what is \
+                     new since {id}, which has landed. Your branch stays as it is."
+                ),
+                None => format!(
+                    "History is linear, so one commit was made of {commit}. Your branch stays as \
+                     it is."
+                ),
+            }
+        }
+        Note::DecidedBefore(id) => format!(
+            "The proposal has the commits of {}. That change or its revision was decided before. \
+             If somebody took it back, it would come in again.",
+            id.short()
+        ),
+        Note::BuiltOn(id) => format!(
+            "The commit is built on {0}. When that is decided, your next sync \
+             proposes it. Add --keep-commits to propose both now, or --replaces {0} if it is a \
+             revision.",
+            id.short()
+        ),
+        Note::StackedProposed { stacked, proposal } => format!(
+            "The stacked change {} was proposed as {}.",
+            stacked.short(),
+            proposal.short()
+        ),
+        Note::ObjectionPassed { member, rejected } => format!(
+            "The objection of {member} to {} has passed to this proposal. It stands until \
+             {member} approves or abstains, or is overruled.",
+            rejected.short()
+        ),
         Note::OneUser => {
             "One user of the operating system is one fault domain: each of its programs can sign \
              with all of these keys. docs/agents.md says how to separate the members."

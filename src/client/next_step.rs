@@ -151,6 +151,17 @@ pub enum NextStep {
         /// The ref.
         name: RefName,
     },
+    /// Move the last commits of a branch onto another commit, and propose the result.
+    Rebase {
+        /// The commit that was to be proposed.
+        commit: Oid,
+        /// The last commit that stays behind.
+        after: Oid,
+        /// The new base.
+        onto: Oid,
+        /// The change that the result replaces.
+        replaces: Option<EntryId>,
+    },
     /// Go back to the branch or the commit that was checked out before a proposal.
     SwitchBack {
         /// The short name of the branch, or the id of the commit.

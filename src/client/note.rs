@@ -192,6 +192,31 @@ pub enum Note {
     ReasonNotRecorded,
     /// A merge of this commit was proposed in its place, to keep the branch's first-parent line.
     MergedForFirstParent(Oid),
+    /// One commit was proposed in place of the author's commits, because history is linear.
+    Squashed {
+        /// The last of the author's commits.
+        commit: Oid,
+        /// The last change whose commits were left out, because it has landed.
+        landed: Option<EntryId>,
+    },
+    /// The proposal has the commits of this change, which was decided before, or its revision was.
+    DecidedBefore(EntryId),
+    /// The commit is built on this open change, so it was stacked and not proposed.
+    BuiltOn(EntryId),
+    /// A stacked change was proposed.
+    StackedProposed {
+        /// The id under which it waited.
+        stacked: EntryId,
+        /// The proposal.
+        proposal: EntryId,
+    },
+    /// An objection to an earlier proposal stops the new one too.
+    ObjectionPassed {
+        /// Who objects.
+        member: MemberName,
+        /// The proposal that the member rejected.
+        rejected: EntryId,
+    },
     /// One user of the operating system can read the keys of all members.
     OneUser,
     /// A ledger alone refuses no push. The server also needs the gate.

@@ -6,15 +6,18 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::loaded::Loaded;
-use crate::charter::RefName;
+use crate::charter::{History, RefName};
 use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
-use crate::repo::Ancestry;
 use crate::repo::objects::stacks::Stacks;
+use crate::repo::{Ancestry, RepoError};
 
 /// How many slots of a ref are searched for withdrawn changes that a proposal contains.
 const SLOTS_SEARCHED: usize = 256;
+
+/// With how many other changes a proposal is merged, to see whether it has their edits.
+const MERGES_TRIED: usize = 4;
 
 /// The commit of a tag or a new ref.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -35,6 +38,18 @@ impl Loaded {
         Some(self.objects().behind_plain_merge(change.from, change.to?))
     }
 
+    /// Returns the commits on which an author may go on after a proposal: the one that it merges into
+    /// the ref, if it is such a merge, and its own.
+    pub(crate) fn last_commits(&self, change: &RefProposal) -> Vec<Oid> {
+        let Some(to) = change.to else {
+            return Vec::new();
+        };
+        match *self.objects().parents(to).unwrap_or_default() {
+            [first, second] if Some(first) == change.from => vec![second, to],
+            _ => vec![to],
+        }
+    }
+
     /// Finds the proposals among these that are built on each other.
     pub(crate) fn stacks(&self, ids: impl Iterator<Item = EntryId>) -> Stacks<EntryId> {
         let changes = ids.filter_map(|id| Some((id, self.tally.ref_change(id)?)));
@@ -53,24 +68,91 @@ impl Loaded {
         let recent = back
             .take(SLOTS_SEARCHED)
             .flat_map(|it| tally.rivals(&it.slot));
-        let commits: BTreeMap<_, _> = recent
-            .chain(tally.unsettled())
-            .filter_map(|it| Some((it.id, self.authors_commit(tally.ref_change(it.id)?)?)))
-            .collect();
-        let inside = Ancestry::new(self.objects())
-            .new_among(&commits.values().copied().collect(), to, base)
-            .unwrap_or_default();
-        let mut changes = BTreeSet::new();
-        for (other, _) in commits.iter().filter(|(_, commit)| inside.contains(commit)) {
-            let first = tally.first_version(*other);
+        let mut others = BTreeMap::new();
+        for other in recent.chain(tally.unsettled()) {
+            let first = tally.first_version(other.id);
             let is_own = first == tally.first_version(id) || tally.parts(id).contains(&first);
             let is_decided = tally.versions(first).any(|it| tally.is_decided(it))
                 || tally.deciding_batch(first).is_some();
-            if !is_own && !is_decided {
-                changes.insert(first);
+            if !is_own
+                && !is_decided
+                && let Some(change) = tally.ref_change(other.id)
+            {
+                others.insert(other.id, self.last_commits(change));
+            }
+        }
+        let inside = Ancestry::new(self.objects())
+            .new_among(&others.values().flatten().copied().collect(), to, base)
+            .unwrap_or_default();
+        let mut changes = self.squashed_into(id, others.keys().copied());
+        for (other, commits) in others {
+            if commits.iter().any(|commit| inside.contains(commit)) {
+                changes.insert(tally.first_version(other));
             }
         }
         changes
+    }
+
+    /// Returns the first versions among `others` whose edits a proposal makes too. Looks only under
+    /// linear history, where one commit hides those that it was made of.
+    fn squashed_into(
+        &self,
+        id: EntryId,
+        others: impl Iterator<Item = EntryId>,
+    ) -> BTreeSet<EntryId> {
+        let (tally, objects) = (&self.tally, self.objects());
+        let mut found = BTreeSet::new();
+        let charter = tally.dag().charter(tally.charter_in_force());
+        if charter.is_none_or(|it| it.charter.policy().history != History::Linear) {
+            return found;
+        }
+        let Some(change) = tally.ref_change(id).filter(|it| it.from.is_some()) else {
+            return found;
+        };
+        let files = objects
+            .changed_files(change.from, change.to)
+            .unwrap_or_default();
+        let results: BTreeMap<_, _> = files.iter().map(|it| (&it.path, it.new)).collect();
+        let mut merges = 0;
+        for other in others {
+            let Some(lower) = tally.ref_change(other) else {
+                continue;
+            };
+            if lower.is_renewal_or_batch() || lower.name != change.name {
+                continue;
+            }
+            let edited = objects
+                .changed_files(lower.from, lower.to)
+                .unwrap_or_default();
+            if edited.is_empty() || !edited.iter().all(|it| results.contains_key(&it.path)) {
+                continue;
+            }
+            if edited
+                .iter()
+                .all(|it| results.get(&it.path) == Some(&it.new))
+            {
+                found.insert(other);
+            } else if merges < MERGES_TRIED {
+                merges += 1;
+                if self.merge_adds_nothing(change, lower).unwrap_or(false) {
+                    found.insert(other);
+                }
+            }
+        }
+        found
+    }
+
+    fn merge_adds_nothing(
+        &self,
+        change: &RefProposal,
+        other: &RefProposal,
+    ) -> Result<bool, RepoError> {
+        let (Some(ours), Some(theirs)) = (change.to, other.to) else {
+            return Ok(false);
+        };
+        let merge = self.objects().repo().try_merge(ours, theirs)?;
+        Ok(merge.conflicts.is_empty()
+            && merge.repo.objects()?.tree_of(merge.commit)? == self.objects().tree_of(ours)?)
     }
 
     /// Returns the commit that a proposal for a tag or a new ref names. Returns `None` for other

@@ -82,6 +82,7 @@ pub use read_ahead::processors;
 pub(crate) use refused::MemberPush;
 pub use refused::RefusedProposal;
 pub use renewal::RenewalCommit;
+pub(crate) use renewal::{commit_message, is_well_formed, well_formed_author};
 pub use soundness::{Soundness, examine};
 pub(crate) use stamps::LedgerStamps;
 pub use tracking::Untracked;

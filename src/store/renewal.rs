@@ -147,9 +147,22 @@ pub(crate) fn cherry_pick_author(
     if objects.parents(to)? != [from] {
         return Ok(None);
     }
-    let raw = objects.expect(to, ObjectKind::Commit)?;
-    let author = sole_header(&raw, b"author ").filter(|author| time_of(author).is_some());
+    well_formed_author(objects, to)
+}
+
+/// Returns the author of a commit with its time, if a cherry-pick can keep it.
+pub(crate) fn well_formed_author(
+    objects: &Objects,
+    commit: Oid,
+) -> Result<Option<String>, RepoError> {
+    let raw = objects.expect(commit, ObjectKind::Commit)?;
+    let author = sole_header(&raw, b"author ").filter(|author| is_well_formed(author));
     Ok(author.map(str::to_owned))
+}
+
+/// Returns whether a cherry-pick can keep this author with its time.
+pub(crate) fn is_well_formed(author: &str) -> bool {
+    time_of(author).is_some()
 }
 
 /// Returns the rest of the only header line of a commit that begins with `start`, if it is UTF-8.

@@ -88,7 +88,7 @@ fn a_change_on_top_of_a_merged_topic_is_known_to_contain_it() {
     alice.git(&["merge", "-q", "--no-edit", "origin/main"]);
     let lower = id(&alice.ok(&["propose", "-m", "Lower"]));
     alice.commit("b", "more");
-    let upper = id(&alice.ok(&["propose", "-m", "Upper"]));
+    let upper = id(&alice.ok(&["propose", "-m", "Upper", "--keep-commits"]));
     let shown = alice.run(&["show", &upper]).out;
     assert!(
         shown.contains(&format!("contains {}", &lower[..12])),

@@ -258,7 +258,7 @@ fn a_change_that_came_in_with_another_one_is_contained_and_not_lost() {
     let commit = alice.commit("one", "one");
     let one = id(&alice.ok(&["propose", "-m", "one"]));
     alice.commit("two", "two");
-    let two = id(&alice.ok(&["propose", "-m", "two"]));
+    let two = id(&alice.ok(&["propose", "-m", "two", "--keep-commits"]));
     // The same file with the same text, in a commit of its own.
     bob.commit("two", "two");
     let same = id(&bob.ok(&["propose", "-m", "the same as two"]));

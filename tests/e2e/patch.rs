@@ -194,7 +194,7 @@ fn a_proposal_names_the_one_that_it_contains_and_is_no_rival_of_it() {
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
     let low = alice.propose("low");
     let commit = alice.commit("top", "top");
-    let top = id(&alice.ok(&["propose", "-m", "top"]));
+    let top = id(&alice.ok(&["propose", "-m", "top", "--keep-commits"]));
     assert!(!alice.run(&["queue"]).out.contains("CONFLICTS"));
     for proposal in [&low, &top] {
         let rivals = &alice.ok(&["show", proposal])["proposal"]["rivals"];

@@ -14,6 +14,7 @@ use crate::cli::{CommandResult, hints, shell};
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
 use crate::client::{Answer, Bounded, NextStep, WriteOptions};
+use crate::id::EntryId;
 use crate::quote;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole answer has
@@ -72,9 +73,22 @@ pub struct Listed {
     tasks: Bounded<ListedTask>,
     /// How many open proposals wait for other members only.
     waiting: usize,
+    /// The member's changes that wait for the change that they are built on. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    stacked: Vec<ListedStack>,
     /// How the wait ended. Absent without --wait.
     #[serde(flatten)]
     state: Option<InboxState>,
+}
+
+/// A change that waits for another one.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+struct ListedStack {
+    /// The stacked change.
+    id: EntryId,
+    /// The change that it is built on.
+    waits_for: EntryId,
 }
 
 /// Something that a member can do now, and how.
@@ -89,6 +103,10 @@ struct ListedTask {
 impl Listed {
     pub fn of(agenda: Agenda) -> Self {
         let Bounded { shown, more } = agenda.tasks;
+        let stacked = agenda.stacked.iter().filter_map(|change| {
+            let (id, waits_for) = (change.id, change.status.stack.as_ref()?.waits_for);
+            Some(ListedStack { id, waits_for })
+        });
         Self {
             member: agenda.member,
             tasks: Bounded {
@@ -96,6 +114,7 @@ impl Listed {
                 more,
             },
             waiting: agenda.waiting,
+            stacked: stacked.collect(),
             state: None,
         }
     }
@@ -227,6 +246,29 @@ fn waiting_text(waiting: usize) -> Option<String> {
 
 /// The tasks that fit in `room` characters, how many more there are, and how much waits for others.
 pub fn text(listed: &Listed, room: usize) -> Text {
+    const STACKED_SHOWN: usize = 2;
+    if listed.stacked.is_empty() {
+        return tasks_text(listed, room);
+    }
+    let pairs: Vec<_> = listed
+        .stacked
+        .iter()
+        .take(STACKED_SHOWN)
+        .map(|it| format!("{} waits for {}", it.id.short(), it.waits_for.short()))
+        .collect();
+    let more = if listed.stacked.len() > STACKED_SHOWN {
+        ", …"
+    } else {
+        ""
+    };
+    let line = format!("stacked: {}{more}", pairs.join(", "));
+    Text::lines([
+        tasks_text(listed, room.saturating_sub(line.len())),
+        Text::from(line),
+    ])
+}
+
+fn tasks_text(listed: &Listed, room: usize) -> Text {
     let waiting = waiting_text(listed.waiting);
     let tasks = &listed.tasks;
     if tasks.shown.is_empty() {
@@ -267,6 +309,7 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
         TaskKind::Answer => format!("answer {title}"),
         TaskKind::Revise => format!("mend {title}"),
         TaskKind::ProposeAgain => format!("propose {title} again"),
+        TaskKind::Propose => format!("propose the stacked {title}"),
         TaskKind::Vote => format!("vote for {title}"),
         TaskKind::Land => format!("land {title}"),
         TaskKind::SpotCheck => format!("spot-check the decided {title} by {}", task.proposer),
@@ -293,7 +336,6 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::id::EntryId;
 
     fn listed(count: usize, waiting: usize) -> Listed {
         let task = |number| Task {
@@ -312,6 +354,7 @@ mod tests {
             member: "bob".parse().unwrap(),
             tasks: Bounded::first(tasks.collect(), TASKS_SHOWN),
             waiting,
+            stacked: Vec::new(),
         })
     }
 

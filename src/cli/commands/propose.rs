@@ -8,7 +8,7 @@ use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, texts};
 use crate::client::Writer;
 use crate::client::changes::pending::record_owed;
-use crate::client::changes::propose::{Propose, Proposed, Target, propose};
+use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
 use crate::quote;
 
 /// How many changed files the answer names.
@@ -19,6 +19,10 @@ const FILES_NAMED: usize = 3;
 /// The commit must contain the value that the ref was decided to have last. With --merge a merge
 /// commit is built if it does not; the working tree stays as it is. A merge is also built if the value
 /// is not on the commit's first-parent line. The same proposal again adds nothing.
+///
+/// Under linear history, one commit is made of your commits, on top of that value. Their messages
+/// become the description. A commit that is built on an open proposal is stacked: nothing is signed
+/// until that one is decided. Then your next sync proposes it.
 ///
 /// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
 /// overtaken. One entry withdraws the old proposal and makes the new one.
@@ -56,6 +60,10 @@ pub struct ProposeArgs {
     /// Propose a commit that does not contain the ref's value.
     #[arg(long, conflicts_with = "delete")]
     rewrite: bool,
+    /// Propose the commits as they are, and now: do not make one commit of them, and do not wait for
+    /// an open proposal among them.
+    #[arg(long, conflicts_with = "delete")]
+    keep_commits: bool,
     /// Propose to delete the ref.
     #[arg(long)]
     delete: bool,
@@ -69,6 +77,9 @@ pub struct ProposeArgs {
     /// Do not approve the proposal at once.
     #[arg(long)]
     no_approve: bool,
+    /// Approve with an override, in place of a quorum. Its reason is the description, or the title.
+    #[arg(long = "override", conflicts_with = "no_approve")]
+    overrides: bool,
     #[command(flatten)]
     write: WriteArgs,
 }
@@ -120,10 +131,14 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         ratify: args.ratify,
         approve: !args.no_approve,
     };
+    let options = ProposeOptions {
+        keep_commits: args.keep_commits,
+        overrides: args.overrides,
+    };
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
-    let answer = propose(&mut writer, &context, &request)?;
+    let answer = propose_with(&mut writer, &context, &request, &options)?;
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)
 }
@@ -154,7 +169,9 @@ fn commit_text(proposed: &Proposed) -> String {
 
 /// A proposal that was made, as text.
 pub fn proposed_text(proposed: &Proposed) -> Text {
-    let first = if proposed.existing {
+    let first = if proposed.proposal.status.stack.is_some() {
+        "not proposed yet"
+    } else if proposed.existing {
         "proposed before"
     } else {
         "proposed"

@@ -8,7 +8,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::overview::{
-    Overview, ProposalStatus, SubjectView, overview, proposal_status,
+    Overview, ProposalStatus, SubjectView, change_status, overview,
 };
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::{Answer, Bounded, SHOWN};
@@ -19,7 +19,8 @@ use crate::client::{Answer, Bounded, SHOWN};
 /// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
 /// queued (it waits for its turn), rejected, withdrawn or replaced, stale (its ref has moved on),
 /// conflicts or superseded (another change was decided first), contained (the ref has everything
-/// that it would bring). A change stays listed until it lands, or its author replaces or withdraws it.
+/// that it would bring), stacked (it waits in this clone for the change that it is built on). A
+/// change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say who owes what, and for how long this clone has seen that.
 #[derive(Debug, clap::Args)]
@@ -62,7 +63,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session_to_read(&context)?;
     if let Some(typed) = args.id {
-        let answer = proposal_status(&session, session.change(&typed)?, SHOWN)?;
+        let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
         return reply_with_owed(answer, owed, proposal_status_text);
     }
@@ -136,6 +137,7 @@ fn proposals_text(view: &Overview) -> Text {
     }
     lines.extend(texts::proposal::open(&view.proposals));
     lines.extend(texts::proposal::open(&view.waiting_for_authors));
+    lines.extend(view.stacked.iter().map(texts::proposal::lines));
     lines.extend(texts::proposal::lost(&view.lost));
     Text::lines(lines)
 }

@@ -10,6 +10,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::runtime::wait::{Wait, Waited, wait};
+use crate::quote;
 
 /// Wait until a proposal is settled.
 ///
@@ -17,7 +18,7 @@ use crate::client::runtime::wait::{Wait, Waited, wait};
 /// Meanwhile the command casts the votes that are due; a clone without a member only watches. If the
 /// remote is away, it keeps trying. Exit status 0: it is decided, or its ref has everything that it
 /// would bring. 6: it will not be decided, or not in time. Your own change also ends the wait if a
-/// reviewer program rejects it, or leaves it to the person.
+/// reviewer program rejects it, or leaves it to the person. The id may be that of a stacked change.
 #[derive(Debug, clap::Args)]
 pub struct WaitArgs {
     /// The proposal's id; the first digits are enough.
@@ -56,6 +57,10 @@ fn show_progress(waited: &Waited) {
 
 fn waiting_line(waited: &Waited) -> String {
     let proposal = &waited.proposal;
+    if let Some(stack) = &proposal.status.stack {
+        let (id, lower) = (proposal.id.short(), stack.waits_for.short());
+        return format!("Waiting for {lower}, which {id} is built on");
+    }
     format!(
         "Waiting for {}: {} from {}{}",
         waited.proposal.change_id.short(),
@@ -83,6 +88,15 @@ fn waited_text(waited: &Waited) -> Text {
 fn not_decided(waited: &Waited) -> String {
     let (id, proposal) = (waited.proposal.change_id.short(), &waited.proposal);
     let objection = objection(waited);
+    if let Some(stack) = &proposal.status.stack {
+        return match &stack.obstacle {
+            Some(why) => format!("{id} is stacked, and cannot go on: {}.", quote::line(why)),
+            None => format!(
+                "{id} is stacked, and waits for {}.",
+                stack.waits_for.short()
+            ),
+        };
+    }
     if let Some(lost) = &waited.lost
         && let Some(obstacle) = lost.obstacle()
     {

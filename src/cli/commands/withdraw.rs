@@ -10,6 +10,7 @@ use crate::cli::text_input::parse_text;
 use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::withdraw_because;
+use crate::client::changes::stacking::withdraw_stacked;
 use crate::client::questions::ask::withdraw_question_because;
 
 /// Withdraw a proposal or a question of yours.
@@ -46,6 +47,9 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
+    if let Some(answer) = withdraw_stacked(&writer, &args.id)? {
+        return reply(answer, text_of, never);
+    }
     let id = match writer.session().change(&args.id) {
         Ok(id) => id,
         Err(error) => {

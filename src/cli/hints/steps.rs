@@ -148,6 +148,22 @@ pub fn step(next: &NextStep) -> Hint {
             let option = format!(" --onto {}", shell_word(name.as_str()));
             merge_by_hand(*commit, *onto, &option)
         }
+        NextStep::Rebase {
+            commit,
+            after,
+            onto,
+            replaces,
+        } => {
+            let command = format!("git rebase --onto {onto} {after} {commit}");
+            let then = match replaces {
+                Some(old) => format!("git quorum propose --replaces {}", old.short()),
+                None => "git quorum propose -m TITLE".to_owned(),
+            };
+            Hint::both(
+                format!("{command}; resolve any conflicts, then: {then}"),
+                command,
+            )
+        }
         NextStep::SwitchBack { to, detach } => {
             let option = if *detach { "--detach " } else { "" };
             let command = format!("git switch {option}{}", shell_word(to));

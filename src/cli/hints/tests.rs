@@ -58,7 +58,13 @@ fn steps() -> Vec<NextStep> {
         N::ProposeAgain(_) => Some(N::NameRef("refs/heads/main".to_owned())),
         N::NameRef(_) => Some(N::MergeOrRebase),
         N::MergeOrRebase => Some(N::ResolveConflict),
-        N::ResolveConflict => Some(N::MergeByHandFor {
+        N::ResolveConflict => Some(N::Rebase {
+            commit: oid,
+            after: oid,
+            onto: oid,
+            replaces: Some(id),
+        }),
+        N::Rebase { .. } => Some(N::MergeByHandFor {
             commit: oid,
             onto: oid,
             name: "refs/heads/main".parse().unwrap(),

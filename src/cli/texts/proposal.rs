@@ -39,6 +39,17 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     if let Some(renewer) = &status.renewed_by {
         text.push_str(&format!("renewed by {renewer}, "));
     }
+    if let Some(stack) = &status.stack {
+        let lower = stack.waits_for.short();
+        text.push_str(&match &stack.obstacle {
+            Some(why) => format!(
+                "built on {lower}; waits for its author: {}",
+                quote::line(why)
+            ),
+            None => format!("waits for {lower}; nothing is signed yet"),
+        });
+        return text;
+    }
     text.push_str(&approval_count(approvals.len(), proposal.quorum));
     if !approvals.is_empty() {
         text.push_str(&format!(" ({})", names(approvals)));

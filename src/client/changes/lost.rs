@@ -200,14 +200,13 @@ impl Session {
     fn builds_on_last_decision(&self, lost: &LostProposal) -> bool {
         let tally = &self.loaded.tally;
         if let Some(slot) = tally.next_slot(&lost.subject)
-            && let Some(decided) = tally.ref_change(slot.base).and_then(|change| change.to)
             && let Some(proposed) = tally.ref_change(lost.id).and_then(|change| change.to)
         {
-            return self
-                .loaded
-                .objects()
-                .is_ancestor(decided, proposed)
-                .unwrap_or(false);
+            // A cherry-pick has landed in place of the commit that the author built on.
+            let versions = [slot.base, tally.first_version(slot.base)];
+            let mut commits = versions.iter().filter_map(|id| tally.ref_change(*id)?.to);
+            let objects = self.loaded.objects();
+            return commits.any(|it| objects.is_ancestor(it, proposed).unwrap_or(false));
         }
         false
     }

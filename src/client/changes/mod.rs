@@ -2,6 +2,7 @@
 
 pub(crate) mod alerts;
 pub mod background;
+mod branch;
 pub(crate) mod by_hand;
 pub(crate) mod bypass;
 pub mod check;
@@ -26,6 +27,8 @@ pub mod pending;
 pub mod proposal;
 pub(crate) mod proposal_step;
 pub mod propose;
+mod propose_request;
+mod proposed_value;
 pub mod queue;
 pub(crate) mod ref_standing;
 pub(crate) mod renewable;
@@ -34,6 +37,11 @@ pub mod review;
 pub(crate) mod rivals;
 pub mod show;
 pub mod since;
+mod squash;
+mod squash_text;
+mod stack;
+mod stack_files;
+pub(crate) mod stacking;
 pub mod status;
 pub(crate) mod successor;
 pub(crate) mod withdrawn;

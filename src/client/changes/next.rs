@@ -35,6 +35,8 @@ pub struct Agenda {
     pub tasks: Bounded<Task>,
     /// How many open proposals wait for other members only.
     pub waiting: usize,
+    /// The member's changes that wait for the change that they are built on.
+    pub stacked: Vec<ProposalView>,
 }
 
 /// Something that a member can do now.
@@ -88,6 +90,8 @@ pub enum TaskKind {
     Question,
     /// Look at a decided change that was drawn by lot, and that the member has not reviewed.
     SpotCheck,
+    /// Propose a stacked change whose lower change is decided. Any sync does that.
+    Propose,
 }
 
 /// Reads what waits for a member: the one that is asked for, else the one of this clone. `limit`
@@ -98,7 +102,8 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
         None => own_name(session)?,
     };
     let open = session.open_proposals(usize::MAX)?.shown;
-    let agenda = session.agenda(&member, &open, limit)?;
+    let mut agenda = session.agenda(&member, &open, limit)?;
+    session.name_contained_changes(&mut agenda.tasks.shown);
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     Ok(Answer::yes(agenda)
         .next(next)
@@ -126,6 +131,8 @@ impl Session {
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }
+        let stacked = self.stacked_changes(Some(member))?;
+        tasks.extend(stacked.iter().filter_map(stacked_task));
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;
         for proposal in open {
@@ -191,7 +198,26 @@ impl Session {
             member: member.clone(),
             tasks: Bounded::first(tasks, limit),
             waiting,
+            stacked,
         })
+    }
+
+    /// Tells reviewers which other changes would land with a proposal. That reads its history, so
+    /// it is done only for the tasks that are shown.
+    pub(crate) fn name_contained_changes(&self, tasks: &mut [Task]) {
+        let tally = &self.loaded.tally;
+        for task in tasks.iter_mut().filter(|it| it.kind == TaskKind::Review) {
+            let from = tally.ref_change(task.proposal).and_then(|it| it.from);
+            let mut inside = self.loaded.changes_inside(task.proposal, from);
+            inside.retain(|old| {
+                self.successor(*old).map(|it| self.change_id(it)) != Some(task.change_id)
+            });
+            if let Some(first) = inside.first() {
+                let more = if inside.len() > 1 { " and more" } else { "" };
+                let comma = if task.reason.is_empty() { "" } else { ", " };
+                task.reason = format!("contains {}{more}{comma}{}", first.short(), task.reason);
+            }
+        }
     }
 
     /// The last proposal that this one revises and that the member has reviewed.
@@ -349,6 +375,17 @@ impl Task {
             comment: None,
         }
     }
+}
+
+/// The task of an author whose stacked change is due, or cannot go on.
+fn stacked_task(change: &ProposalView) -> Option<Task> {
+    let stack = change.status.stack.as_ref()?;
+    let (kind, reason) = match &stack.obstacle {
+        Some(why) => (TaskKind::ProposeAgain, why.clone()),
+        None if stack.step == NextStep::Sync => (TaskKind::Propose, String::new()),
+        None => return None,
+    };
+    Some(Task::of(kind, change, reason, stack.step.clone()))
 }
 
 fn person_reason(why: &str) -> String {

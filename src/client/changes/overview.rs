@@ -43,6 +43,10 @@ pub struct Overview {
     pub subjects: Bounded<SubjectView>,
     /// Proposals that are not settled, or that have not landed.
     pub proposals: Bounded<ProposalView>,
+    /// Changes of this clone that wait for the change that they are built on. Absent if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub stacked: Vec<ProposalView>,
     /// How many questions have no answer yet.
     pub questions: usize,
     /// Proposals of this clone's member that lost, until the member replaces or withdraws them.
@@ -165,6 +169,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         others = session.waiting_for_authors(None, usize::MAX)?.shown;
         others.retain(|proposal| Some(&proposal.proposer) != author.as_ref());
     }
+    let stacked = session.stacked_changes(author.as_ref().filter(|_| mine))?;
     let can_land = proposals
         .shown
         .iter()
@@ -172,7 +177,15 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let next = if can_land && session.may_land() {
         Some(NextStep::Land(None))
     } else {
-        lost.shown.first().map(LostProposal::next)
+        let own = stacked
+            .iter()
+            .filter(|it| Some(&it.proposer) == author.as_ref());
+        let mut stacks = own.filter_map(|it| it.status.stack.as_ref());
+        let stuck = stacks.find(|it| it.obstacle.is_some() || it.step == NextStep::Sync);
+        lost.shown
+            .first()
+            .map(LostProposal::next)
+            .or(stuck.map(|it| it.step.clone()))
     };
     let warnings = charter_warnings(electorate);
     let domains = electorate.domains().into_iter();
@@ -186,6 +199,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         entries: tally.dag().entries().len(),
         subjects: subjects(session, limit)?,
         proposals,
+        stacked,
         questions: session.unanswered_questions(),
         lost,
         waiting_for_authors: Bounded::first(others, limit),
@@ -231,6 +245,27 @@ pub fn proposal_status(
         rounds: Bounded::last(rounds, limit),
         opinions,
         discounted: discounted(session, Some(id), limit),
+    };
+    Ok(Answer::yes(view)
+        .next(next)
+        .notes(session.daily_notes(None)))
+}
+
+/// Reads how far the change with these digits is. It may be stacked.
+pub(crate) fn change_status(session: &Session, typed: &str) -> Result<Answer<ProposalStatus>> {
+    let Some(proposal) = session.stacked(typed)? else {
+        return proposal_status(session, session.change(typed)?, SHOWN);
+    };
+    let next = session.next_step(&proposal, session.member()?.as_ref());
+    let view = ProposalStatus {
+        id: proposal.id,
+        change_id: proposal.change_id,
+        state: proposal.state,
+        proposal,
+        charter: session.charter()?.0,
+        rounds: Bounded::default(),
+        opinions: Vec::new(),
+        discounted: Bounded::default(),
     };
     Ok(Answer::yes(view)
         .next(next)

@@ -3,7 +3,7 @@
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
-use crate::client::{Code, Context, NextStep};
+use crate::client::{Code, NextStep};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
@@ -11,7 +11,8 @@ use crate::repo::{Ident, MergeOutcome, ObjectKind};
 /// Makes the merge for one proposal.
 pub(super) struct Merger<'a> {
     pub writer: &'a Writer,
-    pub context: &'a Context,
+    /// The time of the merge, in seconds since 1970.
+    pub seconds: u64,
     /// The protected ref.
     pub name: &'a RefName,
     /// The title of the proposal.
@@ -40,13 +41,18 @@ impl Merger<'_> {
         let ident = Ident {
             name: member.to_string(),
             email: format!("{member}@git-quorum.invalid"),
-            seconds: self.context.clock.entry_time(),
+            seconds: self.seconds,
         };
         let message = format!("Merge: {}\n", self.title);
-        let paths = match session.repo.merge(ours, theirs, &message, &ident)? {
-            MergeOutcome::Commit(merged) => return Ok(merged),
-            MergeOutcome::Conflict(paths) => paths,
-        };
+        match session.repo.merge(ours, theirs, &message, &ident)? {
+            MergeOutcome::Commit(merged) => Ok(merged),
+            MergeOutcome::Conflict(paths) => Err(self.conflict(ours, theirs, &paths)?),
+        }
+    }
+
+    /// Returns the error for a merge that conflicts in these paths.
+    pub(super) fn conflict(&self, ours: Oid, theirs: Oid, paths: &[String]) -> Result<Error> {
+        let session = self.writer.session();
         let (commit, onto) = (theirs, ours);
         let next = if session.protects_several_branches()? {
             let name = self.name.clone();
@@ -54,9 +60,9 @@ impl Merger<'_> {
         } else {
             NextStep::MergeByHand { commit, onto }
         };
-        let listed = quote::paths(&paths);
+        let listed = quote::paths(paths);
         let message = format!("Merging {theirs} into {ours} conflicts in {listed}.");
-        Err(Error::new(Code::MergeConflict, message)
+        Ok(Error::new(Code::MergeConflict, message)
             .next(next)
             .details(serde_json::json!({"paths": paths})))
     }

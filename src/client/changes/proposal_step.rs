@@ -27,6 +27,9 @@ impl Session {
         member: Option<&MemberName>,
     ) -> Option<NextStep> {
         let (id, status) = (proposal.change_id, &proposal.status);
+        if let Some(stack) = &status.stack {
+            return Some(stack.step.clone());
+        }
         if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
             return Some(ask_person(id));
         }

@@ -5,68 +5,33 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
-use super::own_merge::Merger;
+use super::branch::Branch;
+use super::draft::Wanted;
+use super::overruling::check_may_override;
 use super::proposal::{ProposalState, ProposalView};
+pub use super::propose_request::{Propose, ProposeOptions, Target};
+use super::proposed_value::{Order, Prepared, approve_own, override_own, withdraw_once};
 use super::show::files;
-use crate::charter::RefName;
+use super::squash::Squash;
+use super::stack_files::{Intent, Stacked, Stage, stacked_id};
+use super::stacking::{close, find_own, propose_stacked, stack};
+use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::runtime::renew::vote_and_renew;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, SHOWN};
-use crate::consensus::{State, Subject};
-use crate::id::{EntryId, Oid};
-use crate::ledger::{RefProposal, Statement, Withdraw};
-use crate::quote::shell_word;
+use crate::consensus::Subject;
+use crate::id::EntryId;
+use crate::ledger::RefProposal;
 
 pub use crate::client::session::ref_choice::choose_ref;
-
-/// What to propose.
-#[derive(Debug, Clone)]
-pub struct Propose {
-    /// The protected ref, as a full name or as a branch. `None` means the protected branch that the
-    /// commit belongs to, or the only protected ref.
-    pub onto: Option<String>,
-    /// What becomes of the ref.
-    pub target: Target,
-    /// The member's own proposal that the new one replaces: its id, or its first digits. It is
-    /// withdrawn in the same entry, and the new proposal takes over what the request leaves out.
-    /// Unless the old one rewrites history, [`Target::Commit`] then acts as [`Target::Merge`].
-    pub replaces: Option<String>,
-    /// A title for reviewers: one line, at most 200 bytes. Only a replacement may leave it out.
-    pub title: Option<String>,
-    /// A description for reviewers, at most 16384 bytes. `None` means that of the replaced
-    /// proposal, or none.
-    pub text: Option<String>,
-    /// Questions whose decided answers the proposal rests on: short names, or first digits of ids.
-    pub because: Vec<String>,
-    /// Whether the proposal accepts that the ref was moved without a decision.
-    pub ratify: bool,
-    /// Whether the proposer approves the proposal at once.
-    pub approve: bool,
-}
-
-/// What becomes of a ref.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Target {
-    /// It moves to this commit, which must contain the value that the ref will have. If that value
-    /// is not on the commit's first-parent line, a branch moves to a merge with the same files.
-    Commit(String),
-    /// It moves to this commit, after merging the value that the ref will have. A conflict is an
-    /// error.
-    Merge(String),
-    /// It moves to this commit, whatever that contains.
-    Rewrite(String),
-    /// It is deleted.
-    Delete,
-}
 
 /// What was proposed.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Proposed {
-    /// The proposal.
+    /// The proposal. If its state is `stacked`, only this clone knows the id.
     pub id: EntryId,
     /// Whether the member had proposed the same before.
     pub existing: bool,
@@ -101,109 +66,185 @@ impl Proposed {
             .next(next)
             .notes(writer.session().daily_notes(Some(writer.member()))))
     }
+
+    /// The same for a change that may be stacked.
+    fn of_change(writer: &Writer, id: EntryId, existing: bool) -> Result<Answer<Self>> {
+        let (session, member) = (writer.session(), writer.member());
+        let Some(proposal) = session.stacked(&id.to_string())? else {
+            let id = session.proposal(&id.to_string())?;
+            let objections = session.loaded.tally.objections(id).into_iter();
+            let passed = objections.filter(|it| it.rejected != session.change_id(id));
+            let notes = passed.map(|it| Note::ObjectionPassed {
+                member: it.member,
+                rejected: it.rejected,
+            });
+            return Ok(Self::answer(writer, id, existing)?.notes(notes));
+        };
+        let objects = session.loaded.objects();
+        let paths = objects.changed_paths(proposal.from, proposal.to)?;
+        let names = paths.iter().map(|it| String::from_utf8_lossy(it).into());
+        let next = session.next_step(&proposal, Some(member));
+        let view = Self {
+            id,
+            existing,
+            replaces: None,
+            changes: Vec::new(),
+            files: Bounded::first(names.collect(), SHOWN),
+            entries: writer.appended().to_vec(),
+            proposal,
+        };
+        Ok(Answer::yes(view)
+            .next(next)
+            .notes(session.daily_notes(Some(member))))
+    }
 }
 
 /// Proposes that a protected ref move, approves the proposal, and pushes. The same proposal again
 /// adds nothing.
+///
+/// A commit that is built on an open proposal is only recorded: its state is
+/// [`ProposalState::Stacked`]. The member's first sync after that decision proposes it.
 pub fn propose(
     writer: &mut Writer,
     context: &Context,
     request: &Propose,
 ) -> Result<Answer<Proposed>> {
-    let replaced = match &request.replaces {
-        Some(typed) => Some(find_replaced(writer, typed)?),
-        None => None,
-    };
-    let (title, text) = title_and_text(request, replaced.as_ref());
+    propose_with(writer, context, request, &ProposeOptions::default())
+}
+
+/// The same as [`propose`], and the proposer can keep the commits or override the quorum.
+pub fn propose_with(
+    writer: &mut Writer,
+    context: &Context,
+    request: &Propose,
+    options: &ProposeOptions,
+) -> Result<Answer<Proposed>> {
+    if options.overrides {
+        check_may_override(writer)?;
+    }
+    let (mut replaced, mut unstacked) = (None, None);
+    if let Some(typed) = &request.replaces {
+        unstacked = find_own(writer, typed)?;
+        if unstacked.is_none() {
+            replaced = Some(find_replaced(writer, typed)?);
+        }
+    }
+    let title = request
+        .title
+        .clone()
+        .or_else(|| match (&replaced, &unstacked) {
+            (Some(old), _) => Some(old.change.title.clone()),
+            (None, old) => Some(old.as_ref()?.intent.title.clone()),
+        });
+    let title = title.unwrap_or_default();
     check_title(&title)?;
     if let Some(replaced) = &replaced
         && let Some(id) = continuing_version(writer, replaced, request)?
     {
+        if options.overrides {
+            override_own(writer, id, &title)?;
+        }
         return Proposed::answer(writer, id, true);
     }
-    let name = match (&request.onto, &replaced) {
-        (None, Some(replaced)) => replaced.change.name.clone(),
-        (None, None) => implied_ref(writer.session(), &request.target)?,
-        (Some(onto), _) => choose_ref(writer.session(), Some(onto))?,
+
+    let session = writer.session();
+    let inherited = match &replaced {
+        Some(old) => Some(old.intent(session)?),
+        None => unstacked.as_ref().map(|old| old.intent.clone()),
     };
-    let (base, from) = expected_value(writer, &name)?;
-    let is_branch = name.as_str().starts_with("refs/heads/");
-    let target = match (&request.target, &replaced) {
+    let intent = intent_of(session, (request, options), title, inherited)?;
+    let merges = intent.name.as_str().starts_with("refs/heads/")
+        && request.replaces.is_some()
+        && !replaced.as_ref().is_some_and(|old| old.change.rewrite);
+    let target = match &request.target {
         // The ref may have moved on while the author revised.
-        (Target::Commit(revision), Some(old)) if is_branch && !old.change.rewrite => {
-            Target::Merge(revision.clone())
-        }
-        (target, _) => target.clone(),
+        Target::Commit(revision) if merges => Target::Merge(revision.clone()),
+        target => target.clone(),
     };
-    let merger = Merger {
-        writer,
-        context,
-        name: &name,
-        title: &title,
+    let old = match &replaced {
+        Some(old) => Some(session.change_id(old.id)),
+        None => unstacked.as_ref().map(Stacked::id),
     };
-    let to = proposed_value(&merger, &target, from);
-    let moved = writer.session().forced_move(&name, base, from)?;
-    // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
-    let is_undone = moved.is_some_and(|decided| matches!(to, Ok(to) if to == decided));
-    if !is_undone {
-        check_forced_move(&name, moved, from, request.ratify)?;
-    }
-    let mut to = to.map_err(|error| keep_replacing(error, writer.session(), replaced.as_ref()))?;
-    let mut note = None;
-    let is_exact = is_undone || !is_branch || matches!(target, Target::Rewrite(_));
-    if !is_exact
-        && let (Some(from), Some(commit)) = (from, to)
-        && let Some(merged) = merger.keep_first_parent_line(from, commit)?
-    {
-        to = Some(merged);
-        note = Some(Note::MergedForFirstParent(commit));
-    }
-    let because = answers_to_cite(writer.session(), &request.because, replaced.as_ref())?;
-    if from == to {
-        let message = format!("{name} {} already.", describe_value(to));
-        let error = Error::new(Code::NothingToPropose, message);
-        return Err(match name.as_str().strip_prefix("refs/heads/") {
-            Some(branch) if !writer.session().repo.has_remotes()? => {
-                error.next(NextStep::Do(after_commit_on_branch(branch)))
-            }
-            _ => error,
-        });
-    }
-    let wanted = Wanted {
-        name,
-        base,
-        from,
-        to,
-        title,
-        text,
-        because,
-        renews: None,
-        carries: Vec::new(),
+    let order = Order {
+        intent: &intent,
+        target: &target,
+        ratify: request.ratify,
+        keep_commits: options.keep_commits
+            || replaced.as_ref().is_some_and(|it| it.kept_commits(session)),
+        replaces: old.as_slice(),
+        seconds: context.clock.entry_time(),
     };
-    if let Some(replaced) = &replaced {
-        check_differs(replaced, &wanted)?;
+    let prepared = order.prepare(writer);
+    let prepared = prepared.map_err(|error| keep_replacing(error, old))?;
+    if let (Prepared::Ready(ready), Some(replaced)) = (&prepared, &replaced) {
+        check_differs(replaced, &ready.wanted)?;
     }
-    let withdrawal = replaced.as_ref().and_then(Replaced::withdrawal);
-    let existing = find_existing(writer, &wanted);
-    let id = match existing {
-        Some(id) => {
-            if let Some(withdrawal) = withdrawal {
-                writer.append(vec![withdrawal], None)?;
-            }
-            id
-        }
-        None => {
-            let proposal = bind(writer.session(), wanted)?;
-            append_proposal(writer, proposal, withdrawal)?
-        }
-    };
-    if request.approve {
-        approve(writer, id)?;
+    let (id, existing, notes) = carry_out(writer, &order, prepared)?;
+    if let Some(old) = unstacked.as_ref().filter(|old| old.id() != id) {
+        close(writer, old.id(), Stage::Replaced(id))?;
     }
     writer.finish(&[])?;
-    let mut answer = Proposed::answer(writer, id, existing.is_some())?;
-    answer.view.replaces = replaced.map(|replaced| replaced.id);
-    Ok(answer.notes(note))
+    propose_stacked(writer)?;
+    let mut answer = Proposed::of_change(writer, id, existing)?;
+    answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
+    Ok(answer.notes(notes))
+}
+
+/// Completes a request with what the replaced change had, and with the defaults.
+fn intent_of(
+    session: &Session,
+    (request, options): (&Propose, &ProposeOptions),
+    title: String,
+    old: Option<Intent>,
+) -> Result<Intent> {
+    let name = match (&request.onto, &old) {
+        (None, Some(old)) => old.name.clone(),
+        (None, None) => implied_ref(session, &request.target)?,
+        (Some(onto), _) => choose_ref(session, Some(onto))?,
+    };
+    let because = match &old {
+        Some(old) if request.because.is_empty() => old.because.clone(),
+        _ => answers_to_cite(session, &request.because)?,
+    };
+    Ok(Intent {
+        name,
+        title,
+        because,
+        approve: request.approve,
+        overrides: options.overrides,
+        withdraws: old.as_ref().and_then(|old| old.withdraws),
+        description: request.text.clone().or(old.and_then(|it| it.description)),
+    })
+}
+
+/// Signs or stacks. Returns the id, whether the member had asked for the same before, and notes.
+fn carry_out(
+    writer: &mut Writer,
+    order: &Order<'_>,
+    prepared: Prepared,
+) -> Result<(EntryId, bool, Vec<Note>)> {
+    let intent = order.intent;
+    match prepared {
+        Prepared::Waits { commit, lower } => {
+            let (id, existing) = stack(writer, intent.clone(), (commit, lower), order.replaces)?;
+            Ok((id, existing, vec![Note::BuiltOn(lower.id)]))
+        }
+        Prepared::Open(id) => {
+            withdraw_once(writer, intent.withdraws)?;
+            approve_own(writer, id, intent)?;
+            Ok((id, true, Vec::new()))
+        }
+        Prepared::Ready(ready) => {
+            let (commit, notes) = (ready.commit, ready.notes.clone());
+            let (id, existing) = ready.sign(writer, intent.withdraws)?;
+            approve_own(writer, id, intent)?;
+            if let Some(commit) = commit {
+                let stacked = stacked_id(writer.member(), &intent.name, commit);
+                close(writer, stacked, Stage::Proposed(id))?;
+            }
+            Ok((id, existing, notes))
+        }
+    }
 }
 
 /// The ref of a request that names none.
@@ -239,30 +280,24 @@ fn has_commit(session: &Session, branch: &str, revision: &str) -> Result<bool> {
 }
 
 /// Keeps `--replaces` in the hint after a conflict. Otherwise the old proposal would stay.
-fn keep_replacing(error: Error, session: &Session, replaced: Option<&Replaced>) -> Error {
-    match (error.next.as_deref(), replaced) {
+fn keep_replacing(mut error: Error, replaced: Option<EntryId>) -> Error {
+    match (error.next.as_deref_mut(), replaced) {
         (
             Some(
-                &NextStep::MergeByHand { commit, onto }
-                | &NextStep::MergeByHandFor { commit, onto, .. },
+                &mut NextStep::MergeByHand { commit, onto }
+                | &mut NextStep::MergeByHandFor { commit, onto, .. },
             ),
-            Some(replaced),
+            Some(proposal),
         ) => error.next(NextStep::Repeat(Repeat {
-            proposal: session.change_id(replaced.id),
+            proposal,
             with: Replacement::MergedByHand { commit, onto },
         })),
+        (Some(NextStep::Rebase { replaces, .. }), _) => {
+            *replaces = replaced;
+            error
+        }
         _ => error,
     }
-}
-
-/// What to do if a new commit is on the protected branch itself. Without a remote, the branch here
-/// is the protected one, and a commit moves it.
-fn after_commit_on_branch(branch: &str) -> String {
-    let branch = shell_word(branch);
-    format!(
-        "commit a change first; if the commit is on {branch} itself, move {branch} back to the \
-         commit before: git switch -c NAME; git branch -f {branch} COMMIT; git quorum propose -m TITLE"
-    )
 }
 
 /// A proposal that is to be replaced.
@@ -273,14 +308,53 @@ struct Replaced {
 }
 
 impl Replaced {
-    /// The statement that withdraws the proposal. `None` if it is withdrawn already.
-    fn withdrawal(&self) -> Option<Statement> {
-        let withdraw = Withdraw { proposal: self.id };
-        if self.is_withdrawn {
-            None
-        } else {
-            Some(Statement::Withdraw(withdraw))
-        }
+    /// What a replacement takes over.
+    fn intent(&self, session: &Session) -> Result<Intent> {
+        // An objection passes to the proposal whose entry withdraws the objected one.
+        let withdraws = !self.is_withdrawn || session.charter()?.1.policy().objections;
+        let is_described = !self.has_text_of_commits(session).unwrap_or(false);
+        Ok(Intent {
+            name: self.change.name.clone(),
+            title: self.change.title.clone(),
+            description: is_described.then(|| self.change.text.clone()),
+            because: self.change.because.clone(),
+            approve: false,
+            overrides: false,
+            withdraws: withdraws.then_some(self.id),
+        })
+    }
+
+    fn is_linear(&self, session: &Session) -> bool {
+        let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+        let first = tally.proposal(tally.first_version(self.id));
+        let node = first.and_then(|it| dag.charter(dag.entry(it.place.entry).charter));
+        node.is_some_and(|node| node.charter.policy().history == History::Linear)
+    }
+
+    /// Whether its author asked to keep the commits, under linear history.
+    fn kept_commits(&self, session: &Session) -> bool {
+        let first = session.loaded.tally.ref_change(session.change_id(self.id));
+        let Some((Some(from), Some(to))) = first.map(|it| (it.from, it.to)) else {
+            return false;
+        };
+        let parents = session.loaded.objects().parents(to);
+        self.is_linear(session) && !self.change.rewrite && parents.is_ok_and(|it| it != [from])
+    }
+
+    /// Whether its text came from the messages of its commits. Then so does that of a revision.
+    fn has_text_of_commits(&self, session: &Session) -> Result<bool> {
+        let first = session.loaded.tally.ref_change(session.change_id(self.id));
+        let Some(from) = first
+            .and_then(|it| it.from)
+            .filter(|_| self.is_linear(session))
+        else {
+            return Ok(false);
+        };
+        let Some(&tip) = session.commits_of(self.id)?.first() else {
+            return Ok(false);
+        };
+        let branch = Branch::read(session, &self.change.name, (from, tip), true)?;
+        Ok(Squash::of(session, &branch, from)?.text(&self.change.title, None) == self.change.text)
     }
 }
 
@@ -365,33 +439,14 @@ fn asks_for_the_same(session: &Session, replaced: &Replaced, request: &Propose) 
         known.to == Some(commit) || session.loaded.authors_commit(known) == Some(commit)
     };
     let mut versions = tally.versions(replaced.id);
-    Ok(versions.any(|id| tally.ref_change(id).is_some_and(is_of_commit)))
-}
-
-/// The title and the description of a new proposal.
-fn title_and_text(request: &Propose, replaced: Option<&Replaced>) -> (String, String) {
-    let old = replaced.map(|replaced| &replaced.change);
-    let title = request.title.clone();
-    let text = request.text.clone();
-    (
-        title
-            .or_else(|| Some(old?.title.clone()))
-            .unwrap_or_default(),
-        text.or_else(|| Some(old?.text.clone())).unwrap_or_default(),
+    Ok(
+        versions.any(|id| tally.ref_change(id).is_some_and(is_of_commit))
+            || (replaced.is_linear(session) && session.commits_of(replaced.id)?.contains(&commit)),
     )
 }
 
-/// The decided answers that a new proposal rests on, sorted. A replacement keeps those of the old
-/// proposal if the request names none.
-fn answers_to_cite(
-    session: &Session,
-    questions: &[String],
-    replaced: Option<&Replaced>,
-) -> Result<Vec<EntryId>> {
-    if questions.is_empty() {
-        let old = replaced.map(|replaced| replaced.change.because.clone());
-        return Ok(old.unwrap_or_default());
-    }
+/// The decided answers to these questions, sorted.
+fn answers_to_cite(session: &Session, questions: &[String]) -> Result<Vec<EntryId>> {
     let mut answers = BTreeSet::new();
     for typed in questions {
         let question = session.find_question(typed)?;
@@ -407,34 +462,6 @@ fn answers_to_cite(
         answers.insert(answer);
     }
     Ok(answers.into_iter().collect())
-}
-
-/// Requires `ratify` exactly if somebody moved the ref without a decision. In that case, `moved`
-/// holds the value that was decided last.
-fn check_forced_move(
-    name: &RefName,
-    moved: Option<Option<Oid>>,
-    found: Option<Oid>,
-    ratify: bool,
-) -> Result<()> {
-    match moved {
-        Some(decided) if !ratify => {
-            let message = format!(
-                "{name} {}, which nobody decided: the last decision {}. A proposal from there accepts \
-                 that move.",
-                describe_value(found),
-                decided.map_or("deletes it".to_owned(), |oid| format!("is for {oid}"))
-            );
-            let next = NextStep::Ratify { decided, found };
-            Err(Error::new(Code::ForcedMove, message).next(next))
-        }
-        None if ratify => {
-            let message =
-                format!("{name} has the value that was decided, so there is nothing to ratify.");
-            Err(Error::new(Code::BadInput, message))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Refuses to replace a proposal by the same one: its reviews would be lost for nothing.
@@ -454,95 +481,4 @@ pub(crate) fn check_title(title: &str) -> Result<()> {
         return Err(Error::new(Code::BadInput, message).next(next));
     }
     Ok(())
-}
-
-/// A value of a ref, for a message: "is absent" or "is at ID".
-fn describe_value(value: Option<Oid>) -> String {
-    value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
-}
-
-fn proposed_value(merger: &Merger<'_>, target: &Target, from: Option<Oid>) -> Result<Option<Oid>> {
-    let (session, name) = (merger.writer.session(), merger.name);
-    let revision = match target {
-        Target::Delete => return Ok(None),
-        Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) => revision,
-    };
-    // A ref among the tags may hold an annotated tag itself.
-    let is_tag = name.as_str().starts_with("refs/tags/");
-    let found = if is_tag {
-        session.repo.resolve_tag(revision)?
-    } else {
-        session.repo.resolve(revision)?
-    };
-    let commit = found.ok_or_else(|| {
-        let message = format!("{revision:?} does not name a commit here.");
-        Error::new(Code::NotFound, message)
-    })?;
-    let Some(from) = from else {
-        return Ok(Some(commit));
-    };
-    let objects = session.loaded.objects();
-    if !objects.contains(from)? {
-        let message = format!("The value of {name}, {from}, is not in this repository.");
-        return Err(Error::new(Code::NotFetched, message).next(NextStep::Fetch));
-    }
-    if objects.is_ancestor(from, commit)? {
-        return Ok(Some(commit));
-    }
-    match target {
-        Target::Merge(_) => {
-            if objects.is_ancestor(commit, from)? {
-                return Err(contained(name, commit));
-            }
-            let merged = merger.merge(from, commit)?;
-            if objects.tree_of(merged)? == objects.tree_of(objects.peel(from)?)? {
-                return Err(contained(name, commit));
-            }
-            Ok(Some(merged))
-        }
-        Target::Rewrite(_) => Ok(Some(commit)),
-        Target::Commit(_) | Target::Delete => {
-            let message =
-                format!("{commit} is not a descendant of {from}, the value that {name} will have.");
-            Err(Error::new(Code::NotDescendant, message).next(not_descendant_step(session)?))
-        }
-    }
-}
-
-/// What helps if a commit lacks the value of the ref. The commit may be meant for another branch.
-fn not_descendant_step(session: &Session) -> Result<NextStep> {
-    if !session.protects_several_branches()? {
-        return Ok(NextStep::MergeOrRebase);
-    }
-    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
-                  merge; or rebase; or --rewrite if history is to be replaced";
-    Ok(NextStep::Do(advice.to_owned()))
-}
-
-/// A merge of the commit would change no file, so reviewers would see nothing.
-fn contained(name: &RefName, commit: Oid) -> Error {
-    let message = format!("{name} contains {commit} already, and a merge would change no file.");
-    let advice = "nothing is left to do, unless somebody took your change back: then make a new commit \
-                  with it";
-    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
-}
-
-/// The member's own open proposal that asks for the same.
-fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
-    let tally = &writer.session().loaded.tally;
-    for proposal in tally.proposals() {
-        let id = proposal.id;
-        if proposal.proposer == *writer.member()
-            && let Some(change) = tally.ref_change(id)
-            && wanted.is_proposed_by(change)
-        {
-            match tally.state(id) {
-                Some(State::Decided) => return Some(id),
-                // Others may still decide a withdrawn proposal, but its author cannot rely on it.
-                Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),
-                _ => {}
-            }
-        }
-    }
-    None
 }

@@ -11,6 +11,7 @@ use serde::Serialize;
 use super::objection::ObjectionView;
 use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
+use crate::client::NextStep;
 use crate::client::session::Session;
 use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject};
 use crate::id::EntryId;
@@ -42,6 +43,9 @@ pub enum ProposalState {
     /// It was not decided, and its ref has everything that it would bring. Its commit came in with
     /// another change, or its files have these contents already.
     Contained,
+    /// It is built on another change, and only its author's clone knows it. The author's tool
+    /// proposes it when that change is decided.
+    Stacked,
 }
 
 impl ProposalState {
@@ -58,6 +62,7 @@ impl ProposalState {
             Self::Queued => "queued",
             Self::Superseded => "superseded",
             Self::Contained => "contained",
+            Self::Stacked => "stacked",
         }
     }
 
@@ -73,7 +78,10 @@ impl ProposalState {
 
     /// Whether it can still be decided, as it is or renewed.
     pub fn is_open(self) -> bool {
-        matches!(self, Self::Open | Self::Approved | Self::Queued)
+        matches!(
+            self,
+            Self::Open | Self::Approved | Self::Queued | Self::Stacked
+        )
     }
 }
 
@@ -115,6 +123,8 @@ pub enum Blocker {
     Outdated,
     /// No program takes it further: a person must judge it.
     Person,
+    /// It is built on another change, and is not proposed yet.
+    Stack,
 }
 
 /// What a member does when it is its turn.
@@ -186,6 +196,9 @@ pub struct Status {
     /// Who leaves it to the person, and why.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub needs_person: Option<String>,
+    /// What a stacked change waits for.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stack: Option<StackStatus>,
     /// What is missing, and from whom, also where it is not their turn yet.
     #[serde(skip)]
     pub(super) lacks: (Need, BTreeSet<MemberName>),
@@ -194,7 +207,40 @@ pub struct Status {
     pub(super) lands_directly: bool,
 }
 
+/// What a stacked change waits for.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+#[non_exhaustive]
+pub struct StackStatus {
+    /// The change that it is built on.
+    pub waits_for: EntryId,
+    /// Why it cannot go on without its author. Absent while it only waits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub obstacle: Option<String>,
+    /// What its author does next.
+    #[serde(skip)]
+    pub step: NextStep,
+}
+
 impl Status {
+    /// A status that says nothing beyond the state.
+    pub(super) fn of(state: ProposalState) -> Self {
+        Self {
+            state,
+            blocker: None,
+            turns: Vec::new(),
+            open_batch: None,
+            replaced_by: None,
+            objections: Vec::new(),
+            overridden_by: Vec::new(),
+            renewed_by: None,
+            no_result: None,
+            needs_person: None,
+            stack: None,
+            lacks: (Need::Nothing, BTreeSet::new()),
+            lands_directly: false,
+        }
+    }
+
     /// Returns the duties of a member, the most urgent one first.
     pub fn duties_of(&self, member: &MemberName) -> impl Iterator<Item = &Duty> {
         let own = self.turns.iter().filter(move |it| it.member == *member);
@@ -233,22 +279,13 @@ impl Session {
         let (tally, id) = (&self.loaded.tally, proposal.id);
         let state = self.proposal_state(id, report.state, standing);
         let mut status = Status {
-            state,
-            blocker: None,
-            turns: Vec::new(),
-            open_batch: None,
-            replaced_by: None,
-            objections: Vec::new(),
             overridden_by: tally
                 .overriders(report.charter, id)
                 .into_keys()
                 .cloned()
                 .collect(),
             renewed_by: (proposal.proposer != proposal.author).then(|| proposal.proposer.clone()),
-            no_result: None,
-            needs_person: None,
-            lacks: (Need::Nothing, BTreeSet::new()),
-            lands_directly: false,
+            ..Status::of(state)
         };
         match state {
             ProposalState::Open | ProposalState::Queued => {
@@ -269,7 +306,7 @@ impl Session {
                     Route::Closed => Blocker::CannotLand,
                 });
             }
-            ProposalState::Decided | ProposalState::Landed => {}
+            ProposalState::Decided | ProposalState::Landed | ProposalState::Stacked => {}
             ProposalState::Withdrawn | ProposalState::Contained => {
                 status.replaced_by = self.successor(id).map(|new| self.change_id(new));
             }

@@ -118,6 +118,7 @@ fn new_tasks(
             Some(_) => tasks.more += 1,
         }
     }
+    session.name_contained_changes(&mut tasks.shown);
     let state = InboxState {
         seen: seen.to_string(),
         still_due,
@@ -138,7 +139,7 @@ fn new_tasks(
 fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Digest> {
     let tally = &session.loaded.tally;
     let matter = match task.kind {
-        TaskKind::Vote | TaskKind::Land => return None,
+        TaskKind::Vote | TaskKind::Land | TaskKind::Propose => return None,
         TaskKind::Review => match session.last_review(task.proposal, member) {
             Some(entry) => format!("review after {entry}"),
             None => "review".to_owned(),
@@ -159,6 +160,9 @@ fn identify(session: &Session, member: &MemberName, task: &Task) -> Option<Diges
             format!("answer after {}", tally.rival_count(&slot))
         }
         TaskKind::Revise => format!("revise for {}", task.reason),
+        TaskKind::ProposeAgain if tally.proposal(task.proposal).is_none() => {
+            format!("stacked, and {}", task.reason)
+        }
         TaskKind::ProposeAgain => "propose again".to_owned(),
         TaskKind::SpotCheck => "spot check".to_owned(),
         TaskKind::Comment => format!("read {}", task.comment?),

@@ -16,6 +16,7 @@ use super::outbox::Outbox;
 use super::tick::{Node, Tick, Ticker};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
+use crate::client::changes::stacking::propose_stacked;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
@@ -335,6 +336,10 @@ impl Node for Member<'_> {
         Ok(Vec::from_iter(
             news.map(|it| Event::of_check(writer.session(), it)),
         ))
+    }
+
+    fn propose_stacked(&mut self) -> Result<bool> {
+        self.writer().map_or(Ok(false), propose_stacked)
     }
 
     fn start_jobs(&mut self, awaited: &BTreeSet<Slot>) -> Result<Vec<Event>> {

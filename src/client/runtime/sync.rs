@@ -8,6 +8,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::stacking::propose_stacked;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::participant::Participant;
@@ -68,7 +69,11 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
         participant.forget_former_remotes()?;
     }
     let renewed = match participant.writer() {
-        Some(writer) => vote_and_renew(writer)?.made,
+        Some(writer) => {
+            let made = vote_and_renew(writer)?.made;
+            propose_stacked(writer)?;
+            made
+        }
         None => Vec::new(),
     };
     participant.fetch_landings()?;

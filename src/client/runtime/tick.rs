@@ -45,6 +45,11 @@ pub trait Node {
     /// Signs the results of the jobs that have ended.
     fn collect_jobs(&mut self) -> Result<Vec<Event>>;
 
+    /// Proposes the stacked changes whose turn has come. Returns whether there was one.
+    fn propose_stacked(&mut self) -> Result<bool> {
+        Ok(false)
+    }
+
     /// Starts the jobs that are due. Starts none in the slots that await a batch or renewal.
     fn start_jobs(&mut self, _awaited: &BTreeSet<Slot>) -> Result<Vec<Event>> {
         Ok(Vec::new())
@@ -198,7 +203,14 @@ fn do_duties(node: &mut impl Node, may_skip: bool, tick: &mut Tick) -> Result<Op
     let Some(writer) = node.writer() else {
         return Ok(None);
     };
-    let renewals = vote_and_renew(writer)?;
+    let mut renewals = vote_and_renew(writer)?;
+    let has_proposed = node.propose_stacked()?;
+    let Some(writer) = node.writer() else {
+        return Ok(None);
+    };
+    if has_proposed {
+        renewals = vote_and_renew(writer)?;
+    }
     let votes = writer.waiting().iter().map(|vote| vote.left);
     let timer = votes.chain(renewals.awaited.values().copied()).min();
     let awaited = renewals.awaited.into_keys().collect();

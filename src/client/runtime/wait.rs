@@ -8,10 +8,12 @@ use serde::Serialize;
 
 use super::member_loop::{Member, Outage, Plan};
 use super::sync::WaitingView;
+use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::error::{Error, Result};
+use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -55,7 +57,8 @@ pub struct Waited {
 ///
 /// The answer is no when the proposal is settled but not decided, and when the time is over. It is yes
 /// when the ref has everything that the proposal would bring. For the author it is also no when a
-/// reviewer program rejects the change, or leaves it to the person.
+/// reviewer program rejects the change, or leaves it to the person. A stacked change is proposed
+/// when its turn comes, and the wait goes on for that proposal.
 pub fn wait(
     repo: &Repo,
     context: &Context,
@@ -70,6 +73,29 @@ pub fn wait(
     };
     Member::open(repo, context, options, plan)?.run(|step| {
         let (session, member) = (&step.member.session, step.member.name.as_ref());
+        if let Some(stacked) = session.stacked(&request.proposal)? {
+            let view = Waited {
+                id: stacked.id,
+                objection: String::new(),
+                proposal: stacked,
+                waiting: step.member.waiting.iter().map(WaitingView::of).collect(),
+                lost: None,
+                outage: step.outage,
+            };
+            let stop = step_of_stopped_stack(session, &view.proposal, member)?;
+            if stop.is_none() && !step.is_last {
+                progress(&view);
+                return Ok(ControlFlow::Continue(()));
+            }
+            let (code, next) = match stop {
+                Some(next) => (Code::NotDecided, next),
+                None => (Code::Timeout, NextStep::OthersSync(view.id)),
+            };
+            let answer = Answer::no(code, view).next(next);
+            return Ok(ControlFlow::Break(
+                answer.notes(session.daily_notes(member)),
+            ));
+        }
         let id = match (session.current_proposal(&request.proposal), &step.outage) {
             (Ok(id), _) => id,
             // The proposal may be among what cannot be fetched.
@@ -90,11 +116,8 @@ pub fn wait(
             outage: step.outage,
         };
         let (proposal, state) = (&view.proposal, view.proposal.state);
-        let is_stopped = || {
-            let mut objections = proposal.status.objections.iter();
-            objections.any(|it| it.is_about_this_change) || session.is_held_by_panel(proposal)
-        };
-        let goes_on = state.is_open() && !(member == Some(&proposal.proposer) && is_stopped());
+        let goes_on = state.is_open()
+            && !(member == Some(&proposal.proposer) && is_stopped(session, proposal));
         if goes_on && !step.is_last {
             progress(&view);
             return Ok(ControlFlow::Continue(()));
@@ -115,4 +138,32 @@ pub fn wait(
             answer.notes(session.daily_notes(member)),
         ))
     })
+}
+
+/// Returns whether an open change goes no further without its author.
+fn is_stopped(session: &Session, proposal: &ProposalView) -> bool {
+    let mut objections = proposal.status.objections.iter();
+    objections.any(|it| it.is_about_this_change) || session.is_held_by_panel(proposal)
+}
+
+/// Returns what to do if a stacked change, or one below it, goes no further without its author.
+fn step_of_stopped_stack(
+    session: &Session,
+    stacked: &ProposalView,
+    member: Option<&MemberName>,
+) -> Result<Option<NextStep>> {
+    for id in session.changes_below(stacked.id)? {
+        let is_stuck = match session.stacked(&id.to_string())? {
+            Some(view) => view.status.stack.is_none_or(|it| it.obstacle.is_some()),
+            None => session.view(session.latest_version(id)).is_ok_and(|view| {
+                member == Some(&view.proposer) && view.state.is_open() && is_stopped(session, &view)
+            }),
+        };
+        if is_stuck {
+            let own = session.next_step(stacked, member);
+            let is_due = !stacked.status.turns.is_empty();
+            return Ok(Some(own.filter(|_| is_due).unwrap_or(NextStep::Status(id))));
+        }
+    }
+    Ok(None)
 }

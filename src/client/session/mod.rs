@@ -389,7 +389,9 @@ impl Session {
             .flat_map(|lowest| self.loaded.tally.proposals_from(lowest))
             .map(|proposal| proposal.id)
             .take_while(|id| id.to_string().starts_with(&digits));
-        find_id(typed, "proposal", ids).map_err(|error| self.or_not_fetched(error))
+        find_id(typed, "proposal", ids)
+            .or_else(|error| self.proposal_of_stacked(typed, error))
+            .map_err(|error| self.or_not_fetched(error))
     }
 
     /// Turns "not found" into "incomplete" if the last fetch left something out, because the

@@ -164,6 +164,11 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         &self.appended
     }
 
+    /// The time that a new entry or commit gets, in seconds since 1970.
+    pub(crate) fn entry_time(&self) -> u64 {
+        self.clock.entry_time()
+    }
+
     fn remote_name(&self) -> &str {
         self.remote.as_ref().map_or("", |remote| remote.name())
     }

@@ -87,13 +87,13 @@ impl Objects {
 }
 
 /// A commit, split into its headers and its message.
-struct CommitText {
+pub(crate) struct CommitText {
     headers: String,
-    message: String,
+    pub message: String,
 }
 
 impl CommitText {
-    fn read(objects: &Objects, commit: Oid) -> Result<Self, RepoError> {
+    pub fn read(objects: &Objects, commit: Oid) -> Result<Self, RepoError> {
         let raw = objects.expect(commit, ObjectKind::Commit)?;
         let text = String::from_utf8_lossy(&raw);
         let (headers, message) = text.split_once("\n\n").unwrap_or((&text, ""));
@@ -104,7 +104,7 @@ impl CommitText {
     }
 
     /// Returns the value of the first header of this name.
-    fn header(&self, name: &str) -> Option<&str> {
+    pub fn header(&self, name: &str) -> Option<&str> {
         let mut lines = self.headers.lines();
         lines.find_map(|line| line.strip_prefix(name)?.strip_prefix(' '))
     }

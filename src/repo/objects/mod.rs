@@ -15,7 +15,7 @@ mod database;
 pub(super) mod export;
 mod generated;
 pub(super) mod graph;
-pub(super) mod history;
+pub(crate) mod history;
 mod history_bundle;
 mod known_digests;
 pub mod merge;

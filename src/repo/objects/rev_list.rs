@@ -28,6 +28,33 @@ impl Repo {
         }
     }
 
+    /// Returns the commits that `tip` contains and none of `old` does, children before their parents.
+    pub(crate) fn commits_between(&self, old: &[Oid], tip: Oid) -> Result<Vec<Oid>, RepoError> {
+        let excluded: String = old.iter().map(|oid| format!("^{oid}\n")).collect();
+        let output = self
+            .git("rev-list")
+            .config("core.commitGraph", "false")
+            .args(["--topo-order", "--stdin"])
+            .input(format!("{tip}\n{excluded}").into_bytes())
+            .run()?;
+        let mut listed = Vec::new();
+        for line in String::from_utf8_lossy(&output.stdout).lines() {
+            listed.push(parse_oid("rev-list", line.as_bytes())?);
+        }
+        Ok(listed)
+    }
+
+    /// Returns whether two commits have a common ancestor.
+    pub(crate) fn have_common_history(&self, one: Oid, other: Oid) -> Result<bool, RepoError> {
+        let commits = [one.to_string(), other.to_string()];
+        Ok(self
+            .git("merge-base")
+            .args(commits)
+            .output()?
+            .status
+            .success())
+    }
+
     /// Returns these commits and all their ancestors, parents before their children.
     ///
     /// Check the parents of each commit: git believes its commit graph, which is a cache.

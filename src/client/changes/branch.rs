@@ -1,0 +1,211 @@
+//! Finds the earlier changes among the commits that an author proposes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::stack_files::{Lower, StackFiles};
+use super::status::ProposalState;
+use crate::charter::{History, RefName};
+use crate::client::error::Result;
+use crate::client::session::Session;
+use crate::id::{Digest, EntryId, Oid};
+
+/// How many commits of a branch are compared with proposals by their files.
+const COMPARED: usize = 64;
+
+/// The commits that a ref lacks, and what the ledger knows about them.
+pub(super) struct Branch {
+    pub tip: Oid,
+    /// The commits that have not landed in any form, children before their parents.
+    pub commits: Vec<Oid>,
+    /// The changes that have landed as other commits, the latest first.
+    pub landed: Vec<Lower>,
+    /// The changes that are open or stacked, the latest first.
+    pub open: Vec<Lower>,
+    /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
+    pub repeated: Vec<EntryId>,
+}
+
+/// The changes whose last commit is this one.
+type Marks = BTreeMap<Oid, BTreeSet<EntryId>>;
+
+impl Branch {
+    /// Reads the commits of `tip` that `from` lacks. With `squashes`, leaves out those that have
+    /// landed as other commits.
+    pub fn read(
+        session: &Session,
+        name: &RefName,
+        (from, tip): (Oid, Oid),
+        squashes: bool,
+    ) -> Result<Self> {
+        let objects = session.loaded.objects();
+        let is_single = objects.parents(tip)? == [from];
+        let mut branch = Self {
+            tip,
+            commits: if is_single {
+                vec![tip]
+            } else {
+                session.repo.commits_between(&[from], tip)?
+            },
+            landed: Vec::new(),
+            open: Vec::new(),
+            repeated: Vec::new(),
+        };
+        let mut marks = marks_by_id(session, name, &branch.commits)?;
+        if squashes && !is_single {
+            add_marks_by_files(session, name, &branch.commits, &mut marks)?;
+        }
+        let is_linear = session.charter()?.1.policy().history == History::Linear;
+        let waiting = StackFiles::of(session).waiting()?;
+        for &commit in &branch.commits {
+            for &id in marks.get(&commit).into_iter().flatten() {
+                let state = session.view(session.latest_version(id))?.state;
+                let has_landed =
+                    state == ProposalState::Contained || is_decided_within(session, id, from);
+                if state.is_open() {
+                    branch.open.push(Lower { id, commit });
+                } else if squashes && has_landed {
+                    branch.landed.push(Lower { id, commit });
+                } else if is_linear && was_decided(session, id) {
+                    branch.repeated.push(id);
+                }
+            }
+            for record in &waiting {
+                if record.commit == commit && record.intent.name == *name {
+                    let id = record.id();
+                    branch.open.push(Lower { id, commit });
+                }
+            }
+        }
+        if !branch.landed.is_empty() {
+            let mut old: Vec<_> = branch.landed.iter().map(|it| it.commit).collect();
+            old.push(from);
+            let commits = session.repo.commits_between(&old, tip)?;
+            branch.open.retain(|it| commits.contains(&it.commit));
+            branch.repeated.retain(|id| {
+                let mut of_commits = commits.iter().filter_map(|commit| marks.get(commit));
+                of_commits.any(|ids| ids.contains(id))
+            });
+            branch.commits = commits;
+        }
+        Ok(branch)
+    }
+
+    /// Returns the open change that the branch is built on. The change that the author `replaces`
+    /// does not count. Nor does one to which the branch adds nothing but merges.
+    pub fn lower(
+        &self,
+        session: &Session,
+        from: Oid,
+        replaces: &[EntryId],
+    ) -> Result<Option<Lower>> {
+        let is_below = |it: &&Lower| it.commit != self.tip && !replaces.contains(&it.id);
+        for lower in self.open.iter().filter(is_below) {
+            let above = session
+                .repo
+                .commits_between(&[from, lower.commit], self.tip)?;
+            for commit in above {
+                if session.loaded.objects().parents(commit)?.len() < 2 {
+                    return Ok(Some(*lower));
+                }
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Returns whether a change is decided, and the value `from` has that decision.
+fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let latest = tally.current_version(id);
+    let to = tally.ref_change(latest).and_then(|change| change.to);
+    tally.is_decided(latest) && to.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
+}
+
+fn was_decided(session: &Session, id: EntryId) -> bool {
+    let tally = &session.loaded.tally;
+    tally.is_decided(tally.current_version(session.successor(id).unwrap_or(id)))
+}
+
+/// Finds the proposals of these commits, and of the commits that `propose` made of them.
+fn marks_by_id(session: &Session, name: &RefName, commits: &[Oid]) -> Result<Marks> {
+    let tally = &session.loaded.tally;
+    let commits: BTreeSet<_> = commits.iter().copied().collect();
+    let mut sources = StackFiles::of(session).sources()?;
+    sources.retain(|(_, source)| commits.contains(source));
+    let mut marks = Marks::new();
+    for proposal in tally.proposals() {
+        let id = proposal.id;
+        let Some(change) = tally.ref_change(id).filter(|it| it.name == *name) else {
+            continue;
+        };
+        // Nothing says yet that the commit of another member's renewal is the right one.
+        if proposal.proposer != proposal.author && session.latest_version(id) != id {
+            continue;
+        }
+        let made_of = sources.iter().filter(|(made, _)| change.to == Some(*made));
+        let mut last: Vec<_> = made_of.map(|(_, source)| *source).collect();
+        if tally.is_withdrawn(id) || tally.is_decided(tally.current_version(id)) {
+            last.extend(change.to);
+        } else {
+            last.extend(session.loaded.last_commits(change));
+        }
+        for commit in last.into_iter().filter(|it| commits.contains(it)) {
+            marks
+                .entry(commit)
+                .or_default()
+                .insert(tally.first_version(id));
+        }
+    }
+    Ok(marks)
+}
+
+/// Finds the proposals that make exactly the change of some first commits of the branch.
+///
+/// Why: only the clone that made one commit of them has a record of that, and a rebase changes ids.
+fn add_marks_by_files(
+    session: &Session,
+    name: &RefName,
+    commits: &[Oid],
+    marks: &mut Marks,
+) -> Result<()> {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let mut by_digest: BTreeMap<Digest, Vec<EntryId>> = BTreeMap::new();
+    for proposal in tally.proposals() {
+        if let Some(change) = tally.ref_change(proposal.id)
+            && change.name == *name
+            && !change.is_renewal_or_batch()
+        {
+            by_digest
+                .entry(change.change)
+                .or_default()
+                .push(proposal.id);
+        }
+    }
+    by_digest.remove(&Digest::of(b""));
+
+    let (mut line, mut next) = (Vec::new(), commits.first().copied());
+    let new: BTreeSet<_> = commits.iter().collect();
+    while let Some(commit) = next.filter(|it| new.contains(it)) {
+        line.push(commit);
+        next = objects.parents(commit)?.first().copied();
+    }
+    let Some(mut start) = next else {
+        return Ok(());
+    };
+    for commit in line.into_iter().rev().take(COMPARED) {
+        let digest = objects.change_digest(Some(start), Some(commit)).ok();
+        let mut same = digest
+            .and_then(|digest| by_digest.get(&digest).cloned())
+            .unwrap_or_default();
+        // Whoever makes a change again after its revert means it.
+        same.retain(|id| !tally.is_withdrawn(*id) && !is_decided_within(session, *id, start));
+        if !same.is_empty() {
+            marks.entry(commit).or_default().extend(same);
+        }
+        let mut ids = marks.get(&commit).into_iter().flatten();
+        if ids.any(|id| !tally.is_withdrawn(*id)) {
+            start = commit;
+        }
+    }
+    Ok(())
+}

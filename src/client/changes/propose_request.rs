@@ -1,0 +1,53 @@
+//! What a caller asks of `propose`.
+
+/// What to propose.
+#[derive(Debug, Clone)]
+pub struct Propose {
+    /// The protected ref, as a full name or as a branch. `None` means the protected branch that the
+    /// commit belongs to, or the only protected ref.
+    pub onto: Option<String>,
+    /// What becomes of the ref.
+    pub target: Target,
+    /// The member's own proposal that the new one replaces: its id, or its first digits. It is
+    /// withdrawn in the same entry, and the new proposal takes over what the request leaves out.
+    /// Unless the old one rewrites history, [`Target::Commit`] then acts as [`Target::Merge`].
+    pub replaces: Option<String>,
+    /// A title for reviewers: one line, at most 200 bytes. Only a replacement may leave it out.
+    pub title: Option<String>,
+    /// A description for reviewers, at most 16384 bytes. `None` means that of the replaced
+    /// proposal, or none.
+    pub text: Option<String>,
+    /// Questions whose decided answers the proposal rests on: short names, or first digits of ids.
+    pub because: Vec<String>,
+    /// Whether the proposal accepts that the ref was moved without a decision.
+    pub ratify: bool,
+    /// Whether the proposer approves the proposal at once.
+    pub approve: bool,
+}
+
+/// What becomes of a ref.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Target {
+    /// It moves to this commit, which must contain the value that the ref will have. If that value
+    /// is not on the commit's first-parent line, a branch moves to a merge with the same files.
+    /// Under linear history, a branch moves to one commit with the same change on top of that value.
+    Commit(String),
+    /// It moves to this commit, after merging the value that the ref will have. A conflict is an
+    /// error.
+    Merge(String),
+    /// It moves to this commit, whatever that contains.
+    Rewrite(String),
+    /// It is deleted.
+    Delete,
+}
+
+/// How to propose it.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ProposeOptions {
+    /// Whether to propose the commits as they are, and at once. They do not become one commit, and
+    /// do not wait for an open proposal that they are built on.
+    pub keep_commits: bool,
+    /// Whether the proposer approves with an override. Its reason is the description, or the title.
+    pub overrides: bool,
+}

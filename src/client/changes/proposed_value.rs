@@ -1,0 +1,491 @@
+//! Finds the value that `propose` asks for, and signs the proposal.
+
+use super::branch::Branch;
+use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
+use super::own_merge::Merger;
+use super::propose_request::Target;
+use super::review::{ReviewOptions, review_with};
+use super::squash::Squash;
+use super::stack::Below;
+use super::stack_files::{Intent, Lower, StackFiles, Stage, stacked_id};
+use crate::charter::{History, RefName};
+use crate::client::error::{Error, Result};
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Code, NextStep, Note};
+use crate::consensus::State;
+use crate::id::{EntryId, Oid};
+use crate::ledger::{Review, Statement, Verdict, Withdraw};
+use crate::quote::shell_word;
+
+/// A request whose names are looked up.
+pub(super) struct Order<'a> {
+    pub intent: &'a Intent,
+    pub target: &'a Target,
+    pub ratify: bool,
+    pub keep_commits: bool,
+    /// The changes that it does not wait for, because it replaces them.
+    pub replaces: &'a [EntryId],
+    /// The time of a merge, in seconds since 1970.
+    pub seconds: u64,
+}
+
+/// What an order comes to.
+pub(super) enum Prepared {
+    Ready(Box<Ready>),
+    /// The member has an open proposal of this commit, in these words.
+    Open(EntryId),
+    /// The commit is built on an open change.
+    Waits {
+        commit: Oid,
+        lower: Lower,
+    },
+}
+
+/// A proposal that can be signed.
+pub(super) struct Ready {
+    pub wanted: Wanted,
+    /// The commit that the author named.
+    pub commit: Option<Oid>,
+    /// The commits of the author that the proposed one stands for, although it lacks them.
+    sources: Vec<Oid>,
+    pub notes: Vec<Note>,
+}
+
+impl Order<'_> {
+    /// Makes the commit to propose. Signs nothing, and moves no ref.
+    pub fn prepare(&self, writer: &Writer) -> Result<Prepared> {
+        let (session, name) = (writer.session(), &self.intent.name);
+        let (base, from) = expected_value(writer, name)?;
+        let commit = self.commit(session, from);
+        let moved = session.forced_move(name, base, from)?;
+        // A proposal of the decided value undoes the forced move, so it has nothing to ratify.
+        let is_undone = moved.is_some_and(|decided| matches!(commit, Ok(to) if to == decided));
+        if !is_undone {
+            check_forced_move(name, moved, from, self.ratify)?;
+        }
+        let commit = commit?;
+        let mut ready = Ready {
+            wanted: Wanted {
+                name: name.clone(),
+                base,
+                from,
+                to: commit,
+                title: self.intent.title.clone(),
+                text: self.intent.description.clone().unwrap_or_default(),
+                because: self.intent.because.clone(),
+                renews: None,
+                carries: Vec::new(),
+            },
+            commit,
+            sources: Vec::new(),
+            notes: Vec::new(),
+        };
+        if let (Some(from), Some(commit)) = (from, commit)
+            && from != commit
+            && !matches!(self.target, Target::Rewrite(_))
+        {
+            if is_undone || !name.as_str().starts_with("refs/heads/") {
+                let to = containing(&self.merger(writer), self.target, from, commit)?;
+                if to != commit && is_undone {
+                    check_forced_move(name, moved, Some(from), self.ratify)?;
+                }
+                ready.wanted.to = Some(to);
+            } else if let Some(other) = self.move_branch(writer, (from, commit), &mut ready)? {
+                return Ok(other);
+            }
+        }
+        if from == ready.wanted.to {
+            return Err(has_value(session, name, from)?);
+        }
+        Ok(Prepared::Ready(Box::new(ready)))
+    }
+
+    fn merger<'a>(&'a self, writer: &'a Writer) -> Merger<'a> {
+        Merger {
+            writer,
+            seconds: self.seconds,
+            name: &self.intent.name,
+            title: &self.intent.title,
+        }
+    }
+
+    /// The object that the target names. `None` for a deletion.
+    fn commit(&self, session: &Session, from: Option<Oid>) -> Result<Option<Oid>> {
+        let name = &self.intent.name;
+        let (Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision)) =
+            self.target
+        else {
+            return Ok(None);
+        };
+        // A ref among the tags may hold an annotated tag itself.
+        let found = if name.as_str().starts_with("refs/tags/") {
+            session.repo.resolve_tag(revision)?
+        } else {
+            session.repo.resolve(revision)?
+        };
+        let commit = found.ok_or_else(|| {
+            let message = format!("{revision:?} does not name a commit here.");
+            Error::new(Code::NotFound, message)
+        })?;
+        if let Some(from) = from
+            && !session.loaded.objects().contains(from)?
+        {
+            let message = format!("The value of {name}, {from}, is not in this repository.");
+            return Err(Error::new(Code::NotFetched, message).next(NextStep::Fetch));
+        }
+        Ok(Some(commit))
+    }
+
+    /// Puts the next value of a branch into `ready`, unless there is nothing to sign now.
+    fn move_branch(
+        &self,
+        writer: &Writer,
+        (from, commit): (Oid, Oid),
+        ready: &mut Ready,
+    ) -> Result<Option<Prepared>> {
+        let (session, intent) = (writer.session(), self.intent);
+        let squashes =
+            session.charter()?.1.policy().history == History::Linear && !self.keep_commits;
+        let branch = Branch::read(session, &intent.name, (from, commit), squashes)?;
+        let mut squash = None;
+        if squashes {
+            let whole = squash.insert(Squash::of(session, &branch, from)?);
+            ready.wanted.text = whole.text(&intent.title, intent.description.as_deref());
+        }
+        if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
+            return Ok(Some(Prepared::Open(id)));
+        }
+        // Reviewers must see a ratification now: nothing lands before it.
+        if !self.keep_commits
+            && !self.ratify
+            && let Some(lower) = self.lower(writer, &branch, from)?
+        {
+            return Ok(Some(Prepared::Waits { commit, lower }));
+        }
+        let repeated = branch.repeated.iter().copied();
+        ready.notes.extend(repeated.map(Note::DecidedBefore));
+        let merger = self.merger(writer);
+        if let Some(squash) = squash {
+            squash_into(ready, &merger, &squash, &branch, from)?;
+            return Ok(None);
+        }
+        let to = containing(&merger, self.target, from, commit)?;
+        ready.wanted.to = Some(to);
+        if let Some(merged) = merger.keep_first_parent_line(from, to)? {
+            ready.wanted.to = Some(merged);
+            ready.notes.push(Note::MergedForFirstParent(to));
+        }
+        Ok(None)
+    }
+
+    /// Returns the change that a branch waits for. A stacked commit stays stacked if that change is
+    /// gone. Otherwise the same command again would propose what members have just rejected.
+    fn lower(&self, writer: &Writer, branch: &Branch, from: Oid) -> Result<Option<Lower>> {
+        let session = writer.session();
+        let id = stacked_id(writer.member(), &self.intent.name, branch.tip);
+        if self.replaces.iter().all(|old| *old == id)
+            && let Some(record) = StackFiles::of(session).get(id)?
+            && record.is_waiting()
+            && matches!(session.below(&record)?, Below::Gone { .. })
+        {
+            return Ok(Some(record.lower));
+        }
+        branch.lower(session, from, self.replaces)
+    }
+
+    /// Returns the member's open proposal that its tool made of this commit, in the same words. The
+    /// ref may have moved since, so that the tool would make another commit now.
+    fn open_already(
+        &self,
+        writer: &Writer,
+        branch: &Branch,
+        wanted: &Wanted,
+        squashes: bool,
+    ) -> Result<Option<EntryId>> {
+        let (session, member) = (writer.session(), writer.member());
+        let tally = &session.loaded.tally;
+        let record = StackFiles::of(session).get(stacked_id(member, &wanted.name, branch.tip))?;
+        let stage = record.map(|it| it.stage);
+        for &Lower { id, commit } in &branch.open {
+            if commit == branch.tip
+                && !self.replaces.contains(&id)
+                && (squashes || stage == Some(Stage::Proposed(id)))
+                && tally.proposal(id).is_some_and(|it| it.author == *member)
+                && let Some(old) = tally.ref_change(id)
+                && (&old.title, &old.text) == (&wanted.title, &wanted.text)
+                && old.because == wanted.because
+            {
+                return Ok(Some(id));
+            }
+        }
+        Ok(None)
+    }
+}
+
+/// Puts the one commit of a branch into `ready`.
+fn squash_into(
+    ready: &mut Ready,
+    merger: &Merger<'_>,
+    squash: &Squash<'_>,
+    branch: &Branch,
+    from: Oid,
+) -> Result<()> {
+    let (session, name, tip) = (merger.writer.session(), merger.name, branch.tip);
+    let objects = session.loaded.objects();
+    if branch.commits.is_empty() {
+        return Err(match branch.landed.first() {
+            Some(landed) => landed_already(name, *landed, from),
+            None => contained(name, tip),
+        });
+    }
+    if squash.is_needless()? {
+        return Ok(());
+    }
+    if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
+        return Err(not_descendant(session, name, from, tip)?);
+    }
+    let tree = match squash.tree()? {
+        Ok(tree) => tree,
+        Err(paths) => return Err(squash_conflict(merger, branch, from, &paths)?),
+    };
+    if tree == objects.tree_of(from)? {
+        return Err(contained(name, tip));
+    }
+    let words = (merger.title, ready.wanted.text.as_str());
+    let made = squash.store(tree, words, merger.writer.member())?;
+    ready.wanted.to = Some(made);
+    // The author may have gone on from a commit that was made for an earlier proposal.
+    for (earlier, source) in StackFiles::of(session).sources()? {
+        if branch.commits.contains(&earlier) {
+            ready.sources.push(source);
+        }
+    }
+    ready.sources.push(tip);
+    ready.notes.push(Note::Squashed {
+        commit: tip,
+        landed: branch.landed.first().map(|it| it.id),
+    });
+    Ok(())
+}
+
+/// A merge by hand would meet the commits that have landed again. So the advice leaves them out.
+fn squash_conflict(
+    merger: &Merger<'_>,
+    branch: &Branch,
+    onto: Oid,
+    paths: &[String],
+) -> Result<Error> {
+    let (objects, commit) = (merger.writer.session().loaded.objects(), branch.tip);
+    let error = merger.conflict(onto, commit, paths)?;
+    let Some(landed) = branch.landed.first() else {
+        return Ok(error);
+    };
+    if objects.is_ancestor(onto, commit)? {
+        return Ok(error.next(NextStep::Do(format!(
+            "your branch has commits that landed as {}; see what it changes beyond that: git diff \
+             {onto} {commit}; then commit that alone, and propose it: git switch --detach \
+             {commit}; git reset --soft {onto}; git commit",
+            landed.id.short()
+        ))));
+    }
+    for own in &branch.commits {
+        if objects.parents(*own)?.len() > 1 {
+            return Ok(error);
+        }
+    }
+    Ok(error.next(NextStep::Rebase {
+        commit,
+        after: landed.commit,
+        onto,
+        replaces: None,
+    }))
+}
+
+fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
+    let (commit, id) = (landed.commit, landed.id.short());
+    let message = format!("{commit} is in {name} already, as the change {id}.");
+    let advice = format!(
+        "commit something new; if somebody took the change back, make it again on top of {from}"
+    );
+    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
+}
+
+/// Returns a commit that contains `from` and `commit`, as far as the target permits.
+fn containing(merger: &Merger<'_>, target: &Target, from: Oid, commit: Oid) -> Result<Oid> {
+    let (session, name) = (merger.writer.session(), merger.name);
+    let objects = session.loaded.objects();
+    if objects.is_ancestor(from, commit)? {
+        return Ok(commit);
+    }
+    if !matches!(target, Target::Merge(_)) {
+        return Err(not_descendant(session, name, from, commit)?);
+    }
+    if objects.is_ancestor(commit, from)? {
+        return Err(contained(name, commit));
+    }
+    let merged = merger.merge(from, commit)?;
+    if objects.tree_of(merged)? == objects.tree_of(objects.peel(from)?)? {
+        return Err(contained(name, commit));
+    }
+    Ok(merged)
+}
+
+fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> Result<Error> {
+    let message =
+        format!("{commit} is not a descendant of {from}, the value that {name} will have.");
+    Ok(Error::new(Code::NotDescendant, message).next(not_descendant_step(session)?))
+}
+
+fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Error> {
+    let message = format!("{name} {} already.", describe_value(value));
+    let error = Error::new(Code::NothingToPropose, message);
+    Ok(match name.as_str().strip_prefix("refs/heads/") {
+        Some(branch) if !session.repo.has_remotes()? => {
+            error.next(NextStep::Do(after_commit_on_branch(branch)))
+        }
+        _ => error,
+    })
+}
+
+impl Ready {
+    /// Appends the proposal, unless the member has made it before. Returns its id, and whether so.
+    pub fn sign(self, writer: &mut Writer, withdraws: Option<EntryId>) -> Result<(EntryId, bool)> {
+        // The record comes first. Without it, the author's next proposal could repeat this one.
+        if let Some(made) = self.wanted.to {
+            for source in self.sources {
+                StackFiles::of(writer.session()).add_source(made, source)?;
+            }
+        }
+        if let Some(id) = find_existing(writer, &self.wanted) {
+            withdraw_once(writer, withdraws)?;
+            return Ok((id, true));
+        }
+        let proposal = bind(writer.session(), self.wanted)?;
+        let withdrawal = withdraws.map(|proposal| Statement::Withdraw(Withdraw { proposal }));
+        Ok((append_proposal(writer, proposal, withdrawal)?, false))
+    }
+}
+
+/// Withdraws a proposal, unless it is withdrawn.
+pub(super) fn withdraw_once(writer: &mut Writer, id: Option<EntryId>) -> Result<()> {
+    if let Some(proposal) = id
+        && !writer.session().loaded.tally.is_withdrawn(proposal)
+    {
+        writer.append(vec![Statement::Withdraw(Withdraw { proposal })], None)?;
+    }
+    Ok(())
+}
+
+/// Adds the proposer's own approval or override, as far as it wants one.
+pub(super) fn approve_own(writer: &mut Writer, id: EntryId, intent: &Intent) -> Result<()> {
+    if intent.overrides {
+        let description = intent.description.as_ref();
+        let reason = description.filter(|it| !it.trim().is_empty());
+        override_own(writer, id, reason.unwrap_or(&intent.title))
+    } else if intent.approve {
+        approve(writer, id)
+    } else {
+        Ok(())
+    }
+}
+
+/// Approves an undecided proposal with an override.
+pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Result<()> {
+    let tally = &writer.session().loaded.tally;
+    if tally.is_decided(tally.current_version(id)) {
+        return Ok(());
+    }
+    let review = Review {
+        evidence: Vec::new(),
+        proposal: writer.session().latest_version(id),
+        text: reason.to_owned(),
+        verdict: Verdict::Approve,
+    };
+    let options = ReviewOptions {
+        overrides: true,
+        ..ReviewOptions::default()
+    };
+    review_with(writer, review, &options).map(drop)
+}
+
+/// What to do if a new commit is on the protected branch itself. Without a remote, the branch here
+/// is the protected one, and a commit moves it.
+fn after_commit_on_branch(branch: &str) -> String {
+    let branch = shell_word(branch);
+    format!(
+        "commit a change first; if the commit is on {branch} itself, move {branch} back to the \
+         commit before: git switch -c NAME; git branch -f {branch} COMMIT; git quorum propose -m TITLE"
+    )
+}
+
+/// Requires `ratify` exactly if somebody moved the ref without a decision. In that case, `moved`
+/// holds the value that was decided last.
+fn check_forced_move(
+    name: &RefName,
+    moved: Option<Option<Oid>>,
+    found: Option<Oid>,
+    ratify: bool,
+) -> Result<()> {
+    match moved {
+        Some(decided) if !ratify => {
+            let message = format!(
+                "{name} {}, which nobody decided: the last decision {}. A proposal from there accepts \
+                 that move.",
+                describe_value(found),
+                decided.map_or("deletes it".to_owned(), |oid| format!("is for {oid}"))
+            );
+            let next = NextStep::Ratify { decided, found };
+            Err(Error::new(Code::ForcedMove, message).next(next))
+        }
+        None if ratify => {
+            let message =
+                format!("{name} has the value that was decided, so there is nothing to ratify.");
+            Err(Error::new(Code::BadInput, message))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// A value of a ref, for a message: "is absent" or "is at ID".
+fn describe_value(value: Option<Oid>) -> String {
+    value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
+}
+
+/// What helps if a commit lacks the value of the ref. The commit may be meant for another branch.
+fn not_descendant_step(session: &Session) -> Result<NextStep> {
+    if !session.protects_several_branches()? {
+        return Ok(NextStep::MergeOrRebase);
+    }
+    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
+                  merge; or rebase; or --rewrite if history is to be replaced";
+    Ok(NextStep::Do(advice.to_owned()))
+}
+
+/// A merge of the commit would change no file, so reviewers would see nothing.
+fn contained(name: &RefName, commit: Oid) -> Error {
+    let message = format!("{name} contains {commit} already, and a merge would change no file.");
+    let advice = "nothing is left to do, unless somebody took your change back: then make a new commit \
+                  with it";
+    Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
+}
+
+/// The member's own open proposal that asks for the same.
+fn find_existing(writer: &Writer, wanted: &Wanted) -> Option<EntryId> {
+    let tally = &writer.session().loaded.tally;
+    for proposal in tally.proposals() {
+        let id = proposal.id;
+        if proposal.proposer == *writer.member()
+            && let Some(change) = tally.ref_change(id)
+            && wanted.is_proposed_by(change)
+        {
+            match tally.state(id) {
+                Some(State::Decided) => return Some(id),
+                // Others may still decide a withdrawn proposal, but its author cannot rely on it.
+                Some(State::Open | State::Approved) if !tally.is_withdrawn(id) => return Some(id),
+                _ => {}
+            }
+        }
+    }
+    None
+}

@@ -1,0 +1,128 @@
+//! Makes one commit of a branch, on top of the value that its ref will have.
+//!
+//! The commit depends on no clock and no setting, so the same command makes the same commit.
+
+use super::branch::Branch;
+use super::squash_text::{Message, compose};
+use crate::charter::MemberName;
+use crate::client::error::Result;
+use crate::client::session::Session;
+use crate::id::Oid;
+use crate::ledger::limits;
+use crate::repo::objects::history::CommitText;
+use crate::repo::{Ident, MergeOutcome};
+use crate::store::{commit_message, is_well_formed, well_formed_author};
+
+/// The commits of a branch, as one.
+pub(super) struct Squash<'a> {
+    session: &'a Session,
+    branch: &'a Branch,
+    from: Oid,
+    /// The commits that are no merges, the oldest first. The tip if there are none.
+    commits: Vec<CommitText>,
+}
+
+impl<'a> Squash<'a> {
+    pub fn of(session: &'a Session, branch: &'a Branch, from: Oid) -> Result<Self> {
+        let objects = session.loaded.objects();
+        let mut commits = Vec::new();
+        for &commit in branch.commits.iter().rev() {
+            if objects.parents(commit)?.len() < 2 {
+                commits.push(CommitText::read(objects, commit)?);
+            }
+        }
+        if commits.is_empty() {
+            commits.push(CommitText::read(objects, branch.tip)?);
+        }
+        Ok(Self {
+            session,
+            branch,
+            from,
+            commits,
+        })
+    }
+
+    /// Returns the text of the proposal. It credits the authors of all commits but the first.
+    pub fn text(&self, title: &str, description: Option<&str>) -> String {
+        let (mut people, mut messages) = (Vec::<String>::new(), Vec::new());
+        for commit in &self.commits {
+            messages.push(Message::parse(&commit.message));
+            let person = person(commit.header("author").unwrap_or_default());
+            let address = |it: &str| it.rsplit('<').next().map(str::to_lowercase);
+            if !people
+                .iter()
+                .any(|known| address(known) == address(&person))
+            {
+                people.push(person);
+            }
+        }
+        let mut co_authors = people.split_off(people.len().min(1));
+        co_authors.retain(|person| is_well_formed(&format!("{person} 0 +0000")));
+        compose(title, description, &messages, &co_authors)
+    }
+
+    /// Returns whether the tip can be proposed as it is.
+    pub fn is_needless(&self) -> Result<bool> {
+        let (objects, tip) = (self.session.loaded.objects(), self.branch.tip);
+        Ok(objects.parents(tip)? == [self.from] && well_formed_author(objects, tip)?.is_some())
+    }
+
+    /// Returns the files of the one commit as a tree, or the paths that conflict.
+    pub fn tree(&self) -> Result<std::result::Result<Oid, Vec<String>>> {
+        let (repo, objects) = (&self.session.repo, self.session.loaded.objects());
+        let Branch { tip, landed, .. } = self.branch;
+        if landed.is_empty() && objects.is_ancestor(self.from, *tip)? {
+            return Ok(Ok(objects.tree_of(*tip)?));
+        }
+        let nobody = Ident {
+            name: "git-quorum".to_owned(),
+            email: "squash@git-quorum.invalid".to_owned(),
+            seconds: self.time()?,
+        };
+        // Git must take the commits that have landed for merged. Then it leaves their changes as the
+        // ref has them, also after a revert.
+        let mut parents = vec![self.from];
+        parents.extend(landed.iter().map(|it| it.commit));
+        parents.dedup();
+        let ours = repo.commit_tree(objects.tree_of(self.from)?, &parents, "", &nobody)?;
+        Ok(match repo.merge(ours, *tip, "", &nobody)? {
+            MergeOutcome::Commit(merged) => Ok(objects.tree_of(merged)?),
+            MergeOutcome::Conflict(paths) => Err(paths),
+        })
+    }
+
+    /// Stores the commit. It has the author of the first commit, and the committer of the last one.
+    pub fn store(&self, tree: Oid, (title, text): (&str, &str), by: &MemberName) -> Result<Oid> {
+        let (objects, from, time) = (self.session.loaded.objects(), self.from, self.time()?);
+        let at_time = |line: &str| format!("{} {time} +0000", person(line));
+        let first = self.commits.first().and_then(|it| it.header("author"));
+        let first = first.unwrap_or_default();
+        let author = [first.to_owned(), at_time(first)]
+            .into_iter()
+            .find(|line| is_well_formed(line))
+            .unwrap_or_else(|| at_time(&format!("{by} <{by}@git-quorum.invalid>")));
+        let tip = CommitText::read(objects, self.branch.tip)?;
+        let mut committer = at_time(tip.header("committer").unwrap_or_default());
+        if !is_well_formed(&committer) {
+            committer = at_time(&author);
+        }
+        let message = commit_message(title, text);
+        let raw = format!(
+            "tree {tree}\nparent {from}\nauthor {author}\ncommitter {committer}\n\n{message}"
+        );
+        Ok(objects.write_commit(raw.as_bytes())?)
+    }
+
+    /// The commit is neither older than its parent nor than the author's last commit.
+    fn time(&self) -> Result<u64> {
+        let objects = self.session.loaded.objects();
+        let tip = objects.commit_time(self.branch.tip).unwrap_or(0);
+        Ok(objects.commit_time(self.from)?.max(tip).min(limits::TIME))
+    }
+}
+
+/// Returns the name and the address in the value of an `author` or `committer` header.
+fn person(line: &str) -> String {
+    let (person, _time) = line.rsplit_once('>').unwrap_or_default();
+    format!("{person}>")
+}

@@ -1,0 +1,157 @@
+//! The text of a proposal under linear history. It becomes the body of the commit that lands.
+
+use crate::ledger::limits::TEXT_BYTES;
+
+/// The message of a commit, in its parts.
+pub(super) struct Message {
+    subject: String,
+    prose: String,
+    trailers: Vec<String>,
+}
+
+impl Message {
+    pub fn parse(message: &str) -> Self {
+        let clean = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
+        let whole = clean.trim();
+        let (subject, body) = whole.split_once('\n').unwrap_or((whole, ""));
+        let (prose, trailers) = split_trailers(body.trim_start_matches('\n'));
+        Self {
+            subject: subject.to_owned(),
+            prose: prose.to_owned(),
+            trailers,
+        }
+    }
+}
+
+/// Returns the description, or else the messages, and then each trailer once. Messages are cut so
+/// that the trailers fit. A description is never cut.
+pub(super) fn compose(
+    title: &str,
+    description: Option<&str>,
+    messages: &[Message],
+    co_authors: &[String],
+) -> String {
+    let (described, given) = split_trailers(description.unwrap_or_default());
+    let credits = co_authors.iter().map(|it| format!("Co-authored-by: {it}"));
+    let of_commits = messages.iter().flat_map(|it| it.trailers.iter().cloned());
+    let mut room = TEXT_BYTES.saturating_sub(described.len() + 2);
+    let mut trailers: Vec<String> = Vec::new();
+    for (index, trailer) in given
+        .iter()
+        .cloned()
+        .chain(of_commits)
+        .chain(credits)
+        .enumerate()
+    {
+        let is_new = !trailers.iter().any(|it| it.eq_ignore_ascii_case(&trailer));
+        if is_new && (trailer.len() < room || index < given.len()) {
+            room = room.saturating_sub(trailer.len() + 1);
+            trailers.push(trailer);
+        }
+    }
+    let mut prose = described.to_owned();
+    if prose.is_empty() {
+        prose = prose_of(title, messages);
+        cut(&mut prose, room);
+    }
+    paragraphs([prose.trim_end(), &trailers.join("\n")])
+}
+
+/// The body of one commit, or a list of several commits.
+fn prose_of(title: &str, messages: &[Message]) -> String {
+    if let [only] = messages {
+        return only.prose.clone();
+    }
+    let mut parts = Vec::new();
+    for Message { subject, prose, .. } in messages {
+        let is_fix = ["fixup! ", "squash! ", "amend! "]
+            .iter()
+            .any(|start| subject.starts_with(start));
+        if !is_fix && !subject.is_empty() && subject != title {
+            parts.push(format!("* {subject}"));
+        }
+        parts.push(prose.clone());
+    }
+    paragraphs(parts.iter().map(String::as_str))
+}
+
+fn paragraphs<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
+    let filled: Vec<_> = parts.into_iter().filter(|it| !it.is_empty()).collect();
+    filled.join("\n\n")
+}
+
+fn cut(text: &mut String, most: usize) {
+    const MARK: char = '…';
+    if text.len() <= most {
+        return;
+    }
+    while text.len() + MARK.len_utf8() > most {
+        if text.pop().is_none() {
+            return;
+        }
+    }
+    text.push(MARK);
+}
+
+/// Splits off the last paragraph if it consists of trailers, or has a sign-off.
+fn split_trailers(body: &str) -> (&str, Vec<String>) {
+    let whole = body.trim_end();
+    let (prose, last) = whole.rsplit_once("\n\n").unwrap_or(("", whole));
+    let mut trailers: Vec<String> = Vec::new();
+    for line in last.lines() {
+        match trailers.last_mut() {
+            Some(folded) if line.starts_with([' ', '\t']) => *folded += &format!("\n{line}"),
+            _ => trailers.push(line.to_owned()),
+        }
+    }
+    let has_sign_off = trailers.iter().any(|it| it.starts_with("Signed-off-by: "));
+    if has_sign_off || trailers.iter().all(|it| is_trailer(it)) {
+        (prose, trailers)
+    } else {
+        (whole, Vec::new())
+    }
+}
+
+fn is_trailer(line: &str) -> bool {
+    let (key, _) = line.split_once(": ").unwrap_or_default();
+    !key.is_empty()
+        && key
+            .bytes()
+            .all(|it| it.is_ascii_alphanumeric() || it == b'-')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SIGNED: &str = "Signed-off-by: Ann <ann@example.org>";
+
+    fn text(description: Option<&str>, messages: &[&str]) -> String {
+        let messages: Vec<_> = messages.iter().map(|it| Message::parse(it)).collect();
+        compose("Title", description, &messages, &[])
+    }
+
+    #[test]
+    fn one_commit_keeps_its_body() {
+        let body = format!("    code\n\nWhy: it\nhelps.\n\nSee: a\n b\n{SIGNED}");
+        assert_eq!(text(None, &[&format!("Title\n\n{body}\n")]), body);
+        assert_eq!(text(None, &["Title\r\n"]), "");
+    }
+
+    #[test]
+    fn a_description_replaces_the_bodies_and_not_the_trailers() {
+        let message = format!("One\n\nBody.\n\n{SIGNED}\n");
+        assert_eq!(
+            text(Some("Why.\n\nFixes: 7"), &[&message, &message]),
+            format!("Why.\n\nFixes: 7\n{SIGNED}")
+        );
+    }
+
+    #[test]
+    fn long_bodies_make_room_for_the_trailers() {
+        let message = format!("One\n\n{}\u{1b}\n\n{SIGNED}\n", "é".repeat(TEXT_BYTES));
+        let text = text(None, &[&message]);
+        assert!((TEXT_BYTES - 4..=TEXT_BYTES).contains(&text.len()));
+        assert!(text.ends_with(&format!("é…\n\n{SIGNED}")));
+    }
+}

@@ -1,0 +1,225 @@
+//! What a clone records about stacked changes, and about the commits that `propose` made.
+//!
+//! The records are no cache: nothing else has them. All working trees of a clone share them. They
+//! are files, because a push or a fetch can write refs, and a record makes the tool sign.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Write as _};
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::charter::{MemberName, RefName};
+use crate::client::error::{Error, Result};
+use crate::client::file::{folder_of, json_line};
+use crate::client::session::Session;
+use crate::id::{Digest, EntryId, Oid};
+use crate::repo::{Expect, FileKind, RefEdit, Sharing};
+
+/// The directories of records that wait, of those that do not, and of the sources of commits.
+const WAITING: &str = "waiting";
+const CLOSED: &str = "closed";
+const SOURCES: &str = "sources";
+
+/// What a member wants to propose, with nothing left to look up.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Intent {
+    pub name: RefName,
+    pub title: String,
+    /// `None` leaves the text to the messages of the commits, under linear history.
+    pub description: Option<String>,
+    pub because: Vec<EntryId>,
+    pub approve: bool,
+    pub overrides: bool,
+    /// The proposal that the entry of the new one withdraws.
+    pub withdraws: Option<EntryId>,
+}
+
+/// A change that is built on an open one, and that is not in the ledger.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Stacked {
+    pub member: MemberName,
+    pub commit: Oid,
+    pub intent: Intent,
+    pub lower: Lower,
+    /// The member's proposal of this change has at least this sequence number.
+    pub seq: u64,
+    pub stage: Stage,
+}
+
+/// The change that another one is built on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Lower {
+    /// The id of its first version, or of a stacked change.
+    pub id: EntryId,
+    /// Its last commit in the history of the upper change.
+    pub commit: Oid,
+}
+
+/// What has become of a stacked change.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Stage {
+    Waiting,
+    /// It was due, and could not be proposed. It is tried again after the next decision.
+    Failed(Failure),
+    Proposed(EntryId),
+    Replaced(EntryId),
+    Withdrawn,
+}
+
+/// Why a stacked change could not be proposed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Failure {
+    /// Stands for the charter, the last decision and the value of the ref.
+    pub situation: Digest,
+    pub message: String,
+    /// The value that the change conflicts with.
+    pub conflicts_with: Option<Oid>,
+}
+
+impl Stacked {
+    pub fn id(&self) -> EntryId {
+        stacked_id(&self.member, &self.intent.name, self.commit)
+    }
+
+    pub fn is_waiting(&self) -> bool {
+        matches!(self.stage, Stage::Waiting | Stage::Failed(_))
+    }
+
+    /// The ref that keeps the commit from `git gc`.
+    fn keeper(&self) -> String {
+        format!("refs/stacked/{}", self.id())
+    }
+}
+
+/// The id under which a member's commit waits. The same command again gives the same id.
+pub(super) fn stacked_id(member: &MemberName, name: &RefName, commit: Oid) -> EntryId {
+    EntryId::of(format!("stacked {member} {name} {commit}").as_bytes())
+}
+
+/// The records of one ledger. A member writes its records only while it holds the lock of its key.
+pub(super) struct StackFiles<'a> {
+    session: &'a Session,
+    root: PathBuf,
+}
+
+impl<'a> StackFiles<'a> {
+    pub fn of(session: &'a Session) -> Self {
+        let all = session.repo.git_dir().join("quorum-stacks");
+        let root = all.join(session.ledger().to_string());
+        Self { session, root }
+    }
+
+    /// Returns the changes of all members of this clone that wait.
+    pub fn waiting(&self) -> Result<Vec<Stacked>> {
+        let mut found = Vec::new();
+        for name in self.names(WAITING)? {
+            found.extend(self.read(WAITING, &name)?);
+        }
+        Ok(found)
+    }
+
+    /// Returns the ids of all stacked changes, sorted.
+    pub fn ids(&self) -> Result<BTreeSet<EntryId>> {
+        let names = [self.names(WAITING)?, self.names(CLOSED)?].concat();
+        Ok(names.iter().filter_map(|it| it.parse().ok()).collect())
+    }
+
+    pub fn get(&self, id: EntryId) -> Result<Option<Stacked>> {
+        match self.read(WAITING, &id.to_string())? {
+            Some(record) => Ok(Some(record)),
+            None => self.read(CLOSED, &id.to_string()),
+        }
+    }
+
+    /// Stores a record. The order of the steps lets the next command go on after a crash.
+    pub fn save(&self, record: &Stacked) -> Result<()> {
+        let (name, text) = (record.id().to_string(), json_line(record)?);
+        if record.is_waiting() {
+            self.keep(record, Some(record.commit))?;
+            return self.write(WAITING, &name, &text);
+        }
+        self.write(CLOSED, &name, &text)?;
+        if matches!(record.stage, Stage::Proposed(_)) {
+            self.keep(record, None)?;
+        }
+        let path = self.root.join(WAITING).join(name);
+        match fs::remove_file(&path) {
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(Error::file(&path, error)),
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns pairs of a commit that `propose` made, and a commit of the author that it stands for.
+    pub fn sources(&self) -> Result<Vec<(Oid, Oid)>> {
+        let mut pairs = Vec::new();
+        for name in self.names(SOURCES)? {
+            if let Some((made, source)) = name.split_once('-')
+                && let (Ok(made), Ok(source)) = (made.parse(), source.parse())
+            {
+                pairs.push((made, source));
+            }
+        }
+        Ok(pairs)
+    }
+
+    pub fn add_source(&self, made: Oid, source: Oid) -> Result<()> {
+        self.write(SOURCES, &format!("{made}-{source}"), "")
+    }
+
+    fn keep(&self, record: &Stacked, new: Option<Oid>) -> Result<()> {
+        let edit = RefEdit {
+            name: record.keeper(),
+            old: Expect::Any,
+            new,
+        };
+        Ok(self.session.repo.transaction(&[edit])?)
+    }
+
+    /// Returns the names of the files in a directory, sorted and without temporary files.
+    fn names(&self, directory: &str) -> Result<Vec<String>> {
+        let path = self.root.join(directory);
+        let entries = match fs::read_dir(&path) {
+            Ok(entries) => entries,
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            Err(error) => return Err(Error::file(&path, error)),
+        };
+        let mut names = Vec::new();
+        for entry in entries {
+            let name = entry.map_err(|it| Error::file(&path, it))?.file_name();
+            names.extend(name.into_string().ok().filter(|it| !it.starts_with('.')));
+        }
+        names.sort();
+        Ok(names)
+    }
+
+    /// Returns `None` for a damaged record too. It must not stop votes, and its ref keeps the commit.
+    fn read(&self, directory: &str, name: &str) -> Result<Option<Stacked>> {
+        let path = self.root.join(directory).join(name);
+        match fs::read(&path) {
+            Ok(bytes) => Ok(serde_json::from_slice(&bytes).ok()),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(Error::file(&path, error)),
+        }
+    }
+
+    fn write(&self, directory: &str, name: &str, text: &str) -> Result<()> {
+        let path = self.root.join(directory).join(name);
+        write_durably(self.session.repo.sharing()?, &path, text)
+            .map_err(|error| Error::file(&path, error))
+    }
+}
+
+fn write_durably(sharing: Sharing, path: &Path, text: &str) -> io::Result<()> {
+    let directory = folder_of(path);
+    sharing.create_folder(directory)?;
+    let mut file = sharing.temporary(directory, ".tmp", FileKind::Plain)?;
+    file.write_all(text.as_bytes())?;
+    file.as_file().sync_all()?;
+    file.persist(path)?;
+    // Some systems cannot sync a directory.
+    let _ = File::open(directory).and_then(|directory| directory.sync_all());
+    Ok(())
+}
