@@ -199,7 +199,7 @@ fn a_fetch_onto_a_full_disk_fails_and_keeps_the_known_entries() {
         .collect();
     let proposal = alice.propose(&noise[..50]);
     alice.commit("noise", &noise);
-    let large = crate::world::id(&alice.ok(&["propose", "-m", "large"]));
+    let large = crate::world::id(&alice.ok(&["propose", "-m", "large", "--keep-commits"]));
     disk.fill_but(20);
     let run = bob.run(&["sync", "--json"]);
     assert!(

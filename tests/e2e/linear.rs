@@ -159,6 +159,33 @@ fn a_conflict_is_resolved_without_the_commits_that_have_landed() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_branch_goes_on_after_its_change_lost_and_was_merged_by_hand() {
+    let team = alone();
+    let alice = &team.seats[0];
+    alice.commit("a", "a");
+    alice.commit("b", "ours");
+    let old = id(&alice.ok(&["propose", "-m", "Ours", "--no-approve"]));
+    land_aside(alice, "Theirs", || drop(alice.commit("b", "theirs")));
+    let advice = alice.ok(&["next"])["tasks"]["shown"][0]["command"].take();
+    let mut shell = team.world.command("sh", &alice.dir);
+    shell
+        .args(["-c", advice.as_str().unwrap()])
+        .output()
+        .unwrap();
+    alice.commit("b", "both");
+    land(alice, &["--replaces", &old]);
+    assert_eq!(last(alice, "%B"), "Ours\n\n* a\n\n* b");
+
+    alice.git(&["switch", "-q", "topic"]);
+    alice.commit("c", "c");
+    land(alice, &["-m", "Add c"]);
+    assert_eq!(files(alice), "a b c readme");
+    assert_eq!(alice.git(&["show", "origin/main:b"]), "both");
+    assert_eq!(alice.git(&["rev-list", "--merges", "origin/main"]), "");
+}
+
+#[test]
 fn a_revision_gets_the_new_messages_and_reviewers_learn_what_a_commit_hides() {
     let team = alone();
     let alice = &team.seats[0];
@@ -183,6 +210,7 @@ fn a_revision_gets_the_new_messages_and_reviewers_learn_what_a_commit_hides() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn the_old_value_stays_on_the_first_parent_line_in_every_format() {
     let kinds: [&[&str]; 3] = [
         &["--format", "1"],

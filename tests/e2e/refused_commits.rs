@@ -104,7 +104,7 @@ fn no_good_proposal_is_withdrawn_if_a_gate_hides_which_commit_is_refused() {
         propose_locally(alice, "secret");
         let (good, good_commit) = propose_locally(alice, "good");
         alice.commit("secret", "another one");
-        let bad = id(&alice.ok(&["propose", "--local", "-m", "bad"]));
+        let bad = id(&alice.ok(&["propose", "--local", "-m", "bad", "--keep-commits"]));
         let run = alice.run(&["sync"]);
         assert!(run.err.contains(&bad[..12]), "{run:?}");
         assert_eq!(alice.state(&good), "open");

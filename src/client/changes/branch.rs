@@ -38,20 +38,19 @@ impl Branch {
         squashes: bool,
     ) -> Result<Self> {
         let objects = session.loaded.objects();
-        let is_single = objects.parents(tip)? == [from];
         let mut branch = Self {
             tip,
-            commits: if is_single {
-                vec![tip]
-            } else {
-                session.repo.commits_between(&[from], tip)?
-            },
+            commits: vec![tip],
             landed: Vec::new(),
             open: Vec::new(),
             repeated: Vec::new(),
         };
+        if objects.parents(tip)? == [from] {
+            return Ok(branch);
+        }
+        branch.commits = session.repo.commits_between(&[from], tip)?;
         let mut marks = marks_by_id(session, name, &branch.commits)?;
-        if squashes && !is_single {
+        if squashes {
             add_marks_by_files(session, name, &branch.commits, &mut marks)?;
         }
         let is_linear = session.charter()?.1.policy().history == History::Linear;

@@ -168,6 +168,7 @@ impl Order<'_> {
         let merger = self.merger(writer);
         if let Some(squash) = squash {
             squash_into(ready, &merger, &squash, &branch, from)?;
+            self.inherit_sources(session, &branch, ready)?;
             return Ok(None);
         }
         let to = containing(&merger, self.target, from, commit)?;
@@ -177,6 +178,24 @@ impl Order<'_> {
             ready.notes.push(Note::MergedForFirstParent(to));
         }
         Ok(None)
+    }
+
+    /// Links the new commit to the author's branch too, if it was made of a commit that a tool made
+    /// for the replaced proposal. That is what the advice after a conflict leads to.
+    fn inherit_sources(&self, session: &Session, branch: &Branch, ready: &mut Ready) -> Result<()> {
+        let tally = &session.loaded.tally;
+        for &old in self.replaces {
+            let mut commits = tally
+                .versions(old)
+                .filter_map(|id| tally.ref_change(id)?.to);
+            if commits.any(|commit| branch.commits.contains(&commit)) {
+                let earlier = session.commits_of(old)?.into_iter();
+                ready
+                    .sources
+                    .extend(earlier.filter(|it| !branch.commits.contains(it)));
+            }
+        }
+        Ok(())
     }
 
     /// Returns the change that a branch waits for. A stacked commit stays stacked if that change is
@@ -255,12 +274,6 @@ fn squash_into(
     let words = (merger.title, ready.wanted.text.as_str());
     let made = squash.store(tree, words, merger.writer.member())?;
     ready.wanted.to = Some(made);
-    // The author may have gone on from a commit that was made for an earlier proposal.
-    for (earlier, source) in StackFiles::of(session).sources()? {
-        if branch.commits.contains(&earlier) {
-            ready.sources.push(source);
-        }
-    }
     ready.sources.push(tip);
     ready.notes.push(Note::Squashed {
         commit: tip,
@@ -306,7 +319,8 @@ fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
     let (commit, id) = (landed.commit, landed.id.short());
     let message = format!("{commit} is in {name} already, as the change {id}.");
     let advice = format!(
-        "commit something new; if somebody took the change back, make it again on top of {from}"
+        "commit something new; to let your branch catch up: git rebase --onto {from} {commit}; if \
+         somebody took the change back, make it again after that"
     );
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
 }

@@ -159,6 +159,9 @@ impl Session {
                 commits.push(source);
             }
         }
+        // A replacement also stands for the commits of earlier attempts, which have other files.
+        let tree = |commit: Option<Oid>| self.loaded.objects().tree_of(commit?).ok();
+        commits.sort_by_cached_key(|commit| tree(Some(*commit)) != tree(change.to));
         commits.extend(self.loaded.last_commits(change));
         Ok(commits)
     }
