@@ -126,6 +126,12 @@ fn a_stacked_change_signs_nothing_survives_gc_and_can_be_waited_for() {
     alice.git(&["worktree", "add", "-q", "--detach", other.to_str().unwrap()]);
     let waited = alice.at(other).ok(&["wait", &upper, "--timeout", "60"]);
     assert_eq!(waited["proposal"]["title"], "b");
+    assert!(
+        alice
+            .run(&["show", &upper])
+            .out
+            .contains(&id(&waited)[..12])
+    );
     assert_eq!(files(&team), "a b readme");
 }
 
