@@ -242,13 +242,13 @@ def sound(condition: dict, members: list[dict], f: int, policy: dict[str, Any]) 
     return left >= condition["count"] + spare and not (condition["charter"] and scope)
 
 def is_merge_check(check: dict, members: list[dict], f: int) -> bool:
-    """Checks whether a check can look at merged lines: version-2.md, section 2."""
+    """Checks whether a check can look at merged lines: charter.md, section 6."""
     everywhere = check["refs"] == [] and (check["paths"] == [] or "**" in check["paths"])
     a_holder_votes = any(m["vote"] and holds(m, check, None) for m in members)
     return check["not_author"] and everywhere and (check["count"] > f or not a_holder_votes)
 
 def sound_workflow(workflow: dict, rules: dict, members: list[dict], f: int) -> bool:
-    """Checks a workflow: version-2.md, section 2."""
+    """Checks a workflow: charter.md, section 6."""
     steps, checks = workflow["steps"], {c["name"] for c in rules["checks"]}
     names = checks | {c["name"] for c in rules["requirements"]}
     of_refs = {c["name"] for c in rules["requirements"] if not c["charter"]}
@@ -295,11 +295,11 @@ def charter(value: Any) -> bool:
     )
 
 def newer_charter(value: dict, than: int) -> bool:
-    """Recognises a charter of a higher version than its entry: version-2.md, section 1."""
+    """Recognises a charter of a higher version than its entry: versions.md."""
     return fits(value.get("v"), range(than + 1, 2**53))
 
 def may_follow(new: dict, old: dict) -> bool:
-    """Checks whether a charter may follow another: charter.md, section 5; version-2.md, section 1."""
+    """Checks whether a charter may follow another: charter.md, section 5; versions.md."""
     if new["v"] != old["v"]:  # compares bytes, because Python takes 1 for True
         return old["v"] in UPGRADES and canonical(new) == canonical(old | UPGRADES[old["v"]])
     members = {m["name"]: m["key"] for m in new["members"]}
@@ -393,7 +393,7 @@ def check_text(value: str, least: int, most: int, allowed: str = "") -> None:
     need(least <= len(value.encode()) <= most and controls <= set(allowed), "BAD_TEXT", ascii(value[:40]))
 
 def check_version(payload: dict) -> None:
-    """Checks that a payload has only what its version has: version-2.md, sections 1 and 6."""
+    """Checks that a payload has only what its version has: entry.md, section 4."""
     version = payload["v"]
     need(payload["type"] != "genesis" or payload["charter"]["v"] == version, "BAD_JSON", "two versions")
     for said in payload.get("statements", []):
@@ -538,7 +538,7 @@ class Charter:
         return protecting[-1].id if protecting else None
 
 def scopes(charter: Charter) -> list:
-    """Returns what each requirement and check is about: deciding.md, section 2, "Acceptance"; version-2.md, section 2."""
+    """Returns what each requirement and check is about: deciding.md, section 2, "Acceptance"."""
     rules = charter.body["rules"]
     about = [[[c[word] for word in ("name", "charter", "paths", "refs")] for c in rules[k]] for k in ("requirements", "checks")]
     folds = charter.version >= 2 and any(c["paths"] for c in rules["requirements"] + rules["checks"])
@@ -702,7 +702,7 @@ class Ledger:
                 need(self.is_decided(at.slot.base, at), "BASE_NOT_DECIDED")
             need(all(self.is_answer(answer, at) for answer in at.said.get("because", [])), "ANSWER_NOT_DECIDED")
             must_cite = "carries" not in at.said and charter.asking & set(at.said.get("touches", []))
-            need(not must_cite or at.said["because"] != [], "NO_ANSWER_CITED")  # version-2.md, section 2
+            need(not must_cite or at.said["because"] != [], "NO_ANSWER_CITED")  # deciding.md, "Cited answers"
             need(at.said.get("renews") is None or self.is_renewal(at), "NOT_A_RENEWAL")
             need("carries" not in at.said or self.is_batch(at), "NOT_A_BATCH")
         elif at.kind != "ask":
@@ -790,7 +790,7 @@ class Ledger:
         moves = all(p["from"] and p["to"] and not p["rewrite"] for p in [said, *(part.said for part in parts if "to" in part.said)])
         if len(parts) < len(said["carries"]) or not moves or not said["ref"].startswith("refs/heads/"):
             return False
-        checks = {check["name"] for check in rules["checks"] if at.charter.version == 1}  # version-2.md, section 4
+        checks = {check["name"] for check in rules["checks"] if at.charter.version == 1}  # deciding.md, section 2
         for part in parts:
             if part.kind != "propose" or part.said["renews"] or "carries" in part.said or checks & set(part.said["touches"]):
                 return False
@@ -830,7 +830,7 @@ class Ledger:
         return [said for said in known if said.charter in charters and said.member in charter.members]
 
     def earlier_proposals(self, proposal: str) -> Iterator[Statement]:
-        """Yields the earlier proposals of the same change: version-2.md, section 5."""
+        """Yields the earlier proposals of the same change: deciding.md, "Earlier authors"."""
         first = self.proposals[self.first(proposal)]
         if first.kind != "propose" or "carries" in first.said or first.said["change"] == sha256(b""):
             return
@@ -865,7 +865,7 @@ class Ledger:
         charter, proposed, checks = at.charter, self.proposals[proposal], at.charter.body["rules"]["checks"]
         same = scopes(charter) == scopes(proposed.charter)
         if parts := proposed.said.get("carries"):
-            on_parts = charter.version == 1  # version-2.md, section 4
+            on_parts = charter.version == 1  # deciding.md, section 2
             due = [c for each in [proposal, *parts] for c in self.touched(charter, each) if c in checks]
             checked = on_parts or same and all(self.satisfied(at, proposal, check) for check in due)
             return charter.body["rules"]["carry_over"] and checked and all(self.accepted(at, part, on_parts) for part in parts)
@@ -933,7 +933,7 @@ class Ledger:
         else:
             predicate |= {word: said[word] for word in ("change", "from", "ref", "state", "to")}
             if said["to"] is not None:
-                may_be_tag = charter.version >= 2 and not said["ref"].startswith("refs/heads/")  # version-2.md, section 6
+                may_be_tag = charter.version >= 2 and not said["ref"].startswith("refs/heads/")  # deciding.md, section 6
                 kinds = ["gitCommit", "gitTag"] if may_be_tag else ["gitCommit"]
                 subject.append({"digest": dict.fromkeys(kinds, said["to"]), "name": said["ref"]})
         statement = {"_type": "https://in-toto.io/Statement/v1", "predicate": predicate, "subject": subject}
@@ -1002,7 +1002,7 @@ class Ledger:
         return population
 
 
-# ---- Merged lines and paths that fold: version-2.md, sections 3 and 6; patterns.md
+# ---- Merged lines and paths that fold: merging.md; patterns.md
 
 def merge_list(was: list[bytes], wanted: list[bytes], later: list[list[bytes]]) -> list[bytes] | None:
     """Keeps two insertions at one place: merging.md, "Lists". Returns None if it does not apply."""

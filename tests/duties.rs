@@ -1,4 +1,4 @@
-//! The duties of an honest member's tool (`ledger-spec/deciding.md`, section 5), each in a small
+//! The duties of an honest member's tool (`ledger-spec/duties.md`), each in a small
 //! ledger.
 //!
 //! `tests/model/going_on.rs` searches for ledgers in which these duties are not enough.

@@ -1,4 +1,4 @@
-//! The last word counts (`ledger-spec/deciding.md`, section 5): a tool votes only for what members
+//! The last word counts (`ledger-spec/duties.md`): a tool votes only for what members
 //! still approve.
 
 use git_quorum::charter::{Charter, Condition, Holders};

@@ -676,7 +676,7 @@ impl Oracle {
         ])
     }
 
-    /// Section 2, "Acceptance", and section 4 of `version-2.md`.
+    /// Section 2, "Acceptance".
     fn is_accepted(&self, charter: EntryId, proposal: EntryId, known: &BTreeSet<Place>) -> bool {
         let rules = self.charter(charter).rules();
         let parts = self.change(proposal).map_or(&[][..], |p| &p.carries);
@@ -760,7 +760,7 @@ impl Oracle {
         domains.len() >= c.count
     }
 
-    /// Section 5 of `version-2.md`.
+    /// `deciding.md`, "Earlier authors".
     fn is_earlier_proposal(&self, at: Place, proposal: EntryId) -> bool {
         let (Statement::Propose(q), Some(p)) = (self.statement(at), self.change(proposal)) else {
             return false;

@@ -1,5 +1,5 @@
 ------------------------------ MODULE Progress ------------------------------
-(* Models the duties of a tool (section 5 of ../deciding.md). Honest members that see each other  *)
+(* Models the duties of a tool (../duties.md). Honest members that see each other                 *)
 (* decide within Soon rounds, whatever one liar shows to whom and when. All proposals have q      *)
 (* approvals here.                                                                                *)
 (*                                                                                                *)

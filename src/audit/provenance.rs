@@ -1,4 +1,4 @@
-//! What the evidence of a review says about the program that made it (`ledger-spec/version-2.md`,
+//! What the evidence of a review says about the program that made it (`ledger-spec/steps.md`,
 //! "Panels").
 
 /// How the lines of evidence begin.

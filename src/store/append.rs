@@ -3,7 +3,7 @@
 //! published entry cannot be recorded after a crash.
 //!
 //! An entry with votes is published on the member's home remote first. Only then does a ref here
-//! lead to it (`ledger-spec/deciding.md`, section 5).
+//! lead to it (`ledger-spec/duties.md`).
 
 use std::collections::BTreeMap;
 

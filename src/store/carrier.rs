@@ -1,5 +1,5 @@
 //! Computes the files of a renewal, or of each merge of a batch (`ledger-spec/change.md`, and
-//! `ledger-spec/version-2.md`, section 3).
+//! `ledger-spec/merging.md`).
 //!
 //! Tools make renewals and batches with this code. Tools, gates and verifiers check them with it.
 //! Only [`Carrier::store`] writes objects.

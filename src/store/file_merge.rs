@@ -1,5 +1,5 @@
 //! Merges one file with what became of it since: modes, limits and contents
-//! (`ledger-spec/version-2.md`, section 3). Stores nothing.
+//! (`ledger-spec/merging.md`). Stores nothing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;

@@ -1,5 +1,5 @@
 //! Pushes a member's lane although the host refuses a proposed commit for its content, such as a
-//! secret or a large file (`ledger-spec/deciding.md`, section 5, "Refused commits").
+//! secret or a large file (`ledger-spec/duties.md`, "Refused commits").
 //!
 //! Hosts give their reasons in words of their own. So smaller pushes find the refused commit.
 

@@ -1,4 +1,4 @@
-//! Finds what a change would bring back although a decision has deleted it (`ledger-spec/change.md`,
+//! Finds what a change would bring back although a decision has deleted it (`ledger-spec/merging.md`,
 //! "Nothing deleted comes back").
 //!
 //! A move is a deletion and an addition. If the ref has made the same deletion, equal edits would

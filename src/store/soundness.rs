@@ -1,4 +1,4 @@
-//! What a tool finds when it looks at a renewal or batch (`ledger-spec/deciding.md`, section 5,
+//! What a tool finds when it looks at a renewal or batch (`ledger-spec/duties.md`,
 //! "Looking before voting").
 
 use super::binding::{BindingError, check_binding};

@@ -2,7 +2,7 @@
 //!
 //! - signs only what a draft accepts,
 //! - builds on all its own entries,
-//! - casts no prevote in a round after its precommit there (a duty of deciding.md, section 5).
+//! - casts no prevote in a round after its precommit there (a duty of duties.md).
 //!
 //! What it wants to state is random, and so are the entries of others that it knows.
 

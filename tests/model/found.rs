@@ -8,8 +8,7 @@ use git_quorum::ledger::{EntryIndex, Round};
 
 use crate::lab::{Lab, approve, name, prevote, propose};
 
-/// A tool must not prevote in a round in which its member has precommitted (deciding.md, section
-/// 5).
+/// A tool must not prevote in a round in which its member has precommitted (duties.md).
 ///
 /// Here `a` has a lock on p from round 0. The others do not know the prevotes behind that lock, and
 /// prevote q in round 1. So `a` may precommit q in round 1 (rule 2), which makes q its lock. A

@@ -1,5 +1,5 @@
-//! Merges a change of a file with the decisions since, line by line (`ledger-spec/version-2.md`,
-//! section 3). The merge breaks no ties, so every verifier gets the same bytes. Knows nothing of
+//! Merges a change of a file with the decisions since, line by line (`ledger-spec/merging.md`).
+//! The merge breaks no ties, so every verifier gets the same bytes. Knows nothing of
 //! paths, modes or Git.
 
 use std::collections::{HashMap, HashSet};

@@ -1,5 +1,5 @@
 //! Passes that do not come from the command that the charter names for their check
-//! (`ledger-spec/version-2.md`, "Running checks"). No rule reads the mark.
+//! (`ledger-spec/steps.md`, "Running checks"). No rule reads the mark.
 
 use std::ffi::OsString;
 

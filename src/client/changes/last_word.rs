@@ -1,4 +1,4 @@
-//! What the rules about the last word mean for a member (`ledger-spec/deciding.md`, section 5).
+//! What the rules about the last word mean for a member (`ledger-spec/duties.md`).
 
 use super::proposal::{ProposalState, ProposalView};
 use crate::charter::MemberName;

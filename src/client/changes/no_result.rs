@@ -1,4 +1,4 @@
-//! Tells authors that a check had no result (`ledger-spec/version-2.md`, "Running checks"). The
+//! Tells authors that a check had no result (`ledger-spec/steps.md`, "Running checks"). The
 //! notice is a comment, which no rule reads.
 
 use crate::charter::MemberName;

@@ -1,4 +1,4 @@
-//! What a panel says about a change beside its verdicts (`ledger-spec/version-2.md`, "Panels").
+//! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
 use super::proposal::ProposalView;

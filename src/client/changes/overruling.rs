@@ -1,5 +1,5 @@
 //! What an approval says about objections and the quorum: it overrules members, or overrides
-//! (`ledger-spec/deciding.md`, "Override" and "Objections").
+//! (`ledger-spec/deciding.md`, "Override and overrule", and `duties.md`, "Objections").
 
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};

@@ -1,5 +1,5 @@
-//! Carries changes over to the latest decision, alone or in a batch (`ledger-spec/deciding.md`,
-//! section 5, and `ledger-spec/version-2.md`, section 4). Approvals stay, so nobody is asked again.
+//! Carries changes over to the latest decision, alone or in a batch (`ledger-spec/duties.md`,
+//! "Renewing" and "Batches"). Approvals stay, so nobody is asked again.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

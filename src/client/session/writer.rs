@@ -1,7 +1,7 @@
 //! A member's tool: it appends what the member says, casts every vote that is due, and exchanges
 //! entries with a remote.
 //!
-//! This is the one implementation of a member's duties (`ledger-spec/deciding.md`, section 5).
+//! This is the one implementation of a member's duties (`ledger-spec/duties.md`).
 //! Commands, the public library and the simulator all run it.
 
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! Entries that break a rule of `version-2.md`: versions that do not fit, workflows and comments.
+//! Entries that break a rule of version 2: versions that do not fit, workflows and comments.
 
 use git_quorum::ledger::Payload;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Contents of a file that merge or conflict: section 3 of `version-2.md`.
+//! Contents of a file that merge or conflict: `merging.md`.
 
 use git_quorum::lines::{Merging, is_mergeable, merge_as};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Paths that a pattern covers as they are, or folded: section 6 of `version-2.md`.
+//! Paths that a pattern covers as they are, or folded: `patterns.md`.
 
 use serde_json::{Value, json};
 

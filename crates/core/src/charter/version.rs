@@ -1,4 +1,4 @@
-//! Format versions (`ledger-spec/version-2.md`). Only this file knows what a version number means.
+//! Format versions (`ledger-spec/versions.md`). Only this file knows what a version number means.
 //! A rule asks for a property of the version, never for its number.
 
 /// A format version that this program knows, and what it allows.

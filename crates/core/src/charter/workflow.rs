@@ -1,5 +1,5 @@
 //! The workflow of a charter: which files are merged line by line, and the commands and the order
-//! of its steps (`ledger-spec/version-2.md`, section 2).
+//! of its steps (`ledger-spec/charter.md`, section 6).
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
 //! Authors of a change: its proposer, and whoever proposed the same change before
-//! (`ledger-spec/version-2.md`, section 5).
+//! (`ledger-spec/deciding.md`, "Earlier authors").
 
 use super::renewal::is_plain_move;
 use super::tally::{Proposal, Tally};

@@ -1,5 +1,5 @@
 //! The duties of a member's tool: which vote is due next, and what the tool waits for
-//! (`ledger-spec/deciding.md`, section 5). Elapsed time is an input. The caller keeps the clock.
+//! (`ledger-spec/duties.md`). Elapsed time is an input. The caller keeps the clock.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

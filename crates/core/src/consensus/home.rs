@@ -1,6 +1,6 @@
 //! What becomes of entries that a key has signed and the ledger lacks: whether the member's lane on
 //! its home remote can still get them, and what the member says again if not
-//! (`ledger-spec/deciding.md`, section 5). Pure functions. Knows neither refs nor remotes.
+//! (`ledger-spec/duties.md`). Pure functions. Knows neither refs nor remotes.
 
 use std::collections::BTreeMap;
 

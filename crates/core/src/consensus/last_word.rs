@@ -1,5 +1,5 @@
 //! The last word counts: a member can take back an approval, and a check that passed can fail
-//! later. Rules of validity count both for ever. Tools do not (`ledger-spec/deciding.md`, section 5,
+//! later. Rules of validity count both for ever. Tools do not (`ledger-spec/duties.md`,
 //! "The last word").
 
 use std::collections::{BTreeMap, BTreeSet};

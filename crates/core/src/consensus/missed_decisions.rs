@@ -1,4 +1,4 @@
-//! Decisions that others lack, and that a member must relay (`ledger-spec/deciding.md`, rule 5e).
+//! Decisions that others lack, and that a member must relay (`ledger-spec/duties.md`, rule 5e).
 
 use super::draft::Draft;
 use super::tally::Proposal;

@@ -1,5 +1,5 @@
-//! Objections: one rejection stops a change until it is answered (`ledger-spec/deciding.md`,
-//! section 5, "Objections"). These are duties: no verdict depends on this file.
+//! Objections: one rejection stops a change until it is answered (`ledger-spec/duties.md`,
+//! "Objections"). These are duties: no verdict depends on this file.
 
 use std::collections::{BTreeMap, BTreeSet};
 

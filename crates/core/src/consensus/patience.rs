@@ -1,4 +1,4 @@
-//! Timers and patience: how long a member waits in a round (`ledger-spec/deciding.md`, section 5).
+//! Timers and patience: how long a member waits in a round (`ledger-spec/duties.md`).
 //! Elapsed time is an input. The caller keeps the clock.
 
 use std::collections::BTreeMap;

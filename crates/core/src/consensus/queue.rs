@@ -1,5 +1,5 @@
 //! The order in which changes that wait for a slot go on, and what follows when a batch fails
-//! (`ledger-spec/version-2.md`, section 4). These are duties: no verdict depends on this file.
+//! (`ledger-spec/duties.md`, "Waiting for checks"). These are duties: no verdict depends on this file.
 
 use std::collections::{BTreeMap, BTreeSet};
 

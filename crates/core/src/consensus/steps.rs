@@ -1,5 +1,5 @@
 //! Which reviews and checks of a proposal are due, from whom, and in which order
-//! (`ledger-spec/version-2.md`, section 2). These are duties: no verdict depends on this file.
+//! (`ledger-spec/steps.md`). These are duties: no verdict depends on this file.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;

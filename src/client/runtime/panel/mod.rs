@@ -1,4 +1,4 @@
-//! Panels: members whose reviews and checks come from programs (`ledger-spec/version-2.md`,
+//! Panels: members whose reviews and checks come from programs (`ledger-spec/steps.md`,
 //! "Panels").
 //!
 //! A panel runs the loop of a member as an observer. After each tick it compares the ledger with

@@ -1,5 +1,5 @@
-//! The rules that whole ledgers keep and break, each with the words of `ledger-spec/deciding.md`
-//! or `version-2.md` that state it.
+//! The rules that whole ledgers keep and break, each with the words of `ledger-spec/`
+//! that state it.
 
 /// A rule, by the name that vectors give it.
 pub struct Rule {

@@ -1,4 +1,4 @@
-//! The rules of `version-2.md` that give verdicts on statements.
+//! The rules of version 2 that give verdicts on statements.
 
 use git_quorum::charter::{Charter, ProposedCharter};
 use git_quorum::id::{Digest, EntryId};
