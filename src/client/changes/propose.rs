@@ -364,7 +364,7 @@ fn find_replaced(writer: &Writer, typed: &str) -> Result<Replaced> {
     let tally = &session.loaded.tally;
     let id = session.proposal(typed)?;
     let short = session.change_id(id).short();
-    let author = tally.proposal(id).map(|proposal| &proposal.proposer);
+    let author = tally.proposal(id).map(|proposal| &proposal.author);
     if let Some(author) = author
         && author != writer.member()
     {
