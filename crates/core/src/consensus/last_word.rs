@@ -12,9 +12,9 @@ use crate::id::EntryId;
 use crate::ledger::{Place, Verdict};
 use crate::mutation::Mutation;
 
-/// With this many words against a proposal, a member's support is over, in whatever order they came.
-/// Otherwise it could fork its lane, and put each new one before its first approval.
-const FINAL_WORDS_AGAINST: usize = 16;
+/// If a member's words lie on forks of its lane, this many words of support count as the second
+/// taking-back. The order of forks need not show that anything was taken back.
+const SUPPORTS_ON_FORKS: usize = 5;
 
 impl Tally {
     /// Returns whether a member took back its approval of a proposal for good, or its report that
@@ -142,8 +142,8 @@ impl Tally {
             }
             supported = *supports;
         }
-        if words.values().filter(|supports| !**supports).count() >= FINAL_WORDS_AGAINST {
-            support.times_taken_back += 2;
+        if self.wavers_on_forks(words) {
+            support.times_taken_back = support.times_taken_back.max(2);
         }
         let last = words.iter().rfind(|(_, supports)| **supports);
         let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
@@ -153,6 +153,15 @@ impl Tally {
         // approval does not know the rejection, and does not answer it.
         support.has_last_word = self.answers_all(words, last);
         support
+    }
+
+    fn wavers_on_forks(&self, words: &BTreeMap<Rank, bool>) -> bool {
+        let supports = words.values().filter(|supports| **supports).count();
+        if supports < SUPPORTS_ON_FORKS || supports == words.len() {
+            return false;
+        }
+        let places = words.keys().filter_map(|rank| self.at(*rank));
+        !places.is_sorted_by(|earlier, later| self.dag.precedes(*earlier, *later))
     }
 
     /// Returns whether the statement at `at` knows each of these words that does not support.
