@@ -276,3 +276,23 @@ fn larger_searches_find_no_violation() {
         );
     }
 }
+
+/// Objections are duties, so a vote for a rival with an objection counts. An override lets votes
+/// count without approvals. Neither may give a slot a second decision.
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn objections_and_override_do_not_break_agreement() {
+    for n in [1, 2, 3, 4, 7] {
+        let rounds = if long() { 3 } else { 1 + usize::from(n < 7) };
+        let setup = Setup {
+            has_policy: true,
+            approvals: [(0, 0)].into(),
+            folded: n == 7,
+            ..eager(n, Threshold::of(n).f, 2, rounds)
+        };
+        holds(&format!("version 3, n = {n}"), &setup);
+        if rounds > 1 {
+            breaks(Mutation::Lock, &setup, Violation::TwoDecisions);
+        }
+    }
+}

@@ -13,6 +13,7 @@ mod charters;
 mod found;
 mod going_on;
 mod knowledge;
+mod policy;
 mod progress;
 mod reduced;
 mod table;

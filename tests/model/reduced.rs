@@ -38,9 +38,10 @@ use std::time::{Duration, Instant};
 
 use git_quorum::consensus::{Draft, Slot, agreement_statement};
 use git_quorum::id::EntryId;
-use git_quorum::ledger::{EntryIndex, Round};
+use git_quorum::ledger::{EntryIndex, Override, Round, Verdict};
 
-use crate::lab::{approve, name, propose};
+use crate::lab::{approve, name, propose, review};
+use crate::model::policy::team::Team;
 use crate::model::table::{NAMES, Phase, Table, main_slot, vote};
 
 /// The most honest members and rounds that fit into the key of a state.
@@ -71,6 +72,9 @@ pub struct Setup {
     /// How many honest members approve each rival. All approve a rival that is missing here. Liars
     /// approve every rival.
     pub approvals: BTreeMap<usize, usize>,
+    /// Whether the charter has objections and override. Then a member without a vote overrides the
+    /// first rival, and objects to the others.
+    pub has_policy: bool,
     pub way: Way,
     pub folded: bool,
     pub check_fold: bool,
@@ -90,6 +94,7 @@ impl Setup {
             rivals,
             rounds,
             approvals: BTreeMap::new(),
+            has_policy: false,
             way: Way::Eager,
             folded: false,
             check_fold: false,
@@ -247,7 +252,12 @@ pub fn each_state(setup: &Setup, mut visit: impl FnMut(&Search<'_>, &State) -> b
 impl<'a> Search<'a> {
     fn start(setup: &'a Setup) -> (Self, State) {
         assert!(setup.honest() <= HONEST && setup.rounds <= ROUNDS && setup.rivals <= 3);
-        let mut table = Table::found(setup.n);
+        let team = Team { voters: setup.n };
+        let mut table = if setup.has_policy {
+            Table::under(team.charter(team.owner()), 0)
+        } else {
+            Table::found(setup.n)
+        };
         let (genesis, ledger) = (table.genesis(), table.tally.dag().ledger());
         let mut lanes = [None; HONEST];
         let mut last = genesis;
@@ -257,6 +267,12 @@ impl<'a> Search<'a> {
             rivals.push(table.id(last));
         }
         lanes[0] = Some(last);
+        if setup.has_policy {
+            let proposal = rivals[0];
+            let mut said = vec![approve(proposal), Override { proposal }.into()];
+            said.extend(rivals[1..].iter().map(|p| review(*p, Verdict::Reject)));
+            last = table.say(team.owner(), ledger, &[genesis, last], said);
+        }
         for liar in setup.honest()..setup.n {
             let all = rivals.iter().map(|p| approve(*p)).collect();
             last = table.say(liar, ledger, &[genesis, last], all);
@@ -620,9 +636,10 @@ impl<'a> Search<'a> {
             (Violation::TwoDecisions, decided.len() > 1),
             (
                 Violation::Unapproved,
-                decided
-                    .iter()
-                    .any(|p| tally.approvers(self.ledger, *p).len() < self.quorum),
+                decided.iter().any(|p| {
+                    let is_overridden = self.setup.has_policy && *p == self.rivals[0];
+                    !is_overridden && tally.approvers(self.ledger, *p).len() < self.quorum
+                }),
             ),
             (
                 Violation::HonestConvicted,
