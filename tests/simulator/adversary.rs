@@ -16,7 +16,7 @@ use crate::simulator::archive::{No, Replica};
 use crate::simulator::member::propose;
 use crate::simulator::plan::{Fault, Manner, Task};
 use crate::simulator::timeline::World;
-use crate::simulator::{carrying, reporting};
+use crate::simulator::{carrying, policy, reporting};
 
 /// Limits for each liar. Without them a run would never end.
 const MOST_ENTRIES: usize = 60;
@@ -35,6 +35,9 @@ pub fn act(world: &mut World, seat: usize) {
     }
     if world.plan.checked && manner != Manner::Silent && world.rng.chance(30) {
         reporting::report_both_ways(world, seat);
+    }
+    if world.plan.cast.is_some() && manner != Manner::Silent && world.rng.chance(70) {
+        policy::meddle(world, seat);
     }
     let manner = match manner {
         Manner::Anything => world.rng.pick(&Manner::ALL[1..8]),

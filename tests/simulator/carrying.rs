@@ -1,4 +1,4 @@
-//! Simulates the commits of renewals and batches, and false batches of liars.
+//! Simulates the commits of renewals and batches, and false ones of liars.
 //!
 //! There are no Git objects here. The id of a commit shows whether the commit is the one that the
 //! rules determine. Some members never get the objects of some batches.
@@ -11,9 +11,10 @@ use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement, limits};
 
 use crate::simulator::member::Desk;
+use crate::simulator::plan::Plan;
 use crate::simulator::timeline::World;
 
-/// The first byte of a batch's commit id if the batch contains a change that nobody reviewed.
+/// The first byte of a commit id if the commit contains a change that nobody reviewed.
 const FALSE: u8 = 0xba;
 
 /// The first byte if the batch contains exactly the changes of its parts.
@@ -28,16 +29,17 @@ fn commit(mark: u8, base: EntryId) -> Oid {
     Oid::new(bytes)
 }
 
-/// Returns whether a proposal is a batch with a change that nobody reviewed.
+/// Returns whether a proposal is a renewal or batch with a change that nobody reviewed.
 pub fn is_false(tally: &Tally, id: EntryId) -> bool {
-    tally
-        .ref_change(id)
-        .is_some_and(|change| change.is_batch() && change.to == Some(commit(FALSE, change.base)))
+    tally.ref_change(id).is_some_and(|change| {
+        change.is_renewal_or_batch() && change.to == Some(commit(FALSE, change.base))
+    })
 }
 
 /// Returns whether the member has the objects of a renewal or batch, and they match the proposal.
-pub fn is_sound(tally: &Tally, seat: usize, id: EntryId) -> bool {
-    let lacks_objects = (usize::from(id.bytes()[0]) + seat).is_multiple_of(5);
+pub fn is_sound(plan: &Plan, tally: &Tally, seat: usize, id: EntryId) -> bool {
+    let all_arrive = plan.checks_batches || plan.cast.is_some();
+    let lacks_objects = !all_arrive && (usize::from(id.bytes()[0]) + seat).is_multiple_of(5);
     !is_false(tally, id) && !lacks_objects
 }
 
@@ -58,18 +60,18 @@ fn batch(tally: &Tally, slot: &Slot, mut parts: Vec<EntryId>, mark: u8) -> Optio
     })
 }
 
-/// No two changes conflict here.
+/// No change conflicts with a decision here.
 impl Merges for Desk<'_> {
     fn can_renew(&self, _: EntryId, _: &Slot) -> Result<bool, Error> {
         Ok(self.world.plan.carries)
     }
 
     fn can_batch(&self, _: &[EntryId], _: &Slot) -> Result<bool, Error> {
-        Ok(true)
+        Ok(self.world.plan.makes_batches)
     }
 
     fn renewal(&self, change: EntryId, slot: &Slot) -> Result<Option<(RefProposal, usize)>, Error> {
-        Ok(renewal(self.tally(), slot, change).map(|renewal| (renewal, 0)))
+        Ok(renewal(self.tally(), slot, change, true).map(|renewal| (renewal, 0)))
     }
 
     fn batch(&self, parts: &[EntryId], slot: &Slot) -> Result<Option<RefProposal>, Error> {
@@ -77,14 +79,14 @@ impl Merges for Desk<'_> {
     }
 }
 
-fn renewal(tally: &Tally, slot: &Slot, first: EntryId) -> Option<RefProposal> {
+pub fn renewal(tally: &Tally, slot: &Slot, first: EntryId, matches: bool) -> Option<RefProposal> {
     let from = tally.ref_change(slot.base)?.to;
     let old = tally.ref_change(first)?.clone();
     Some(RefProposal {
         base: slot.base,
         from,
         renews: Some(first),
-        to: Some(commit(0x61, slot.base)),
+        to: Some(commit(if matches { 0x61 } else { FALSE }, slot.base)),
         ..old
     })
 }

@@ -12,7 +12,7 @@ use crate::simulator::archive::Replica;
 use crate::simulator::member::Seat;
 use crate::simulator::succession;
 use crate::simulator::timeline::{Violation, World};
-use crate::simulator::{carrying, reporting};
+use crate::simulator::{carrying, policy, reporting};
 
 /// Checks that each slot has at most one decision if no more than f members are faulty.
 pub fn agreement(world: &World) -> Result<(), Violation> {
@@ -41,6 +41,7 @@ pub fn at_end(world: &mut World) -> Result<(), Violation> {
     every_decision_is_approved(world)?;
     every_decision_is_checked(world)?;
     nothing_unseen_is_decided(world)?;
+    policy::check_decisions(world)?;
     for seat in &world.seats {
         for replica in seat.clones.iter().chain(seat.faces.values()) {
             agrees(world, replica)?;
@@ -105,8 +106,11 @@ fn every_decision_is_approved(world: &World) -> Result<(), Violation> {
             continue;
         };
         let mut lineage = union.dag().lineage(decision.charter);
-        let enough = lineage
-            .any(|(id, node)| union.approvers(id, proposal.id).len() >= node.charter.threshold().q);
+        let enough = lineage.any(|(id, node)| {
+            let q = node.charter.threshold().q;
+            union.approvers(id, proposal.id).len() >= q
+                || policy::is_approved(world, proposal.id, id, q)
+        });
         if !enough {
             let no = world.archive.number(proposal.id);
             return Err(Violation::new(
@@ -129,7 +133,7 @@ fn every_decision_is_checked(world: &World) -> Result<(), Violation> {
     }
 }
 
-/// Checks that no decided batch contains a change that nobody reviewed.
+/// Checks that no decided renewal or batch contains a change that nobody reviewed.
 fn nothing_unseen_is_decided(world: &World) -> Result<(), Violation> {
     let union = &world.archive.union;
     let is_bad = |id: &EntryId| union.is_decided(*id) && carrying::is_false(union, *id);
@@ -137,7 +141,10 @@ fn nothing_unseen_is_decided(world: &World) -> Result<(), Violation> {
     match ids.find(is_bad) {
         Some(id) if !world.plan.hopeless() => Err(Violation::new(
             "nothing unseen",
-            format!("the false batch e{} is decided", world.archive.number(id)),
+            format!(
+                "the false commit of e{} is decided",
+                world.archive.number(id)
+            ),
         )),
         _ => Ok(()),
     }
@@ -288,6 +295,10 @@ fn unrest(world: &World, seat: &Seat) -> Option<String> {
     let mut clones = seat.clones.iter();
     if world.plan.carries && clones.any(|clone| carrying::waits(&clone.tally)) {
         return Some("accepted proposals wait to be carried over".to_owned());
+    }
+    let mut clones = seat.clones.iter();
+    if let Some(id) = clones.find_map(|clone| policy::awaited(world, &clone.tally)) {
+        return Some(format!("e{} has not landed", world.archive.number(id)));
     }
     let mut open = seat.clones.iter().flat_map(|c| {
         let wanted = c.tally.proposals().filter(|p| world.is_wanted(&c.tally, p));

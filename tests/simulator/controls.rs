@@ -31,6 +31,24 @@ fn without_a_rule_a_promise_is_broken() {
     }
 }
 
+/// The same for schedules of format version 3.
+const WITHOUT_POLICY_RULE: [(Mutation, std::ops::Range<u64>, &str); 3] = [
+    (Mutation::Objections, 19..100, "objections"),
+    (Mutation::Overruling, 15..100, "progress"),
+    (Mutation::AuthorsWithdrawal, 21..100, "progress"),
+];
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn without_a_rule_of_version_3_a_promise_is_broken() {
+    for (mutation, seeds, promise) in WITHOUT_POLICY_RULE {
+        let _active = mutation.activate();
+        let found = first_broken(seeds, Plan::draw_with_policy);
+        let found = found.unwrap_or_else(|| panic!("without {mutation:?} nothing is broken"));
+        assert_eq!(found.1.promise, promise, "{mutation:?}: {found:?}");
+    }
+}
+
 /// If a tool does not remember what it has signed and its clone is lost, evidence names its member.
 #[test]
 fn without_sign_states_honest_members_are_convicted() {
@@ -72,6 +90,17 @@ fn look_for_seeds() {
         println!(
             "{mutation:?}: {:?}",
             first_broken(first..first + cases("SIMULATOR_CONTROLS", 1000), Plan::draw)
+        );
+    }
+    for (mutation, ..) in WITHOUT_POLICY_RULE
+        .into_iter()
+        .filter(|it| is_chosen(&it.0))
+    {
+        let _active = mutation.activate();
+        let seeds = first..first + cases("SIMULATOR_CONTROLS", 1000);
+        println!(
+            "{mutation:?}: {:?}",
+            first_broken(seeds, Plan::draw_with_policy)
         );
     }
     let forgets = |seed| Plan {

@@ -23,11 +23,11 @@ use git_quorum::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate};
 
 use crate::lab;
 use crate::simulator::archive::{Archive, No, Replica};
-use crate::simulator::carrying::is_sound;
+use crate::simulator::carrying::{is_false, is_sound};
 use crate::simulator::plan::{Fault, Intent, Task};
 use crate::simulator::server::Lanes;
 use crate::simulator::timeline::{Answer, Violation, World, ref_name};
-use crate::simulator::{checks, reporting};
+use crate::simulator::{checks, policy, reporting};
 
 /// The start of a run by a correct clock, in milliseconds since 1970.
 const EPOCH: i64 = 1_700_000_000_000;
@@ -326,6 +326,9 @@ impl World {
         seat: usize,
         remote: Option<(usize, &Lanes)>,
     ) -> Result<(), Violation> {
+        if self.has_left(seat) {
+            return Ok(());
+        }
         let crash = self.draw_crash();
         let clone = self.rng.below(self.seats[seat].clones.len());
         let reaches_home = remote.is_some_and(|(server, _)| server == self.home_of(seat));
@@ -365,6 +368,13 @@ impl World {
                 format!("{}: {end:?}, and the writer went on", self.seats[seat].name),
             )),
         }
+    }
+
+    fn has_left(&self, seat: usize) -> bool {
+        let Seat { name, fault, .. } = &self.seats[seat];
+        let knows = |clone: &Replica| clone.tally.proposals_by(name, 0).next().is_some();
+        let mut honest = self.seats.iter().filter(|other| other.fault.is_none());
+        *fault == Some(Fault::Leaver) && honest.any(|other| other.clones.iter().any(knows))
     }
 
     /// Appends an entry with these statements and the votes that are due then, and pushes nothing.
@@ -460,6 +470,7 @@ impl World {
             .ref_change(proposal.id)
             .is_none_or(|change| change.renews.is_none() && !change.is_batch());
         next && is_plain
+            && !policy::is_buggy(tally, proposal.id)
             && Admission::of(tally).admits(proposal.place.entry)
             && tally.state(proposal.id) != Some(State::Withdrawn)
             && match tally.content(proposal) {
@@ -558,7 +569,8 @@ impl World {
         protect.sort();
         let mut rules = charter.rules().clone();
         rules.quorum = Threshold::of(members.len()).q;
-        Charter::new(members, protect, removed, rules).ok()
+        let rules = (rules, charter.workflow().clone(), charter.policy().clone());
+        Charter::in_version(charter.version(), (members, protect, removed), rules).ok()
     }
 
     /// Describes an entry as text.
@@ -667,11 +679,12 @@ impl<'a> Node for Command<'_, 'a> {
                 writer.append(vec![statement], None)?;
             }
         }
-        let likes = writer.workspace().world.likes(seat, clone).into_iter();
-        let approvals: Vec<_> = likes
-            .take(limits::STATEMENTS / 2)
-            .map(lab::approve)
-            .collect();
+        let (world, tally) = (&writer.workspace().world, writer.workspace().tally());
+        let mut likes = world.likes(seat, clone);
+        likes.retain(|id| world.plan.cast.is_none() || tally.ref_change(*id).is_none());
+        let mut approvals = policy::judgements(world, seat, clone);
+        approvals.extend(likes.into_iter().map(lab::approve));
+        approvals.truncate(limits::STATEMENTS / 2);
         if !approvals.is_empty() {
             writer.append(approvals, None)?;
         }
@@ -851,7 +864,11 @@ impl Workspace for Desk<'_> {
     }
 
     fn is_sound(&self, proposal: EntryId) -> bool {
-        self.world.plan.checks_batches || is_sound(self.tally(), self.me().member, proposal)
+        is_sound(&self.world.plan, self.tally(), self.me().member, proposal)
+    }
+
+    fn is_mismatched(&self, proposal: EntryId) -> bool {
+        self.world.plan.cast.is_some() && is_false(self.tally(), proposal)
     }
 
     /// Signs, records, writes and moves the lane, in the order of `store/append.rs`.

@@ -14,6 +14,7 @@ mod coverage;
 mod member;
 mod pauses;
 mod plan;
+mod policy;
 mod queue;
 mod real;
 mod reporting;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use git_quorum::charter::Threshold;
 
 use crate::rng::Rng;
+use crate::simulator::policy::Cast;
 
 /// The unit of patience, in milliseconds of virtual time.
 pub const UNIT: u64 = 100;
@@ -19,6 +20,8 @@ pub enum Fault {
     Twin,
     /// The member lies in this way.
     Liar(Manner),
+    /// The member is honest until another one knows its proposal. Then it leaves for good.
+    Leaver,
 }
 
 /// How a liar lies.
@@ -157,6 +160,10 @@ pub struct Plan {
     pub checked: bool,
     /// Whether the ledger has format version 2, whose batches are checked. Then all objects arrive.
     pub checks_batches: bool,
+    /// Whether changes fit together. Otherwise each one needs a renewal.
+    pub makes_batches: bool,
+    /// `Some` if the ledger has format version 3, with objections and override.
+    pub cast: Option<Cast>,
 }
 
 impl Plan {
@@ -189,6 +196,8 @@ impl Plan {
             carries: false,
             checked: false,
             checks_batches: false,
+            makes_batches: true,
+            cast: None,
         }
     }
 

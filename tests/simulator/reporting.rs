@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use git_quorum::charter::{Charter, Condition, Holders, MemberKind, MemberName};
-use git_quorum::consensus::{ConditionKind, Tally, parents_for};
+use git_quorum::consensus::{ConditionKind, Proposal, State, Tally, parents_for};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{CheckReport, Statement};
 use serde_json::json;
@@ -11,6 +11,7 @@ use serde_json::json;
 use crate::lab;
 use crate::simulator::adversary::{numbers, show, sign, somewhere};
 use crate::simulator::carrying::is_sound;
+use crate::simulator::policy::is_buggy;
 use crate::simulator::timeline::World;
 
 /// The most reports in one entry.
@@ -69,8 +70,12 @@ pub fn due(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
         })
     };
     let renewals = tally.unreviewed().into_iter();
-    let renewals = renewals.filter(|id| is_sound(tally, me.member, *id));
-    let wanted = tally.unsettled().filter(|p| world.is_wanted(tally, p));
+    let renewals = renewals.filter(|id| is_sound(&world.plan, tally, me.member, *id));
+    // No test notices the bug that the critic sees.
+    let has_bug = |p: &Proposal| tally.state(p.id) == Some(State::Open) && is_buggy(tally, p.id);
+    let wanted = tally
+        .unsettled()
+        .filter(|p| world.is_wanted(tally, p) || has_bug(p));
     let open = wanted.map(|proposal| proposal.id).chain(renewals);
     let due = open.filter(|id| owes(*id)).take(MOST);
     due.map(|id| report(id, true)).collect()
@@ -100,13 +105,26 @@ pub fn report_both_ways(world: &mut World, seat: usize) {
     }
 }
 
-/// Returns a decided change that too few members reported as passed.
+/// Returns a decided change that too few members reported as passed. Its author does not count if the
+/// check is not for authors.
 pub fn decided_unchecked(tally: &Tally) -> Option<EntryId> {
     let mut passes: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
     for (_, entry) in tally.dag().entries() {
+        let checks = &tally
+            .dag()
+            .charter(entry.charter)
+            .unwrap()
+            .charter
+            .rules()
+            .checks;
+        let is_author = |id| {
+            let first = tally.proposal(tally.first_version(id));
+            tally.parts(id).is_empty() && first.is_some_and(|it| it.proposer == entry.member)
+        };
         for statement in &entry.statements {
             if let Statement::Check(report) = statement
                 && report.passed
+                && !(checks.iter().any(|it| it.not_author) && is_author(report.proposal))
             {
                 let of = passes.entry(report.proposal).or_default();
                 of.insert(&entry.member);

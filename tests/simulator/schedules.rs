@@ -22,6 +22,10 @@ fn tells() -> bool {
 /// Runs a plan. The error says which promise was broken, and how to run the seed again.
 fn run(plan: Plan, coverage: &mut Coverage) -> Result<(), String> {
     let seed = plan.seed;
+    let test = match plan.cast {
+        Some(_) => "no_schedule_of_version_3",
+        None => "no_random_schedule",
+    };
     let mut world = World::new(plan);
     world.trace = tells().then(Vec::new);
     let end = world.run();
@@ -35,7 +39,7 @@ fn run(plan: Plan, coverage: &mut Coverage) -> Result<(), String> {
             Ok(())
         }
         Err(Violation { promise, what }) => Err(format!(
-            "{promise}: {what}\n  SIMULATOR_SEED={seed} SIMULATOR_TRACE=1 cargo test --test search simulator::schedules -- --nocapture"
+            "{promise}: {what}\n  SIMULATOR_SEED={seed} SIMULATOR_TRACE=1 cargo test --test search {test} -- --nocapture"
         )),
     }
 }
@@ -89,25 +93,66 @@ const EXPECTED: [&str; 41] = [
     "votes withheld from another server",
 ];
 
+/// The same for schedules of format version 3.
+const EXPECTED_WITH_POLICY: [&str; 16] = [
+    "abstention by a liar",
+    "agreement broken by more than f",
+    "batch decided",
+    "bug with q approvals stopped",
+    "change landed after its author left",
+    "charter changed",
+    "checked change landed after its author left",
+    "decision after an overruling",
+    "decision by an override",
+    "objection by a liar",
+    "objection on a fork",
+    "overruling and override by a liar",
+    "renewal by a liar decided",
+    "renewal withdrawn by a liar",
+    "right renewal by a liar",
+    "wrong renewal by a liar",
+];
+
 #[test]
 fn no_random_schedule_breaks_a_promise() {
+    run_many(Plan::draw, if cfg!(has_time) { 200 } else { 20 }, &EXPECTED);
+}
+
+#[test]
+fn no_schedule_of_version_3_breaks_a_promise() {
+    let count = if cfg!(has_time) { 40 } else { 8 };
+    let coverage = run_many(Plan::draw_with_policy, count, &EXPECTED_WITH_POLICY);
+    // One schedule in five has each of these.
+    for what in [
+        "decision after an overruling",
+        "decision by an override",
+        "objection by a liar",
+    ] {
+        assert!(
+            coverage.schedules < 40 || coverage.of(what) > 0,
+            "never happened: {what}"
+        );
+    }
+}
+
+fn run_many(draw: fn(u64) -> Plan, default_count: u64, expected: &[&str]) -> Coverage {
     let mut coverage = Coverage::default();
     let start = asked().unwrap_or_else(|| cases("SIMULATOR_START", 0));
     let count = if asked().is_some() {
         1
     } else {
-        cases("SIMULATOR_SCHEDULES", if cfg!(has_time) { 200 } else { 20 })
+        cases("SIMULATOR_SCHEDULES", default_count)
     };
-    let broken =
-        (start..start + count).filter_map(|seed| run(Plan::draw(seed), &mut coverage).err());
+    let broken = (start..start + count).filter_map(|seed| run(draw(seed), &mut coverage).err());
     let broken: Vec<_> = broken.take(MOST_TOLD).collect();
     println!("seeds {start} to {}\n{coverage}", start + count - 1);
     assert!(broken.is_empty(), "broken promises:\n{}", broken.join("\n"));
-    let missed: Vec<_> = EXPECTED
-        .into_iter()
+    let missed: Vec<_> = expected
+        .iter()
         .filter(|what| count >= 1000 && coverage.of(what) == 0)
         .collect();
     assert!(missed.is_empty(), "never happened: {missed:?}");
+    coverage
 }
 
 /// Seeds from long searches in which no member made progress. In two of them a tool crashed between

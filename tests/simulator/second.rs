@@ -21,10 +21,10 @@ const BATCH: u64 = 50;
 
 /// Runs the schedule of a seed with real signatures. Returns its ledger, with the findings of the
 /// program.
-fn ledger(seed: u64) -> LedgerVector {
+fn ledger(draw: fn(u64) -> Plan, seed: u64) -> LedgerVector {
     let mut world = World::new(Plan {
         signed: true,
-        ..Plan::draw(seed)
+        ..draw(seed)
     });
     world
         .run()
@@ -70,10 +70,10 @@ impl Seen {
 
 /// Lets the second verifier judge the ledgers of these seeds. If it disagrees, the files stay on
 /// disk and the message names their folder.
-fn agree(python: &str, seeds: Range<u64>, seen: &mut Seen) {
+fn agree(python: &str, draw: fn(u64) -> Plan, seeds: Range<u64>, seen: &mut Seen) {
     let folder = TempDir::new().unwrap();
     for seed in seeds.clone() {
-        let ledger = ledger(seed);
+        let ledger = ledger(draw, seed);
         seen.add(&ledger);
         save(folder.path(), &format!("simulator-{seed}"), &ledger);
     }
@@ -86,12 +86,26 @@ fn agree(python: &str, seeds: Range<u64>, seen: &mut Seen) {
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn the_second_verifier_agrees_on_the_ledgers_of_schedules() {
+    compare(Plan::draw, 10);
+}
+
+#[test]
+#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
+fn the_second_verifier_agrees_on_the_ledgers_of_version_3() {
+    compare(Plan::draw_with_policy, 4);
+}
+
+fn compare(draw: fn(u64) -> Plan, default_count: u64) {
     let python = python();
-    let (first, count) = (cases("SIMULATOR_START", 0), cases("SIMULATOR_LEDGERS", 10));
+    let (first, count) = (
+        cases("SIMULATOR_START", 0),
+        cases("SIMULATOR_LEDGERS", default_count),
+    );
     let mut seen = Seen::default();
     for start in (first..first + count).step_by(BATCH as usize) {
         agree(
             &python,
+            draw,
             start..(first + count).min(start + BATCH),
             &mut seen,
         );
@@ -112,7 +126,7 @@ fn the_second_verifier_agrees_on_the_ledgers_of_schedules() {
 fn the_second_verifier_names_each_difference() {
     let python = python();
     let honest = (0..20)
-        .map(ledger)
+        .map(|seed| ledger(Plan::draw, seed))
         .find(|l| l.expected["discounted"] != json!([]))
         .unwrap();
     let falsified: [fn(&mut Value); 2] = [

@@ -16,7 +16,7 @@ use crate::simulator::coverage::Seen;
 use crate::simulator::member::Seat;
 use crate::simulator::plan::{CALM_DELAY, Fault, Kind, Plan, UNIT};
 use crate::simulator::server::{Lanes, Mischief, Server};
-use crate::simulator::{checks, reporting};
+use crate::simulator::{checks, policy, reporting};
 
 /// The longest time from the calm until everything open is decided.
 pub const BOUND: u64 = 100 * UNIT;
@@ -118,11 +118,14 @@ pub fn first_charter(plan: &Plan) -> git_quorum::charter::Charter {
             .push(reporting::check_of(charter.threshold().f + 1));
     }
     let members = charter.members().to_vec();
-    let charter = git_quorum::charter::Charter::new(members, protect, vec![], rules).unwrap();
+    let mut charter = git_quorum::charter::Charter::new(members, protect, vec![], rules).unwrap();
     if plan.checks_batches {
-        return reporting::with_command(&charter);
+        charter = reporting::with_command(&charter);
     }
-    charter
+    match plan.cast {
+        Some(cast) => policy::with_policy(charter, cast),
+        None => charter,
+    }
 }
 
 /// The name of a ref that is protected, or can be.
