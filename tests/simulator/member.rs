@@ -679,11 +679,11 @@ impl<'a> Node for Command<'_, 'a> {
                 writer.append(vec![statement], None)?;
             }
         }
-        let (world, tally) = (&writer.workspace().world, writer.workspace().tally());
-        let mut likes = world.likes(seat, clone);
-        likes.retain(|id| world.plan.cast.is_none() || tally.ref_change(*id).is_none());
-        let mut approvals = policy::judgements(world, seat, clone);
-        approvals.extend(likes.into_iter().map(lab::approve));
+        let world = &writer.workspace().world;
+        let mut approvals = match world.plan.cast {
+            Some(_) => policy::judgements(world, seat, clone),
+            None => Vec::from_iter(world.likes(seat, clone).into_iter().map(lab::approve)),
+        };
         approvals.truncate(limits::STATEMENTS / 2);
         if !approvals.is_empty() {
             writer.append(approvals, None)?;

@@ -134,6 +134,14 @@ fn pending(tally: &Tally) -> impl Iterator<Item = &Proposal> {
     })
 }
 
+/// Returns the pending changes of refs, and the charters and answers that honest members want.
+fn under_review(world: &World, tally: &Tally) -> Vec<EntryId> {
+    let others = tally
+        .proposals()
+        .filter(|it| tally.ref_change(it.id).is_none() && world.is_wanted(tally, it));
+    pending(tally).chain(others).map(|it| it.id).collect()
+}
+
 /// Returns a change that must still land: it has no bug, and its author is no liar.
 pub fn awaited(world: &World, tally: &Tally) -> Option<EntryId> {
     world.plan.cast?;
@@ -145,14 +153,14 @@ pub fn awaited(world: &World, tally: &Tally) -> Option<EntryId> {
     awaited.map(|it| it.id)
 }
 
-/// Returns what an honest member says about changes of refs now.
+/// Returns what an honest member says about proposals now.
 pub fn judgements(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
     let (me, tally) = (&world.seats[seat], &world.seats[seat].clones[clone].tally);
     let (Some(cast), true) = (world.plan.cast, world.is_member(seat, clone)) else {
         return vec![];
     };
     let mut said = vec![];
-    for proposal in pending(tally).map(|it| it.id) {
+    for proposal in under_review(world, tally) {
         let [approvals, rejections] =
             [Verdict::Approve, Verdict::Reject].map(|it| reviews(tally, proposal, &me.name, it));
         let is_buggy = is_buggy(tally, proposal);
@@ -192,7 +200,7 @@ pub fn judgements(world: &World, seat: usize, clone: usize) -> Vec<Statement> {
 /// Lets a liar object, relent, overrule, override or renew, and show that in one place.
 pub fn meddle(world: &mut World, seat: usize) {
     let (tally, name) = (world.public().clone(), world.seats[seat].name.clone());
-    let open: Vec<_> = pending(&tally).map(|it| it.id).collect();
+    let open = under_review(world, &tally);
     let (Some(cast), false) = (world.plan.cast, open.is_empty()) else {
         return;
     };
@@ -286,7 +294,13 @@ pub fn check_decisions(world: &mut World) -> Result<(), Violation> {
                 fault(*member).is_none() && matches!(said, Statement::Overrule(_))
             };
             let has_overruling = about(union, first).iter().any(is_overruling);
-            seen.extend(has_overruling.then_some("decision after an overruling"));
+            seen.extend(
+                has_overruling.then_some(if decided.slot.subject.is_charter() {
+                    "charter changed after an overruling"
+                } else {
+                    "decision after an overruling"
+                }),
+            );
             seen.extend(is_overridden(world, first).then_some("decision by an override"));
         }
         if decided.proposer != decided.author {

@@ -100,7 +100,7 @@ const EXPECTED_WITH_POLICY: [&str; 16] = [
     "batch decided",
     "bug with q approvals stopped",
     "change landed after its author left",
-    "charter changed",
+    "charter changed after an overruling",
     "checked change landed after its author left",
     "decision after an overruling",
     "decision by an override",
