@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::acceptance::{ConditionKind, Conditions};
+use super::admission::Admission;
 use super::draft::Draft;
 use super::slot::Slot;
 use super::tally::Tally;
@@ -352,9 +353,16 @@ impl Draft {
         let Some(own) = self.own_last() else {
             return false;
         };
-        let relayed = rejections
-            .iter()
-            .filter(|(_, place)| self.tally.dag.reaches(place.entry, own));
-        relayed.count() < rejections.len().min(FINAL_REJECTIONS)
+        // Nobody builds on an entry that is no longer admitted, so relaying it would never end.
+        let admission = Admission::of(&self.tally);
+        let (mut relayed, mut lacking) = (0, false);
+        for (_, place) in rejections {
+            if self.tally.dag.reaches(place.entry, own) {
+                relayed += 1;
+            } else if admission.admits(place.entry) {
+                lacking = true;
+            }
+        }
+        lacking && relayed < FINAL_REJECTIONS
     }
 }
