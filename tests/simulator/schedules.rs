@@ -165,3 +165,9 @@ fn schedules_that_once_stopped_now_make_progress() {
         run(Plan::draw(seed), &mut coverage).unwrap();
     }
 }
+
+/// A liar rejects a change after its removal. Tools once tried to relay that entry without end.
+#[test]
+fn nobody_relays_a_rejection_that_is_not_admitted() {
+    run(Plan::draw_with_policy(624), &mut Coverage::default()).unwrap();
+}

@@ -562,6 +562,9 @@ impl World {
     /// Adds a signed entry to the ledger, if the entry is well formed.
     pub fn publish(&mut self, minted: Minted) -> Result<No, Reject> {
         let no = self.archive.publish(minted)?;
+        // A tool could sign without end within one command, and no time would pass.
+        let most = 1000 * self.plan.n;
+        assert!(no < most, "seed {}: the entries never end", self.plan.seed);
         let dag = self.archive.union.dag();
         let entry = dag.entry(dag.find(self.archive.minted[no].id).unwrap());
         let rounds = entry
