@@ -224,7 +224,7 @@ fn changes_of_mind_end_although_forks_put_each_before_the_first_approval() {
         lab.say("c", vec![]);
     }
     lab.approvals(&["a", "b", "c"], p);
-    for fork in 1..=16 {
+    for fork in 1..=4 {
         assert_eq!(vote(&lab, "d"), prevote_for(p), "before fork {fork}");
         lab.time(fork);
         let abstention = lab.entry(

@@ -116,6 +116,10 @@ impl Oracle {
                 && by.vote
                 && by.name != *member
                 && by.domain != *self.author_domain(proposal)
+                && !self.verdicts.keys().any(|earlier| {
+                    self.is_earlier_proposal(*earlier, proposal)
+                        && by.domain == *self.author_domain(earlier.0)
+                })
                 && self.amendment_stands(*at, proposal)
                 && self.knows_rejection(*at, member, first)
             {

@@ -364,6 +364,8 @@ fn every_reason_code_of_a_vote_has_a_scene_with_its_fault() {
                     | "NOT_THE_PROPOSER"
                     | "OWN_APPROVAL"
                     | "NOT_A_REPORTER"
+                    | "NO_APPROVAL"
+                    | "NOT_AN_OVERRIDER"
                     | "UNKNOWN_QUESTION"
                     | "ANSWER_NOT_DECIDED"
                     | "NO_ANSWER_CITED"

@@ -104,7 +104,9 @@ fn is_overruling_due(
         Some(objection) if objection.needed.is_none() => {
             format!("{objector} holds `override`, and cannot be overruled")
         }
-        Some(_) => "Only voters outside the author's fault domain can overrule".to_owned(),
+        Some(_) => {
+            "Only voters whose fault domain did not propose the change can overrule".to_owned()
+        }
         None => {
             // Others may have ended the objection a moment ago. Then the approval is enough.
             let overrulings = session.loaded.tally.overrulings(change);

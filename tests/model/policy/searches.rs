@@ -282,16 +282,15 @@ fn an_overruling_that_a_liar_takes_back_before_one_voter_stalls_until_its_lane_i
     assert!(decides(&mut game, &[review(team.author(), Approve, 0)]));
 }
 
-/// A limit of "outside the author's fault domain": the copy has another author.
 #[test]
-fn the_fault_domain_that_wrote_a_change_can_overrule_on_a_liars_copy() {
+fn the_fault_domain_that_wrote_a_change_cannot_overrule_on_a_liars_copy() {
     let team = Team { voters: 7 };
     let mut game = Game::new(&Scene::of(team));
     let overrule = |proposal| [0, 1, 5].map(|it| say(it, Act::Overrule(team.outsider()), proposal));
     assert!(!decides(&mut game, &[review(team.outsider(), Reject, 0)]));
     assert!(!decides(&mut game, &overrule(0)));
     assert!(!decides(&mut game, &[Move::Repeat(6, 0)]));
-    assert!(decides(&mut game, &overrule(1)));
+    assert!(!decides(&mut game, &overrule(1)));
 }
 
 /// Returns a scene with one or two changes, some of whose approvals may be missing.

@@ -306,8 +306,8 @@ impl Conditions<'_> {
     }
 
     fn may_overrule(&self, voter: &Member, objector: &Member) -> bool {
-        let is_own =
-            self.author == Some(&voter.domain) && !Mutation::OverrulingByOthers.is_active();
+        let is_own = self.tally.is_written_by(self.proposal.id, &voter.domain)
+            && !Mutation::OverrulingByOthers.is_active();
         !is_own
             && voter.name != objector.name
             && self.overrulings_needed(objector).is_some()
