@@ -1065,9 +1065,11 @@ impl Oracle {
         let taken_back = said
             .windows(2)
             .filter(|two| approves(&two[0]) && !approves(&two[1]));
+        let is_forked = said.windows(2).any(|two| !self.knows(two[1].0, two[0].0));
         self.knows_own_doubts(approval.0, proposal)
             && taken_back.count() < 2
-            && said.iter().filter(|r| !approves(r)).count() < 16
+            && !(is_forked
+                && (5..said.len()).contains(&said.iter().filter(|r| approves(r)).count()))
             && self.knows_withdrawal(last.0, proposal)
     }
 

@@ -287,7 +287,7 @@ fn a_change_on_top_of_the_winner_is_not_said_to_conflict() {
     let [alice, _, carol] = day.seats();
     let winner = propose(&alice, &[(1, "first"), (5, "below")]);
     alice.commit(FILE, &text(&[(1, "first"), (5, "below"), (9, "above")]));
-    alice.ok(&["propose", "-m", "On top"]);
+    alice.ok(&["propose", "--keep-commits", "-m", "On top"]);
     carol.approve(&winner);
     day.pass(&winner);
     alice.sync();

@@ -92,7 +92,7 @@ fn the_second_verifier_agrees_on_the_ledgers_of_schedules() {
 #[test]
 #[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
 fn the_second_verifier_agrees_on_the_ledgers_of_version_3() {
-    compare(Plan::draw_with_policy, 4);
+    compare(Plan::draw_with_policy, 10);
 }
 
 fn compare(draw: fn(u64) -> Plan, default_count: u64) {
