@@ -8,7 +8,7 @@ use super::timing::Form;
 /// Prints how long the change takes after its last approval, under two format versions.
 pub fn measure(form: Form) {
     // Each of the four members has had a turn by then.
-    let limit = Duration::from_secs(form.pick(2, 60));
+    let limit = Duration::from_secs(form.pick(2, 60).try_into().unwrap());
     println!("\nthe author leaves after propose, and another change lands first");
     for (name, rules) in [
         ("version 2", &[][..]),

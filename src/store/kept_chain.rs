@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use super::budget::Budget;
 use super::loaded::Loaded;
 use super::proposal_refs::picked_versions;
+use super::renewal::first_version_time;
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
-use crate::ledger::limits;
 use crate::repo::{ObjectKind, RepoError, commit_id};
 
 /// The author and committer of every link.
@@ -63,17 +63,7 @@ impl KeptChain<'_> {
         if !dropped.is_empty() {
             return Err(KeptError::WentBack);
         }
-        let mut decisions = BTreeSet::new();
-        for link in &added {
-            if !decisions.insert(link.decision) {
-                return Err(KeptError::Repeated(link.decision));
-            }
-        }
-        if let Some(repeated) = self.find(old, &decisions)?.first() {
-            return Err(KeptError::Repeated(*repeated));
-        }
-        self.check_links(&added)?;
-        Ok(decisions.into_iter().collect())
+        Ok(self.check_links(&added)?.into_iter().collect())
     }
 
     /// Returns those of `decisions` that a checked chain has.
@@ -109,8 +99,7 @@ impl KeptChain<'_> {
         if new.is_empty() {
             return Ok(known);
         }
-        self.check_links(&new)?;
-        let present: BTreeSet<_> = new.iter().map(|link| link.decision).collect();
+        let present = self.check_links(&new)?;
         let mut tip = shown;
         for link in only_known {
             if !present.contains(&link.decision) {
@@ -153,9 +142,20 @@ impl KeptChain<'_> {
         Ok((only_one, only_other))
     }
 
-    /// Compares consecutive links with what the rules determine. The earliest link comes first.
-    fn check_links(&mut self, links: &[Link]) -> Result<(), KeptError> {
-        let mut previous = self.read_if_some(links.first().and_then(|link| link.previous))?;
+    /// Compares consecutive links with what the rules determine, and returns their decisions. The
+    /// earliest link comes first.
+    fn check_links(&mut self, links: &[Link]) -> Result<BTreeSet<EntryId>, KeptError> {
+        let base = links.first().and_then(|link| link.previous);
+        let mut decisions = BTreeSet::new();
+        for link in links {
+            if !decisions.insert(link.decision) {
+                return Err(KeptError::Repeated(link.decision));
+            }
+        }
+        if let Some(repeated) = self.find(base, &decisions)?.first() {
+            return Err(KeptError::Repeated(*repeated));
+        }
+        let mut previous = self.read_if_some(base)?;
         for link in links {
             let raw = self.raw(previous, link.decision)?;
             if commit_id(raw.as_bytes(), link.oid.format())? != link.oid {
@@ -163,7 +163,7 @@ impl KeptChain<'_> {
             }
             previous = Some(*link);
         }
-        Ok(())
+        Ok(decisions)
     }
 
     /// Returns the bytes of the link that follows `previous` and keeps a decision.
@@ -175,9 +175,7 @@ impl KeptChain<'_> {
             let Some(commit) = tally.ref_change(*first).and_then(|change| change.to) else {
                 return Err(KeptError::NotPicked(decision));
             };
-            // An author must not keep others' commits out of the chain by an unreadable time.
-            objects.parents(commit)?;
-            time = time.max(objects.commit_time(commit).unwrap_or(0).min(limits::TIME));
+            time = time.max(first_version_time(objects, commit)?);
             parents.push(commit);
         }
         let tree = tally.dag().format().empty_tree();

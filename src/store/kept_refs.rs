@@ -48,7 +48,10 @@ pub(super) fn update_kept(
         };
         let joined = chain.join(shown, here);
         // The other failures can pass: the remote may be ahead of what was fetched.
-        if let Err(error @ (KeptError::Malformed(_) | KeptError::NotPicked(_))) = &joined {
+        if let Err(
+            error @ (KeptError::Malformed(_) | KeptError::NotPicked(_) | KeptError::Repeated(_)),
+        ) = &joined
+        {
             update.broken.insert(name.clone(), error.to_string());
         }
         let base = joined.as_ref().map_or(here, |tip| *tip);
@@ -85,8 +88,8 @@ fn edit(loaded: &Loaded, name: String, new: Option<Oid>) -> RefEdit {
     }
 }
 
-/// Returns each member that has a `kept/` ref or needs one. With it come the decisions whose first
-/// versions still have refs of their own.
+/// Returns each member that has a `kept/` ref or needs one. With it come the decisions that still
+/// have a `proposal/` ref, or whose first versions do.
 fn due_decisions(
     loaded: &Loaded,
     remote_refs: &BTreeMap<String, Oid>,
@@ -96,8 +99,8 @@ fn due_decisions(
         if let Some(LaneRef::Kept(member)) = loaded.refs.read(name) {
             due.entry(member).or_default();
         } else if let Some((_, digits)) = name.rsplit_once("/proposal/")
-            && let Ok(first) = digits.parse()
-            && let Some((member, decision)) = keeper_of(loaded, first)
+            && let Ok(id) = digits.parse()
+            && let Some((member, decision)) = keeper_of(loaded, id).or_else(|| as_pick(loaded, id))
         {
             due.entry(member.clone()).or_default().insert(decision);
         }
@@ -112,6 +115,15 @@ pub(crate) fn keeper_of(loaded: &Loaded, first: EntryId) -> Option<(&MemberName,
         Purpose::Keeping(decision) => Some((&tally.proposal(decision)?.proposer, decision)),
         _ => None,
     }
+}
+
+/// Returns a decided renewal or batch under linear history, after the member that made it.
+fn as_pick(loaded: &Loaded, id: EntryId) -> Option<(&MemberName, EntryId)> {
+    let tally = &loaded.tally;
+    if !tally.is_decided(id) || picked_versions(tally, id).is_empty() {
+        return None;
+    }
+    Some((&tally.proposal(id)?.proposer, id))
 }
 
 /// Adds the due decisions that a chain lacks, as far as their first versions are here. Returns the

@@ -52,7 +52,10 @@ fn is_pending(tally: &Tally, proposal: &Proposal) -> bool {
     let can_be_decided = tally.decided_in(&proposal.slot).is_empty()
         || (holds_first_versions(tally)
             && purpose_of_ref(tally, proposal) == Purpose::Renewing
-            && !tally.is_withdrawn(proposal.id));
+            && !tally.is_withdrawn(proposal.id)
+            // Members may have rejected it for a secret, which an operator has removed since.
+            && !tally.is_rejected(tally.charter_in_force(), proposal.id)
+            && !tally.objections(proposal.id).iter().any(|it| it.is_about_this_change));
     can_be_decided && !is_given_up(tally, proposal.id)
 }
 

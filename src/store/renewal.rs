@@ -78,9 +78,9 @@ impl RenewalCommit {
         };
         commit.author = cherry_pick_author(charter, objects, first)?;
         if commit.author.is_some() {
-            let raw = objects.expect(commit.change.to, ObjectKind::Commit)?;
-            let committed = sole_header(&raw, b"committer ").and_then(time_of);
-            commit.seconds = commit.seconds.max(committed.unwrap_or(0));
+            commit.seconds = commit
+                .seconds
+                .max(first_version_time(objects, commit.change.to)?);
             commit.message = commit_message(&first.title, &first.text);
         }
         Ok(Some(commit))
@@ -123,6 +123,15 @@ impl RenewalCommit {
         };
         format!("tree {tree}\nparent {from}\n{middle}\ncommitter {who}\n\n{message}")
     }
+}
+
+/// Returns the committer's time of a first version, or 0 if its line is not well formed. So no
+/// author can make the commits of others impossible.
+pub(super) fn first_version_time(objects: &Objects, commit: Oid) -> Result<u64, RepoError> {
+    let raw = objects.expect(commit, ObjectKind::Commit)?;
+    Ok(sole_header(&raw, b"committer ")
+        .and_then(time_of)
+        .unwrap_or(0))
 }
 
 /// Returns the message of a cherry-pick.

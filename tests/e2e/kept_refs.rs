@@ -133,6 +133,44 @@ fn a_first_version_stays_fetchable_until_it_is_withdrawn() {
 }
 
 #[test]
+fn no_tool_restores_the_ref_of_a_rejected_commit() {
+    let team = team_behind(&["alice"], GATE);
+    let alice = &team.seats[0];
+    let (leak, _) = draft(alice, "password", &[]);
+    alice.ok(&["reject", &leak, "-m", "It has a password."]);
+    land_alone(alice, "lands");
+    assert!(refs_below(&team, &team.server, "proposal").contains(&leak));
+    let name = team.ledger_ref(&format!("proposal/{leak}"));
+    team.world.git(&team.server, &["update-ref", "-d", &name]);
+    alice.sync();
+    assert!(!refs_below(&team, &team.server, "proposal").contains(&leak));
+}
+
+#[test]
+fn a_clone_takes_no_second_link_for_one_decision() {
+    let team = team_behind(&["alice"], &[]);
+    let alice = &team.seats[0];
+    pick(alice, "one");
+    let kept = team.ledger_ref("kept/alice");
+    let tip = alice.git(&["rev-parse", &kept]);
+    let time: u64 = alice
+        .git(&["log", "-1", "--format=%ct", &tip])
+        .parse()
+        .unwrap();
+    let again = alice
+        .git(&["cat-file", "commit", &tip])
+        .replacen("parent ", &format!("parent {tip}\nparent "), 1)
+        .replace(&format!("> {time} "), &format!("> {} ", time + 1));
+    let repeated = team
+        .world
+        .store(&team.server, "commit", (again + "\n").as_bytes());
+    team.world
+        .git(&team.server, &["update-ref", &kept, &repeated]);
+    assert!(alice.noted(&["sync"]).1.contains("kept already"));
+    assert_eq!(alice.git(&["rev-parse", &kept]), tip);
+}
+
+#[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn the_gate_accepts_only_the_links_that_the_rules_determine() {
     for install in [GATE, SINGLE_HOOK] {

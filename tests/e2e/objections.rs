@@ -39,6 +39,7 @@ fn one_objection_stops_a_change_until_more_than_f_others_overrule_it() {
         "{shown}"
     );
     assert_eq!(status(carol, &change)["approvals"], json!(["alice", "bob"]));
+    assert_eq!(shown["next"], format!("git quorum show {}", &change[..12]));
     carol.no(2, "USAGE", &["approve", &change, "--overrule", "dave"]);
 
     let overrule = [

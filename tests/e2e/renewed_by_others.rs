@@ -45,6 +45,10 @@ fn another_member_cherry_picks_the_change_and_its_author_cannot_pass_the_check()
 
     let pass = ["check", &id(&renewal), "tests", "--pass"];
     assert_eq!(carol.sync()["renewed"], json!([]));
+    assert_eq!(
+        id(&carol.ok(&["propose", "--replaces", &left])),
+        id(&renewal)
+    );
     carol.no(6, "WOULD_NOT_COUNT", &pass);
     bob.ok(&pass);
     for seat in [alice, bob, alice] {

@@ -31,9 +31,18 @@ fn only_task(seat: &Seat) -> Value {
     tasks.remove(0)
 }
 
-fn run_git_command(seat: &Seat, task: &Value) {
-    let words = task["command"].as_str().unwrap().strip_prefix("git ");
-    seat.git(&words.unwrap().split(' ').collect::<Vec<_>>());
+/// Runs the command of a task as an agent does. Returns what it prints.
+fn run_command(seat: &Seat, task: &Value) -> String {
+    let output = seat
+        .world
+        .command("sh", &seat.dir)
+        .env("PATH", seat.world.path_with_program())
+        .env("GIT_QUORUM_STATE", &seat.state)
+        .args(["-c", task["command"].as_str().unwrap()])
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
 }
 
 fn files(team: &Team) -> String {
@@ -169,7 +178,7 @@ fn the_author_is_told_how_to_go_on_after_the_lower_change_is_replaced() {
         task["reason"],
         format!("{} was replaced by {}", &lower[..12], &revised[..12])
     );
-    run_git_command(alice, &task);
+    assert!(run_command(alice, &task).contains(&format!("in place of {}", &upper[..12])));
     let moved = alice.ok(&["propose", "--replaces", &upper]);
     assert_eq!(moved["proposal"]["stack"], json!({"waits_for": revised}));
     assert_eq!(
@@ -197,8 +206,7 @@ fn a_change_on_a_withdrawn_one_stays_stacked_until_its_author_moves_or_withdraws
     );
     let task = only_task(alice);
     assert_eq!(task["change_id"], top);
-    run_git_command(alice, &task);
-    alice.ok(&["propose", "--replaces", &top]);
+    run_command(alice, &task);
     assert_eq!(files(&team), "c readme");
     alice.git(&["cat-file", "-e", &format!("refs/stacked/{upper}:b")]);
 }

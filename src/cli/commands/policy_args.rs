@@ -20,7 +20,7 @@ pub struct PolicyArgs {
     lists: Vec<String>,
     /// Let one rejection stop a change, until it is answered or overruled.
     #[arg(long)]
-    objections: bool,
+    pub objections: bool,
     /// Who can replace the approvals of a quorum alone: a member, role=ROLE or kind=KIND.
     #[arg(long = "override", value_name = "WHO")]
     overriders: Option<String>,

@@ -92,6 +92,9 @@ fn proposal_text(proposal: &ProposalView) -> Text {
     let (title, author) = (&proposal.title, &proposal.proposer);
     let mut text = texts::proposal::heading(proposal);
     text.push_str(&format!(" {title}\n    by {author}; {waits_for}"));
+    for objection in &proposal.status.objections {
+        text.push_str(&texts::proposal::objection_line(objection));
+    }
     if !proposal.parts.is_empty() {
         let parts = Bounded::first(proposal.parts.clone(), PARTS_SHOWN);
         text.push_str(&format!("\n    carries {}", texts::proposal::ids(&parts)));

@@ -154,14 +154,16 @@ pub fn step(next: &NextStep) -> Hint {
             onto,
             replaces,
         } => {
-            let command = format!("git rebase --onto {onto} {after} {commit}");
-            let then = match replaces {
-                Some(old) => format!("git quorum propose --replaces {}", old.short()),
-                None => "git quorum propose -m TITLE".to_owned(),
+            let rebase = format!("git rebase --onto {onto} {after} {commit}");
+            let Some(old) = replaces else {
+                let then = "resolve any conflicts, then: git quorum propose -m TITLE";
+                return Hint::both(format!("{rebase}; {then}"), rebase);
             };
+            // Lists of tasks show the command alone, and the rebase alone would not end the task.
+            let then = format!("git quorum propose --replaces {}", old.short());
             Hint::both(
-                format!("{command}; resolve any conflicts, then: {then}"),
-                command,
+                format!("{rebase}; resolve any conflicts, then: {then}"),
+                format!("{rebase} && {then}"),
             )
         }
         NextStep::SwitchBack { to, detach } => {

@@ -94,7 +94,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
 }
 
 /// Who objects and why, and what else than a new review by that member ends the objection.
-fn objection_line(objection: &ObjectionView) -> String {
+pub fn objection_line(objection: &ObjectionView) -> String {
     let ObjectionView {
         member,
         reason,
@@ -113,8 +113,10 @@ fn objection_line(objection: &ObjectionView) -> String {
     line += &match objection.needed {
         Some(needed) if overruled_by.len() + may_overrule.len() >= needed => {
             let missing = needed.saturating_sub(overruled_by.len());
-            let more = if overruled_by.is_empty() { "" } else { " more" };
-            format!(" ({missing}{more} of {} can overrule)", names(may_overrule))
+            format!(
+                " (to overrule: {missing} more, from {})",
+                names(may_overrule)
+            )
         }
         _ => " (cannot be overruled)".to_owned(),
     };

@@ -281,6 +281,11 @@ impl Session {
         if !proposal.rejections.is_empty() || proposal.status.blocker == Some(Blocker::Objection) {
             reasons.push(self.objection(proposal.id));
         }
+        for objection in &proposal.status.objections {
+            if !objection.is_about_this_change && objection.member != *member {
+                reasons.push(format!("{} objected before", objection.member));
+            }
+        }
         if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
             && let Some(old) = self.replaced_by(first)
         {

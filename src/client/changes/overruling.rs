@@ -7,7 +7,7 @@ use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::consensus::Objection;
 use crate::ledger::{Override, Overrule, Review, Statement};
-use crate::quote;
+use crate::wording::with_commas;
 
 /// What an approval says beyond its verdict. Other reviews ignore it.
 #[derive(Debug, Clone, Default)]
@@ -124,26 +124,28 @@ fn is_overruling_due(
 fn objected(writer: &Writer, review: &Review, objections: &[Objection]) -> Result<Error> {
     let (session, own) = (writer.session(), writer.member());
     let id = session.change_id(review.proposal).short();
-    let mut message = String::new();
+    let members = with_commas(objections.iter().map(|it| &it.member));
+    let mut message = format!("Nothing was signed, because {id} has an objection by {members}.");
     for objection in objections {
-        let reasons = quote::indented(session.reasons_of(objection));
-        message += &format!("{} objects to {id}.{reasons}\n", objection.member);
+        for line in session.reasons_of(objection).lines() {
+            message += &format!("\n{}: {line}", objection.member);
+        }
     }
-    message += "Nothing was signed. Check the objection before you approve.";
 
     let mut overruling = String::new();
     for objection in objections.iter().filter(|it| it.may_overrule.contains(own)) {
         overruling += &format!(" --overrule {}", objection.member);
     }
     let answer = if !overruling.is_empty() {
-        format!("if it is wrong: git quorum approve {id} -m WHY{overruling}; ")
+        format!("if it is wrong, run `git quorum approve {id} -m WHY{overruling}`; ")
     } else if session.charter()?.1.may_override(own) {
-        format!("if it is wrong: git quorum approve {id} --override -m WHY; ")
+        format!("if it is wrong, run `git quorum approve {id} --override -m WHY`; ")
     } else {
         String::new()
     };
     let remedy = format!(
-        "{answer}if it is right: git quorum reject {id} -m WHY; to approve and leave it standing, add --anyway"
+        "{answer}if it is right, run `git quorum reject {id} -m WHY`; --anyway approves and leaves \
+         it standing; check it first: git quorum show {id}"
     );
     let views: Vec<_> = objections
         .iter()

@@ -406,7 +406,7 @@ fn continuing_version(
     vote_and_renew(writer)?;
     let session = writer.session();
     let tally = &session.loaded.tally;
-    let latest = tally.current_version(replaced.id);
+    let latest = session.loaded.current_version(replaced.id);
     let is_renewed = latest != tally.first_version(replaced.id);
     let state = session.view(latest)?.state;
     let is_pending = state == ProposalState::Queued || (is_renewed && state.is_open());

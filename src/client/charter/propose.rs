@@ -19,7 +19,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, Note};
+use crate::client::{Code, NextStep, Note};
 use crate::consensus::{State, own_tips};
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Statement};
@@ -27,6 +27,10 @@ use crate::wording::charter_changes;
 
 /// The next charter, as the caller describes it.
 #[derive(Debug)]
+#[allow(
+    clippy::large_enum_variant,
+    reason = "callers build both variants, once for each command"
+)]
 pub enum NextCharter {
     /// The whole charter. Members that the file leaves out are removed.
     File {
@@ -156,7 +160,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
     let charter = in_version(edited, in_force.version())?;
     if charter == *in_force {
         let message = "The charter in force is the same already.";
-        return Err(Error::new(Code::NothingToPropose, message));
+        return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
     }
     refuse_dead_steps(&charter)?;
     Ok(charter)

@@ -197,7 +197,7 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
         let latest = session.latest_version(proposal.id);
         for comment in session.comments_on(proposal.id) {
             let event = match comment.start.strip_prefix(NEEDS_PERSON) {
-                Some(why) if comment.entry.member != proposal.proposer => {
+                Some(why) if comment.entry.member != proposal.author => {
                     Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
                 }
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),

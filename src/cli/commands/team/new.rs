@@ -7,7 +7,8 @@ use crate::cli::commands::{init, install, man};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, shell};
+use crate::cli::{CommandResult, Failure, shell};
+use crate::client::Code;
 use crate::client::charter::workflow::{parse_names, parse_paths};
 use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
 use crate::quote;
@@ -62,6 +63,18 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<Team>();
 
 pub fn run(args: NewArgs) -> CommandResult {
+    // `charter set` takes a value there, and here it would become a member.
+    if args.policy.objections
+        && args
+            .names
+            .iter()
+            .any(|name| name == "true" || name == "false")
+    {
+        let message =
+            "--objections takes no value here, so `true` or `false` would become a member.";
+        return Err(Failure::of_code(Code::Usage, message)
+            .hint("leave out `true`, or `--objections false`"));
+    }
     let request = NewTeam {
         names: parse_names(&args.names)?,
         protect: args.protect,
