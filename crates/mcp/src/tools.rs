@@ -115,6 +115,11 @@ pub const TOOLS: &[Tool] = &[
             optional("onto", Text, "The protected ref, if there are several"),
             optional("merge", Flag, "Merge that ref into the commit first"),
             optional(
+                "keep-commits",
+                Flag,
+                "Neither squash nor wait for a lower change",
+            ),
+            optional(
                 "replaces",
                 Text,
                 "The id of your proposal that this revises",
