@@ -352,6 +352,7 @@ fn the_doctor_and_verify_report_a_ref_that_was_moved_back_to_an_older_decision()
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn the_doctor_names_stray_files_among_the_refs_and_what_killed_pushes_left() {
     let site = sound();
     if site.server().join("reftable").exists() {

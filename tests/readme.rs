@@ -124,16 +124,19 @@ fn run_story(name: &str) {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn tests_come_before_judges() {
     run_story("tests-first");
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn design_comes_before_code_and_a_person_comes_last() {
     run_story("design-first");
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_release_needs_another_model() {
     run_story("other-model");
 }

@@ -137,6 +137,10 @@ fn a_printed_report_shows_collapsed_decisions_even_without_the_script() {
 
 #[test]
 #[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
+#[cfg_attr(
+    all(has_chromium, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
 fn two_thousand_decisions_have_less_than_five_megabytes_and_open_within_two_seconds() {
     let page = html_page(&report(2000, HOSTILE));
     assert!(page.len() < 5_000_000, "{}", page.len());

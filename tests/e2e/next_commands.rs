@@ -153,6 +153,7 @@ fn the_suggestions_work_from_a_proposal_to_its_landing() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn the_suggestions_work_for_a_change_that_is_rejected_conflicts_or_is_withdrawn() {
     let mut follower = Follower::new(&[]);
     let [alice, bob] = follower.seats();
@@ -180,6 +181,7 @@ fn the_suggestions_work_for_a_change_that_is_rejected_conflicts_or_is_withdrawn(
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn the_suggestions_work_for_charters_and_questions() {
     let mut follower = Follower::new(&["--check", "true", "--lines", "/src/"]);
     let [alice, bob] = follower.seats();

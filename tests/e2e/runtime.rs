@@ -116,6 +116,7 @@ fn an_author_is_asked_for_her_own_approval_last() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_sync_that_ends_after_its_fetch_shows_no_value_without_its_votes() {
     let team = Team::with_seats(&FOUR, 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {

@@ -45,6 +45,7 @@ fn times_out(seat: &Seat, command: &str, args: &[&str]) {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_silent_remote_ends_a_listing_and_a_fetch_and_leaves_no_process() {
     let team = Team::with_seats(&FOUR, 2);
     let bob = &team.seats[1];
@@ -57,6 +58,7 @@ fn a_silent_remote_ends_a_listing_and_a_fetch_and_leaves_no_process() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_push_that_is_cut_off_before_or_after_it_arrives_is_completed_later() {
     for hook in ["pre-receive", "post-receive"] {
         let team = Team::with_seats(&FOUR, 3);
@@ -77,6 +79,7 @@ fn a_push_that_is_cut_off_before_or_after_it_arrives_is_completed_later() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_slow_fetch_takes_longer_than_the_timeout() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -96,6 +99,10 @@ test -s "$HOME/piece"; do cat "$HOME/piece"; sleep 0.1; done"#;
 
 #[test]
 #[cfg_attr(not(has_script), ignore = "script is not installed")]
+#[cfg_attr(
+    all(has_script, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
 fn a_person_may_type_a_passphrase_for_longer_than_the_timeout() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];

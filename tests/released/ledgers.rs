@@ -161,6 +161,10 @@ fn an_old_proposal_is_decided_by_new_votes() {
 
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+#[cfg_attr(
+    all(has_released, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
 fn an_old_team_with_sha256_objects_goes_on() {
     let team = unpack("64ee9b3", "sha256");
     let proposal = team.seats[3].propose("later");
@@ -185,6 +189,10 @@ fn run_check_and_land(team: &Team, title: &str) {
 
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+#[cfg_attr(
+    all(has_released, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
 fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
     let team = unpack("0efa4c36", "upgraded");
     decide_open_proposal(&team);

@@ -92,6 +92,7 @@ fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_reviewer_that_breaks_the_contract_signs_nothing() {
     let panel = Panel::new("");
     let settings = read(panel.world.path("panel.toml"));
