@@ -144,7 +144,7 @@ pub(crate) fn commit_message(title: &str, text: &str) -> String {
 
 /// Returns the author that the cherry-picks of a first version have under a charter, with its time.
 /// Returns `None` if its renewals are merges.
-pub(crate) fn cherry_pick_author(
+fn cherry_pick_author(
     charter: &Charter,
     objects: &Objects,
     first: &RefProposal,

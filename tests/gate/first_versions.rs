@@ -1,7 +1,7 @@
 //! Tests how long the gate holds the refs of first versions and renewals under format version 3.
 
 use git_quorum::charter::Policy;
-use git_quorum::id::Oid;
+use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{RefProposal, Statement, Withdraw, limits};
 
 use crate::lab::charter;
@@ -11,16 +11,20 @@ fn site() -> (Site, Oid) {
     Site::with(charter(&FOUR).with_policy(Policy::default()).unwrap(), &[])
 }
 
+/// Pushes a proposal that nobody decides. Returns it with its commit.
+fn push_waiting(site: &mut Site, first: Oid) -> (EntryId, Oid) {
+    let waits = site.commit(&[first], "waits");
+    let waiting = site.propose(site.lab.ledger, first, waits);
+    site.accepted(&[&site.lane("a"), &site.proposal_ref(waiting)]);
+    (waiting, waits)
+}
+
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_first_version_has_its_ref_as_long_as_it_can_be_renewed() {
     let (mut site, first) = site();
-    let (waits, other) = (
-        site.commit(&[first], "waits"),
-        site.commit(&[first], "other"),
-    );
-    let waiting = site.propose(site.lab.ledger, first, waits);
-    site.accepted(&[&site.lane("a"), &site.proposal_ref(waiting)]);
+    let (waiting, _) = push_waiting(&mut site, first);
+    let other = site.commit(&[first], "other");
     let (mut base, mut from, mut to) = (site.lab.ledger, first, other);
     for decisions in 1..=limits::RENEWAL_DISTANCE + 1 {
         base = site.propose(base, from, to);
@@ -38,12 +42,8 @@ fn a_first_version_has_its_ref_as_long_as_it_can_be_renewed() {
 #[test]
 fn an_abandoned_renewal_needs_no_ref_and_the_first_version_keeps_its_own() {
     let (mut site, first) = site();
-    let (waits, other) = (
-        site.commit(&[first], "waits"),
-        site.commit(&[first], "other"),
-    );
-    let waiting = site.propose(site.lab.ledger, first, waits);
-    site.accepted(&[&site.lane("a"), &site.proposal_ref(waiting)]);
+    let (waiting, waits) = push_waiting(&mut site, first);
+    let other = site.commit(&[first], "other");
     let base = site.propose(site.lab.ledger, first, other);
     site.decide(base);
     site.accepted(&parts(&site.lanes()));

@@ -8,7 +8,7 @@ use serde::Serialize;
 use crate::charter::MemberName;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State};
+use crate::consensus::{CheckResult, ConditionKind, Objection, ProposalReport, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 
@@ -71,25 +71,25 @@ pub(crate) fn failed_checks(report: &ProposalReport) -> Vec<FailedCheck> {
     views
 }
 
+/// The text of the rejection that an objection rests on.
+pub(crate) fn reasons_of<'t>(tally: &'t Tally, objection: &Objection) -> &'t str {
+    let entry = tally.dag().entry(objection.place.entry);
+    match entry.statements.get(objection.place.statement) {
+        Some(Statement::Review(review)) => &review.text,
+        _ => "",
+    }
+}
+
 impl Session {
     pub(super) fn objection_view(&self, objection: &Objection) -> ObjectionView {
         ObjectionView {
             member: objection.member.clone(),
             rejected: objection.rejected,
             is_about_this_change: objection.is_about_this_change,
-            reason: start_of(self.reasons_of(objection), REASON),
+            reason: start_of(reasons_of(&self.loaded.tally, objection), REASON),
             overruled_by: objection.overruled_by.clone(),
             may_overrule: objection.may_overrule.clone(),
             needed: objection.needed,
-        }
-    }
-
-    /// The text of the rejection behind an objection.
-    pub(super) fn reasons_of(&self, objection: &Objection) -> &str {
-        let entry = self.loaded.tally.dag().entry(objection.place.entry);
-        match entry.statements.get(objection.place.statement) {
-            Some(Statement::Review(review)) => &review.text,
-            _ => "",
         }
     }
 
@@ -98,7 +98,9 @@ impl Session {
     pub(crate) fn objection(&self, id: EntryId) -> String {
         let objections = self.loaded.tally.objections(id);
         let rejected = match objections.iter().find(|it| it.is_about_this_change) {
-            Some(objection) => rejection_in_words(&objection.member, self.reasons_of(objection)),
+            Some(objection) => {
+                rejection_in_words(&objection.member, reasons_of(&self.loaded.tally, objection))
+            }
             None => self.why_rejected(id),
         };
         if !rejected.is_empty() {

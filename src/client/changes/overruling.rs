@@ -1,6 +1,7 @@
 //! What an approval says about objections and the quorum: it overrules members, or overrides
 //! (`ledger-spec/deciding.md`, "Override and overrule", and `duties.md`, "Objections").
 
+use super::objection::reasons_of;
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -127,7 +128,7 @@ fn objected(writer: &Writer, review: &Review, objections: &[Objection]) -> Resul
     let members = with_commas(objections.iter().map(|it| &it.member));
     let mut message = format!("Nothing was signed, because {id} has an objection by {members}.");
     for objection in objections {
-        for line in session.reasons_of(objection).lines() {
+        for line in reasons_of(&session.loaded.tally, objection).lines() {
             message += &format!("\n{}: {line}", objection.member);
         }
     }

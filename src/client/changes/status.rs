@@ -268,6 +268,11 @@ impl Status {
     }
 }
 
+/// The member that made a renewal. `None` if the author made the proposal.
+pub(crate) fn renewer(proposal: &Proposal) -> Option<MemberName> {
+    (proposal.proposer != proposal.author).then(|| proposal.proposer.clone())
+}
+
 impl Session {
     /// Returns the status of a proposal.
     pub(super) fn status(
@@ -284,7 +289,7 @@ impl Session {
                 .into_keys()
                 .cloned()
                 .collect(),
-            renewed_by: (proposal.proposer != proposal.author).then(|| proposal.proposer.clone()),
+            renewed_by: renewer(proposal),
             ..Status::of(state)
         };
         match state {

@@ -5,9 +5,10 @@ use serde::Serialize;
 
 use crate::audit::grounds::{DecidingVotes, approval_in, overrides};
 use crate::charter::MemberName;
+use crate::client::changes::objection::reasons_of;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Entry, Statement, Verdict};
+use crate::ledger::{Entry, Verdict};
 use crate::time::rfc3339;
 
 /// An approval that overrides the quorum, or overrules an objection.
@@ -85,12 +86,9 @@ pub(super) fn objection_facts(tally: &Tally, charter: EntryId, id: EntryId) -> V
     for objection in tally.objections_under(charter, id) {
         let entry = tally.dag().entry(objection.place.entry);
         facts.push(ObjectionFact {
+            reason: reasons_of(tally, &objection).to_owned(),
             member: objection.member,
             rejected: objection.rejected,
-            reason: match entry.statements.get(objection.place.statement) {
-                Some(Statement::Review(review)) => review.text.clone(),
-                _ => String::new(),
-            },
             known_to_votes: DecidingVotes::of(tally, id).know(entry),
             time: rfc3339(entry.time),
             entry: entry.id,

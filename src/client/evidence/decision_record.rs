@@ -14,7 +14,8 @@ use crate::audit::judgements::judging;
 use crate::charter::{MemberKind, MemberName};
 use crate::client::changes::by_hand::is_by_hand;
 use crate::client::changes::merged::{MergeFact, merges};
-use crate::consensus::{ConditionKind, ConditionReport, Proposal, Subject, Tally};
+use crate::client::changes::status::renewer;
+use crate::consensus::{ConditionKind, ConditionReport, Subject, Tally};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Entry, Round, Statement, Verdict};
 use crate::repo::Objects;
@@ -304,11 +305,6 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         add_judgements(tally, &mut dossier, entry);
     }
     Some(dossier)
-}
-
-/// The member that made a renewal. `None` if the author made the proposal.
-pub(super) fn renewer(proposal: &Proposal) -> Option<MemberName> {
-    (proposal.proposer != proposal.author).then(|| proposal.proposer.clone())
 }
 
 /// The proposal on which the checks of a proposal count: its decided batch, or else itself.

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::decision_record::renewer;
 use super::fault::{FaultView, evidence_of, first_faults};
 use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
 use crate::audit::cherry_picks::missing_first_version;
@@ -17,6 +16,7 @@ use crate::audit::{
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::merged::{MergeFact, merges};
+use crate::client::changes::status::renewer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::ref_choice::choose_ref;
