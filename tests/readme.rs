@@ -20,7 +20,7 @@ fn the_tutorial_the_readme_and_the_pages_after_them_run_as_written_and_answer_as
         script: script.to_owned(),
         answer: Vec::new(),
     };
-    let tutorial = page("docs/tutorial.md");
+    let tutorial = page("docs/getting-started/team.md");
     let (before, after) = tutorial
         .split_once(README_STARTS_HERE)
         .expect("the tutorial marks where the README's session starts");
@@ -28,13 +28,13 @@ fn the_tutorial_the_readme_and_the_pages_after_them_run_as_written_and_answer_as
     all.push(command("cp -a . ../for-the-readme"));
     all.extend(steps(after));
     all.push(command("cp -a . ../for-pages"));
-    let pages = ["audit", "team", "questions", "recovery"];
+    let pages = ["audit", "parallel-changes", "questions", "recovery"];
     // Running all pages takes long.
     let count = if cfg!(has_time) { pages.len() } else { 1 };
     for name in &pages[..count] {
         all.push(command(&go_back_to("for-pages")));
         all.push(command("("));
-        all.extend(steps(&page(&format!("docs/{name}.md"))));
+        all.extend(steps(&page(&format!("docs/guides/{name}.md"))));
         all.push(command(")"));
     }
     let parent = empty_folder();
@@ -110,7 +110,7 @@ fn run_readme(folder: &Path) {
 /// Runs the story of a charter to copy, in a folder that has its files as this repository does.
 fn run_story(name: &str) {
     let folder = empty_folder();
-    let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/charters");
+    let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/charters");
     let prepare = Step {
         script: format!(
             "mkdir docs && cp -r '{}' docs && export TMPDIR=$PWD",
@@ -119,7 +119,7 @@ fn run_story(name: &str) {
         answer: Vec::new(),
     };
     let mut all = vec![prepare];
-    all.extend(steps(&page(&format!("docs/charters/{name}.md"))));
+    all.extend(steps(&page(&format!("docs/reference/charters/{name}.md"))));
     run_steps(folder.path(), &all);
 }
 

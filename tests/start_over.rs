@@ -1,4 +1,4 @@
-//! `docs/start-over.md` removes a mistaken ledger as it says, and another one can be founded.
+//! `docs/guides/leave.md` removes a mistaken ledger as it says, and another one can be founded.
 
 use std::path::Path;
 
@@ -41,7 +41,7 @@ fn join(folder: &Path, members: &[&str]) {
 /// Makes a mistake, lets these members join, removes the ledger as the page says, and founds another
 /// one that everybody can use.
 fn start_over(joined: &[&str], gate: bool) {
-    let page = steps(&page("docs/start-over.md"));
+    let page = steps(&page("docs/guides/leave.md"));
     let [forget, delete, remove_with_gate] = &page[..] else {
         panic!("the page has three blocks");
     };

@@ -1,4 +1,4 @@
-//! The tables of `docs/threat-model.md`: every row names tests that exist, that check something,
+//! The tables of `docs/internals/threat-model.md`: every row names tests that exist, that check something,
 //! and that CI runs; and it has one of the four outcomes.
 
 use std::collections::BTreeSet;
@@ -162,7 +162,7 @@ fn rows(text: &str) -> impl Iterator<Item = &str> {
 #[test]
 fn every_row_names_an_existing_test() {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR"));
-    let text = std::fs::read_to_string(root.join("docs/threat-model.md")).unwrap();
+    let text = std::fs::read_to_string(root.join("docs/internals/threat-model.md")).unwrap();
     let faults: Vec<_> = rows(&text)
         .filter_map(|row| Some(format!("{}\n  {row}", fault(&root, row)?)))
         .collect();

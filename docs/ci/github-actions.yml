@@ -1,4 +1,4 @@
-# A check for GitHub. It fails if main has become a value that no quorum decided. docs/hosting.md
+# A check for GitHub. It fails if main has become a value that no quorum decided. docs/guides/server.md
 # says what this check promises and what it cannot promise.
 #
 # To set it up:
@@ -7,7 +7,7 @@
 #    secret.
 #  - Do not make it a required check. GitHub would then refuse every renewed change and every batch:
 #    their commits are made by a tool, and no workflow has run on them. To refuse undecided pushes,
-#    use a landing account (docs/forges.md).
+#    use a landing account (docs/guides/forges.md).
 #  - Land with `git quorum land`, which pushes the decided commit itself. Every merge button creates
 #    a commit that nobody decided.
 name: quorum

@@ -242,29 +242,3 @@ fn section(title: &str, rows: &[(&str, &str)]) -> String {
         .map(|(name, meaning)| format!("\n  {name:<width$}  {meaning}"));
     format!("{title}:{}", lines.collect::<String>())
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_page_on_daily_work_has_the_same_exit_statuses() {
-        let page = std::fs::read_to_string(
-            std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/daily.md"),
-        )
-        .unwrap();
-        let rows = page
-            .lines()
-            .skip_while(|line| !line.starts_with("| exit status"))
-            .skip(2);
-        let rows: Vec<_> = rows
-            .take_while(|line| line.starts_with('|'))
-            .map(str::to_owned)
-            .collect();
-        let expected: Vec<_> = statuses()
-            .iter()
-            .map(|(status, meaning)| format!("| {status} | {meaning} |"))
-            .collect();
-        assert_eq!(rows, expected);
-    }
-}

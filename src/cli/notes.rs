@@ -213,7 +213,7 @@ fn sentences(note: &Note) -> String {
         }
         Note::ProtectsMissingRef(name) => format!(
             "{name} is protected, but no such ref is here or on a remote. If the name is wrong, \
-             docs/start-over.md says how to correct it."
+             docs/guides/leave.md says how to correct it."
         ),
         Note::NoLines(patterns) => {
             let mut words: Vec<_> = patterns.iter().map(|pattern| shell_word(pattern)).collect();
@@ -282,7 +282,7 @@ fn sentences(note: &Note) -> String {
         ),
         Note::OneUser => {
             "One user of the operating system is one fault domain: each of its programs can sign \
-             with all of these keys. docs/agents.md says how to separate the members."
+             with all of these keys. docs/guides/agents.md says how to separate the members."
                 .to_owned()
         }
         Note::NeedsGate => {

@@ -1,6 +1,6 @@
 //! Every answer code, with its exit status, whether a retry can help, and its meaning.
 //!
-//! The codes are stable: programs match on them. `docs/json.md` prints this list, and a test keeps
+//! The codes are stable: programs match on them. `docs/reference/json.md` prints this list, and a test keeps
 //! the two equal. Refusals of the gate and of a clone's hooks have codes of their own
 //! ([`RefusalCode`](crate::gate::RefusalCode)).
 

@@ -2,7 +2,7 @@
 //!
 //! [`Confinement::prefix`] returns words to put before a command. They start this program as a
 //! *helper*, which restricts itself and then executes the command. So no code runs between `fork`
-//! and `exec`. `docs/confinement.md` lists the rules.
+//! and `exec`. `docs/reference/confinement.md` lists the rules.
 
 #[cfg(target_os = "linux")]
 mod decoy;

@@ -2,7 +2,7 @@
 //!
 //! Knows what Git needs to run a hook, and nothing of what the hooks decide. Everything comes in as
 //! values and goes out as plain data: this module prints nothing and reads no environment variable.
-//! `docs/hooks.md` says what goes where, and why.
+//! `docs/reference/hooks.md` says what goes where, and why.
 
 mod active;
 mod block;

@@ -10,7 +10,7 @@ use crate::world::id;
 fn a_charter_file_shows_its_flow() {
     let mut stage = Stage::new();
     let seat = stage.seat("writer");
-    let mut charter = include_str!("../../docs/charters/design-first.toml").to_owned();
+    let mut charter = include_str!("../../docs/reference/charters/design-first.toml").to_owned();
     for member in MEMBERS.into_iter().chain(["erin"]) {
         charter = charter.replace(&format!("keys/{member}"), &stage.key(member));
     }

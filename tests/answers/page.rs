@@ -1,8 +1,8 @@
-//! `docs/json.md` lists every code with its exit status, and nothing else.
+//! `docs/reference/json.md` lists every code with its exit status, and nothing else.
 
 use git_quorum::client::{Code, Exit};
 
-const PAGE: &str = include_str!("../../docs/json.md");
+const PAGE: &str = include_str!("../../docs/reference/json.md");
 
 /// Rows of the page whose first cell is in backticks and in UPPER_SNAKE case.
 fn rows() -> Vec<Vec<String>> {
@@ -40,7 +40,10 @@ fn the_page_lists_every_code_with_its_status_and_meaning() {
     sorted.sort();
     let mut found = listed.clone();
     found.sort();
-    assert_eq!(found, sorted, "update the table of codes in docs/json.md");
+    assert_eq!(
+        found, sorted,
+        "update the table of codes in docs/reference/json.md"
+    );
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A charter with a step that nobody can take is refused. `docs/charters/` has the stories of others.
+//! A charter with a step that nobody can take is refused. `docs/reference/charters/` has the stories of others.
 
 use crate::world::{Team, World};
 

@@ -55,7 +55,7 @@ fn the_docker_example_has_the_context_the_cache_the_variables_and_git() {
         .with("PATH", &path)
         .with("OTHER", "1")
         .with("TOKEN", "secret");
-    let mut lines = include_str!("../../docs/checks.md").lines();
+    let mut lines = include_str!("../../docs/guides/checks.md").lines();
     let example = lines
         .find(|line| line.starts_with("git config quorum.runner 'docker"))
         .unwrap();

@@ -1,4 +1,4 @@
-//! Causes every failure on `docs/failure-modes.md`, types what the page says, and compares the
+//! Causes every failure on `docs/reference/troubleshooting.md`, types what the page says, and compares the
 //! answers.
 //!
 //! Each section of the page has a script here that does what the page leaves out. In a script, the
@@ -11,7 +11,7 @@ use std::path::Path;
 
 use crate::session::{Block, Step, blocks, empty_folder, page, run_steps};
 
-const PAGE: &str = "docs/failure-modes.md";
+const PAGE: &str = "docs/reference/troubleshooting.md";
 
 /// The section that needs the right to mount.
 const FULL_DISK: &str = "Full disk";

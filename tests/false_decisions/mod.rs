@@ -1,5 +1,5 @@
 //! Tests attacks that make a false decision look true, make an honest member look guilty, or hide a
-//! true decision. Each row of the last tables in `docs/threat-model.md` has a test.
+//! true decision. Each row of the last tables in `docs/internals/threat-model.md` has a test.
 #![cfg(unix)]
 
 mod clones;

@@ -418,11 +418,12 @@ fn precommit(
     })
 }
 
-/// The shell commands in `docs/faults.md` below the marker.
+/// The shell commands in `docs/reference/faults.md` below the marker.
 fn by_hand() -> String {
-    let page =
-        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/faults.md"))
-            .unwrap();
+    let page = std::fs::read_to_string(
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/faults.md"),
+    )
+    .unwrap();
     let (_, after) = page
         .split_once("<!-- by hand")
         .expect("the page marks its block");

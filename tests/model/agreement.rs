@@ -260,7 +260,7 @@ const LONG: [(usize, usize, usize, usize, Way, bool); 10] = [
 ];
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn larger_searches_find_no_violation() {
     for (n, liars, rivals, rounds, way, folded) in LONG {
         let folds = if folded { ", folded" } else { "" };

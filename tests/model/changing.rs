@@ -128,7 +128,7 @@ fn agreement_holds_across_an_upgrade_but_not_without_the_hand_over() {
 /// These searches are too large to finish. So the test takes random walks, and then searches the
 /// first ledgers in order.
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn agreement_holds_over_two_changes_and_over_two_rounds() {
     let count = cases("MODEL_WALKS", 2000);
     walks("two changes in a row", &two_in_a_row(), count);
@@ -156,7 +156,7 @@ fn broken_by_a_walk(stages: &[Stage], from: u64) -> u64 {
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn replaced_and_removed_members_break_nothing() {
     holds(
         "the liar is removed",
@@ -206,7 +206,7 @@ fn a_removed_key_that_leaks_alone_breaks_nothing() {
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn walks_with_a_removed_key_that_leaks_alone_break_nothing() {
     let count = cases("MODEL_WALKS", 4000);
     walks("a removed key leaks", &one_leaks(), count);

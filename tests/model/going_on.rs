@@ -201,25 +201,25 @@ fn members_decide_after_any_first_round() {
 
 /// The same starts, each with several orders of guides, rivals and members.
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_with_every_order_of_guides_and_rivals() {
     from_all(&game(4), &starts(4, 1, Way::Eager), 1, VARIANTS);
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_after_any_two_rounds() {
     from_all(&game(4), &starts(4, 2, Way::Eager), 1, 1);
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_after_some_cast_no_prevote() {
     from_all(&game(4), &starts(4, 1, Way::Turns), 1, 1);
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_if_liars_show_two_votes_in_a_round() {
     from_all(
         &Game {
@@ -234,7 +234,7 @@ fn members_decide_if_liars_show_two_votes_in_a_round() {
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_if_liars_show_old_votes() {
     from_all(
         &Game {
@@ -248,7 +248,7 @@ fn members_decide_if_liars_show_old_votes() {
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn members_decide_between_three_rivals() {
     let game = Game {
         rivals: 3,
@@ -259,7 +259,7 @@ fn members_decide_between_three_rivals() {
 }
 
 #[test]
-#[ignore = "long: docs/model-check.md has the command"]
+#[ignore = "long: docs/internals/model-check.md has the command"]
 fn five_to_seven_members_decide_too() {
     from_all(&game(5), &starts(5, 1, Way::Eager), 1, 1);
     from_all(&game(6), &starts(6, 1, Way::Eager), 7, 1);

@@ -106,7 +106,7 @@ fn envelope(data: Value) -> Value {
                 "properties": {
                     "ok": {"const": false},
                     "command": {"type": "string"},
-                    "code": {"type": "string", "description": "See docs/json.md."},
+                    "code": {"type": "string", "description": "See docs/reference/json.md."},
                     "retry": {
                         "enum": retries,
                         "description": "Whether the same request can succeed later.",

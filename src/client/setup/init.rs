@@ -102,7 +102,7 @@ pub(crate) fn init_as(
         [ledger, ..] => {
             let message = format!(
                 "This repository has another ledger already: {ledger}. If it was a mistake, \
-                 docs/start-over.md says how to correct or remove it."
+                 docs/guides/leave.md says how to correct or remove it."
             );
             return Err(Error::new(Code::LedgerExists, message).next(NextStep::Join));
         }
@@ -255,7 +255,7 @@ pub(crate) fn refuse_second_ledger(repo: &Repo, remote: &str) -> Result<()> {
 
 fn ledger_exists_error(remote: &str, genesis: &str) -> Error {
     let message = format!(
-        "{remote} has a ledger already ({genesis}). If that one was a mistake, docs/start-over.md \
+        "{remote} has a ledger already ({genesis}). If that one was a mistake, docs/guides/leave.md \
          says how to remove it."
     );
     Error::new(Code::LedgerExists, message)

@@ -182,7 +182,7 @@ impl Game {
         });
         let overrulers = team.honest();
         let overrulers = overrulers.filter(|it| self.is_impartial(*it, member, proposal));
-        // A liar can take its overruling back before the confidant alone. See `docs/model-check.md`.
+        // A liar can take its overruling back before the confidant alone. See `docs/internals/model-check.md`.
         let leans_on_liar = self
             .overrulings(member, proposal)
             .any(|it| team.liars().contains(&it.member))

@@ -1,4 +1,4 @@
-//! The settings file of a panel (`docs/reviewers.md`, "Settings").
+//! The settings file of a panel (`docs/reference/panels.md`, "Settings").
 
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
