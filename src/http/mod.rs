@@ -1,0 +1,14 @@
+//! An HTTP server on loopback, for handlers that block.
+//!
+//! Any page in the user's browser, and any program on the machine, can reach loopback. So the server
+//! refuses foreign `Host` and `Origin` headers, and a handler refuses requests without its [`Token`].
+
+mod request;
+mod response;
+mod server;
+mod token;
+
+pub(crate) use request::Request;
+pub(crate) use response::Response;
+pub(crate) use server::Server;
+pub(crate) use token::Token;

@@ -1,0 +1,66 @@
+//! A request, whose body a handler reads only if it wants it.
+
+use std::io::{self, Write};
+use std::pin::Pin;
+use std::time::Duration;
+
+use hyper::body::{Body as _, Incoming};
+use tokio::runtime::Handle;
+
+use super::Response;
+
+/// How long a client may pause within a body. Git pauses while it compresses a large push.
+const BODY_PAUSE: Duration = Duration::from_secs(60);
+
+/// A request whose `Host` and `Origin` were accepted.
+pub(crate) struct Request {
+    pub(super) inner: hyper::Request<Incoming>,
+    pub(super) runtime: Handle,
+}
+
+impl Request {
+    pub fn method(&self) -> &str {
+        self.inner.method().as_str()
+    }
+
+    /// Returns the path as it was sent, without the query. Nothing in it is decoded.
+    pub fn path(&self) -> &str {
+        self.inner.uri().path()
+    }
+
+    /// Returns the value of a parameter of the query, as it was sent.
+    pub fn parameter(&self, name: &str) -> Option<&str> {
+        let mut pairs = self.inner.uri().query()?.split('&');
+        pairs.find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='))
+    }
+
+    /// Returns a header. `None` if it is missing or not ASCII.
+    pub fn header(&self, name: &str) -> Option<&str> {
+        self.inner.headers().get(name)?.to_str().ok()
+    }
+
+    /// Copies a body of at most `limit` bytes. The error is the refusal to send.
+    pub fn copy_body(&mut self, limit: u64, to: &mut impl Write) -> Result<(), Response> {
+        let too_large = || Response::text(413, format!("A request has at most {limit} bytes."));
+        let failed = |error: io::Error| Response::text(500, error.to_string());
+        let (body, mut length) = (self.inner.body_mut(), 0);
+        if body.size_hint().lower() > limit {
+            return Err(too_large());
+        }
+        loop {
+            let next = std::future::poll_fn(|context| Pin::new(&mut *body).poll_frame(context));
+            let in_time = async { tokio::time::timeout(BODY_PAUSE, next).await };
+            let bytes = match self.runtime.block_on(in_time) {
+                Ok(None) => return Ok(()),
+                Ok(Some(Ok(frame))) => frame.into_data().unwrap_or_default(),
+                Ok(Some(Err(_))) => return Err(Response::text(400, "The request is cut off.")),
+                Err(_) => return Err(Response::text(408, "The request is too slow.")),
+            };
+            length += bytes.len() as u64;
+            if length > limit {
+                return Err(too_large());
+            }
+            to.write_all(&bytes).map_err(failed)?;
+        }
+    }
+}

@@ -1,0 +1,29 @@
+//! The secret that a request must show.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::id::Digest;
+use crate::signer::{SignerError, new_nonce};
+
+/// 128 random bits in hexadecimal.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Token(String);
+
+impl Token {
+    pub fn random() -> Result<Self, SignerError> {
+        Ok(Self(new_nonce()?.to_string()))
+    }
+
+    /// Compares digests, so that the time of a refusal reveals nothing about the token.
+    pub fn matches(&self, shown: &str) -> bool {
+        !shown.is_empty() && Digest::of(shown.as_bytes()) == Digest::of(self.0.as_bytes())
+    }
+}
+
+impl fmt::Display for Token {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
