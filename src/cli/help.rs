@@ -92,6 +92,10 @@ pub const SETTINGS: &[Row] = &[
     ("quorum.ledger", "The pinned ledger."),
     ("quorum.member", "The member of this clone."),
     ("quorum.key", "Its key file."),
+    (
+        "quorum.signState",
+        "A directory for its sign state, counted from .git. Only for a key that no other clone uses.",
+    ),
     ("quorum.agent", "Whether the ssh-agent signs."),
     (
         "quorum.remote",

@@ -12,6 +12,9 @@ use crate::client::{Code, NextStep};
 use crate::repo::Repo;
 use crate::signer::{Signer, SignerError, read_public};
 
+/// The setting that names a clone's own directory for the sign state.
+pub(crate) const SIGN_STATE_KEY: &str = "quorum.signState";
+
 /// A member, and where its key is.
 #[derive(Debug, Clone)]
 pub struct Identity {
@@ -78,6 +81,28 @@ impl Identity {
         Ok((key, signer))
     }
 
+    /// Returns the directory of the member's sign state.
+    ///
+    /// One key must have one sign state. So `quorum.signState` applies only to the clone's member and
+    /// to keys in its git directory. Other keys may sign in other clones too.
+    pub(crate) fn sign_state_root(&self, repo: &Repo, context: &Context) -> Result<PathBuf> {
+        let is_member = configured_member(repo)?.as_deref() == Some(self.member.as_str());
+        match own_sign_state(repo)? {
+            Some(own) if is_member || self.has_key_in(repo.git_dir()) => Ok(own),
+            _ => Ok(context.sign_state_root()?.to_owned()),
+        }
+    }
+
+    fn has_key_in(&self, directory: &Path) -> bool {
+        let Some(NamedKey::Asked(key) | NamedKey::Configured(key)) = &self.key else {
+            return false;
+        };
+        match (key.canonicalize(), directory.canonicalize()) {
+            (Ok(key), Ok(directory)) => key.starts_with(directory),
+            _ => false,
+        }
+    }
+
     fn open(&self, key: PublicKey, context: &Context) -> Result<Signer> {
         if self.agent {
             if let Some(NamedKey::Asked(path)) = &self.key {
@@ -103,6 +128,16 @@ impl Identity {
             }
         }
     }
+}
+
+/// Returns the directory that `quorum.signState` names. A relative path counts from the common git
+/// directory, so that all worktrees share it, and it moves with the clone.
+pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
+    Ok(match repo.config(SIGN_STATE_KEY)?.as_deref() {
+        None | Some("") => None,
+        Some(path) if path.starts_with('~') => repo.config_path(SIGN_STATE_KEY)?,
+        Some(path) => Some(repo.git_dir().join(path)),
+    })
 }
 
 /// Refuses a key file that does not hold this key of a member. The ssh-agent signs with the key

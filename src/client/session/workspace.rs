@@ -106,9 +106,9 @@ impl MemberClone {
         check_whole(&session.repo)?;
         let (key, signer) = identity.signer(&session, context)?;
         let ledger = session.ledger();
-        let root = context.sign_state_root()?;
+        let root = identity.sign_state_root(&session.repo, context)?;
         let wait = session.repo.capped_wait(LOCK_WAIT);
-        let state = SignState::open(root, ledger, *key.bytes(), wait)?;
+        let state = SignState::open(&root, ledger, *key.bytes(), wait)?;
         // Another process of this clone may have written while this one waited for the lock.
         session.reload_if_moved()?;
         if let Some(repair) = state.repair() {

@@ -200,8 +200,8 @@ fn check_member(
     remember(&session.repo, ledger, Some(membership))?;
     let mut entries = session.loaded.tally.dag().entries();
     let has_entries = entries.any(|(_, e)| e.member == identity.member && e.id != ledger);
-    let state_folder = context.sign_state.as_ref();
-    if has_entries && !state_folder.is_ok_and(|root| has_signed(root, ledger, *key.bytes())) {
+    let state = identity.sign_state_root(&session.repo, context);
+    if has_entries && !state.is_ok_and(|root| has_signed(&root, ledger, *key.bytes())) {
         let note = Note::NoSignState(identity.member.clone());
         session.notes.push(note);
     }
