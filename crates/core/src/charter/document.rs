@@ -175,6 +175,11 @@ impl Charter {
             .is_some_and(|member| self.policy.may_override(member))
     }
 
+    /// Returns whether the member holds `override` and has no vote, as the person behind a panel does.
+    pub fn is_owner(&self, name: &MemberName) -> bool {
+        self.may_override(name) && !self.votes(name)
+    }
+
     /// Returns how the file at this path is merged. Returns `None` if its lines are not merged.
     pub fn merging_of(&self, path: &[u8]) -> Option<Merging> {
         let Policy {

@@ -99,7 +99,8 @@ impl ProposalReport {
     fn is_given_up(&self, charter: &Charter, check: &ConditionReport) -> bool {
         let failed = self.failed_holders(check);
         let others = check.missing.iter().filter(|it| !failed.contains(it));
-        let able = domains(charter, others.chain(&check.by)).len();
+        let runners = others.filter(|holder| !only_waives(charter, check, holder));
+        let able = domains(charter, runners.chain(&check.by)).len();
         failed.len() > charter.threshold().f.max(1) || (!failed.is_empty() && able < check.needed)
     }
 }
@@ -186,10 +187,11 @@ impl Tally {
                 let holders = self.in_turns(charter, report.id, name, holders.cloned().collect());
                 let wanted = step.needed.saturating_sub(domains(charter, &step.by).len());
                 let command = charter.workflow().step(name).and_then(|it| it.run.as_ref());
+                let runners = holders.iter().filter(|it| !only_waives(charter, step, it));
                 due.push(DueCheck {
                     name: name.clone(),
                     has_no_spare_run: failed.is_empty()
-                        && domains(charter, &holders).len() <= wanted,
+                        && domains(charter, runners).len() <= wanted,
                     has_command: command.is_some(),
                     holders,
                     wanted,
@@ -347,6 +349,15 @@ impl Tally {
         });
         open
     }
+}
+
+/// Returns whether a member holds a check only to waive it. Nobody waits for an owner to run a command.
+fn only_waives(charter: &Charter, check: &ConditionReport, holder: &MemberName) -> bool {
+    let step = check
+        .name
+        .as_ref()
+        .and_then(|it| charter.workflow().step(it));
+    charter.is_owner(holder) && step.is_some_and(|step| step.run.is_some())
 }
 
 /// Returns the fault domains of members.
