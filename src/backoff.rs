@@ -19,6 +19,12 @@ impl Backoff {
         self.last_failure = now;
     }
 
+    /// Returns when the pause ends.
+    pub fn end(&self) -> i64 {
+        let pause = i64::try_from(self.pause.as_millis()).unwrap_or(i64::MAX);
+        self.last_failure.saturating_add(pause)
+    }
+
     /// Returns how much of the pause is left.
     pub fn left(&self, now: i64) -> Duration {
         self.pause

@@ -42,7 +42,7 @@ pub use error::{Error, Result};
 pub use git_quorum_owners::{Effect, Place, Remark};
 pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
-pub use next_step::{NextStep, Repeat, Replacement};
+pub use next_step::{NextStep, Repeat, Replacement, Ruling};
 pub use note::{Bypass, CharterWarning, Note, describe_lane_event};
 pub(crate) use note::{describe_refused_proposal, replace_refused};
 #[doc(hidden)]
@@ -51,6 +51,7 @@ pub use released_paths::{
 };
 pub use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;
+pub(crate) use session::identity::configured_owner;
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};
 pub use session::workspace::{MemberClone, Workspace};

@@ -347,8 +347,50 @@ pub enum NextStep {
     DistrustLedger,
     /// Ask whoever runs the remote.
     AskOperator,
+    /// The owner settles a proposal.
+    Rule {
+        /// The change.
+        proposal: EntryId,
+        /// The member that signs.
+        owner: MemberName,
+        /// What she signs.
+        ruling: Ruling,
+    },
+    /// The owner pauses or resumes a reviewer.
+    Pause {
+        /// The reviewer.
+        reviewer: MemberName,
+        /// The member that signs.
+        owner: MemberName,
+        /// Whether the pause ends.
+        resumes: bool,
+    },
+    /// Log this reviewer in again.
+    LogIn(MemberName),
     /// What the doctor, the installer or a hook says must be done.
     Do(String),
+}
+
+/// What the owner signs about a proposal.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Ruling {
+    /// An approval.
+    Approve {
+        /// Whether it replaces those of a quorum, and ends all objections.
+        overrides: bool,
+        /// For a charter: the digest that comes with its changes.
+        seen: Option<Digest>,
+    },
+    /// A pass by hand.
+    Waive {
+        /// The name of the check.
+        check: MemberName,
+        /// The version or batch that would land.
+        version: EntryId,
+    },
+    /// A rejection.
+    Reject,
 }
 
 /// How to propose something in place of a proposal that lost.

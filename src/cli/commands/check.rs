@@ -283,7 +283,7 @@ fn run_command(
     let has_failed_once = !outcome.passed;
     if is_of_charter {
         let second_opinion = SecondOpinion::on(session, report.proposal, &report.name)?;
-        outcome = second_opinion.settle(outcome, &request, &AtomicBool::new(false))?;
+        outcome = second_opinion.settle(outcome, &request.into(), &AtomicBool::new(false))?;
     }
     report.passed = outcome.passed;
     report.log = Some(outcome.log);

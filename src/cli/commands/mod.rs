@@ -32,6 +32,7 @@ mod land;
 mod log;
 mod man;
 mod next;
+mod pause;
 mod policy_args;
 mod prime;
 mod propose;
@@ -83,6 +84,7 @@ command_table! {
     Wait(wait::WaitArgs) "wait" in Work;
     Watch(watch::WatchArgs) "watch" in Work;
     Serve(serve::ServeArgs) "serve" in Work;
+    Pause(pause::PauseArgs) "pause" in Work;
     Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;

@@ -2,7 +2,7 @@
 
 use super::hint::Hint;
 use crate::charter::MemberName;
-use crate::client::{NextStep, Repeat, Replacement};
+use crate::client::{NextStep, Repeat, Replacement, Ruling};
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
 
@@ -438,7 +438,43 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::AskOperator => {
             Hint::words("ask whoever runs the remote; this clone keeps what it saw before")
         }
+        NextStep::Rule {
+            proposal,
+            owner,
+            ruling,
+        } => Hint::command(ruling_command(*proposal, owner, ruling)),
+        NextStep::Pause {
+            reviewer,
+            owner,
+            resumes,
+        } => {
+            let option = if *resumes { " --resume" } else { "" };
+            Hint::command(format!("git quorum pause {reviewer} --as {owner}{option}"))
+        }
+        NextStep::LogIn(reviewer) => Hint::command(format!("git quorum start --login {reviewer}")),
         NextStep::Do(text) => Hint::words(text),
+    }
+}
+
+/// The command works as it is, so it has a reason wherever the audit asks for one.
+fn ruling_command(proposal: EntryId, owner: &MemberName, ruling: &Ruling) -> String {
+    let id = proposal.short();
+    match ruling {
+        Ruling::Approve { overrides, seen } => {
+            let mut command = format!("git quorum approve {id} --as {owner}");
+            if let Some(seen) = seen {
+                command += &format!(" --seen {}", seen.short());
+            }
+            if *overrides {
+                command += " --override -m 'I have read it.'";
+            }
+            command
+        }
+        Ruling::Waive { check, version } => {
+            let version = version.short();
+            format!("git quorum check {version} --name {check} --as {owner} --pass -m Waived.")
+        }
+        Ruling::Reject => format!("git quorum reject {id} --as {owner} -m 'I do not want it.'"),
     }
 }
 

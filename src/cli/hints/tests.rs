@@ -203,7 +203,21 @@ fn steps() -> Vec<NextStep> {
             commit: oid,
             onto: oid,
         }),
-        N::MergeByHand { .. } => None,
+        N::MergeByHand { .. } => Some(N::Rule {
+            proposal: id,
+            owner: "owner".parse().unwrap(),
+            ruling: crate::client::Ruling::Approve {
+                overrides: true,
+                seen: Some(Digest::new([9; 32])),
+            },
+        }),
+        N::Rule { .. } => Some(N::Pause {
+            reviewer: "codex".parse().unwrap(),
+            owner: "owner".parse().unwrap(),
+            resumes: true,
+        }),
+        N::Pause { .. } => Some(N::LogIn("codex".parse().unwrap())),
+        N::LogIn(_) => None,
     };
     std::iter::successors(Some(N::Sync), after).collect()
 }

@@ -62,9 +62,10 @@ pub fn event_text(event: &Event) -> String {
         EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
         EventKind::Unreviewed => format!("no review{by}: {title}: {}", quote::continued(reason)),
         EventKind::NeedsPerson => format!(
-            "needs the person: {title} ({}); read it, then approve or reject it with --as and --key: git quorum show {id}",
+            "needs the person: {title} ({}); `git quorum next` says what to do",
             quote::line(reason)
         ),
+        EventKind::Red | EventKind::Green => quote::continued(reason),
         EventKind::Recovered => "works again".to_owned(),
     }
 }

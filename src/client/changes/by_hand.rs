@@ -10,7 +10,8 @@ use crate::quote;
 /// The line with which a tool marks such a pass.
 const MARK: &str = "by hand: the command of the charter did not run";
 
-fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
+/// Returns the line of the shell that the charter names for a check.
+pub(crate) fn command_of<'a>(charter: &'a Charter, check: &MemberName) -> Option<&'a str> {
     charter.workflow().step(check)?.run.as_deref()
 }
 

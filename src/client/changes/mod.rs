@@ -1,6 +1,7 @@
 //! Changes on their way to a protected ref: proposing, reading, judging and landing them.
 
 pub(crate) mod alerts;
+pub(crate) mod attention;
 pub mod background;
 mod branch;
 pub(crate) mod by_hand;
@@ -23,6 +24,7 @@ pub mod open_steps;
 pub(crate) mod overruling;
 pub mod overview;
 mod own_merge;
+pub(crate) mod pause;
 pub mod pending;
 pub mod proposal;
 pub(crate) mod proposal_step;

@@ -35,6 +35,20 @@ pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<
     }
 }
 
+/// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
+pub(crate) fn is_disputed(session: &Session, change: EntryId, rejection: EntryId) -> bool {
+    let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+    let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
+        return false;
+    };
+    session
+        .comments_on(change)
+        .iter()
+        .filter(|comment| comment.entry.member == proposal.author)
+        .filter_map(|comment| dag.find(comment.entry.id))
+        .any(|comment| dag.reaches(rejection, comment))
+}
+
 impl Session {
     /// Returns why a change waits for the person, and who says so. A later review ends that.
     pub(crate) fn needs_person(&self, id: EntryId) -> Option<String> {

@@ -3,6 +3,8 @@
 use crate::client::Error;
 use crate::repo::RepoError;
 
+const NEEDS_LOGIN: &str = "it needs a login or credit";
+
 /// What to do about a run without a verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reaction {
@@ -37,6 +39,14 @@ impl NoResult {
 
     pub fn retry(cause: impl Into<String>) -> Self {
         Self::new(Reaction::RetrySoon, cause)
+    }
+
+    pub fn login() -> Self {
+        Self::new(Reaction::TellPerson, NEEDS_LOGIN)
+    }
+
+    pub fn needs_login(&self) -> bool {
+        self.cause == NEEDS_LOGIN
     }
 
     pub fn too_large(what: impl std::fmt::Display) -> Self {

@@ -58,7 +58,12 @@ impl<'a> Output<'a> {
     pub fn new(settings: &'a ReviewerSettings, stdout: &[u8], stderr: &[u8]) -> Self {
         let mut values = Vec::new();
         // Parsed JSON takes far more memory than its text, so only values with a wanted field stay.
-        let pointers = [&settings.answer_at, &settings.model_at, &settings.usage_at];
+        let pointers = [
+            &settings.answer_at,
+            &settings.model_at,
+            &settings.usage_at,
+            &settings.cost_at,
+        ];
         let errors = settings.error_at.iter().flatten();
         let wanted: Vec<_> = pointers.into_iter().flatten().chain(errors).collect();
         if !wanted.is_empty() {
@@ -102,8 +107,15 @@ impl<'a> Output<'a> {
         }
     }
 
+    /// Returns the tokens as the program reports them, and its cost as `cost_usd`.
     pub fn usage(&self) -> Option<Value> {
-        self.at(self.settings.usage_at.as_ref()).cloned()
+        let mut usage = self.at(self.settings.usage_at.as_ref())?.clone();
+        if let (Value::Object(fields), Some(cost)) =
+            (&mut usage, self.at(self.settings.cost_at.as_ref()))
+        {
+            fields.insert("cost_usd".to_owned(), cost.clone());
+        }
+        Some(usage)
     }
 
     /// Returns why a program failed.
@@ -126,7 +138,7 @@ impl<'a> Output<'a> {
                 NoResult::new(Reaction::WaitForQuota, "its quota is used up")
             }
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
-                NoResult::new(Reaction::TellPerson, "it needs a login or credit")
+                NoResult::login()
             }
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
@@ -168,6 +180,7 @@ mod tests {
         let answer: Value = serde_json::from_slice(&output.answer()).unwrap();
         assert_eq!(answer["words"], json!(["aaa", "bbb", "fileword"]));
         assert_eq!(output.model().as_deref(), Some("claude-opus-5-6"));
+        assert!(output.usage().unwrap()["cost_usd"].is_number());
         assert_eq!(output.usage().unwrap()["output_tokens"], 40);
     }
 

@@ -98,6 +98,7 @@ reviewer_settings! {
     answer_at: String,
     model_at: String,
     usage_at: String,
+    cost_at: String,
     error_at: Vec<String>,
     /// Parts of error messages.
     quota_errors: Vec<String>,

@@ -82,6 +82,10 @@ pub enum EventKind {
     /// No program takes a change further. The reason says why.
     #[serde(rename = "needs-person")]
     NeedsPerson,
+    /// A check fails on the main branch. The reason names the log.
+    Red,
+    /// That check passes again.
+    Green,
 }
 
 impl Event {

@@ -15,6 +15,9 @@ use crate::signer::{Signer, SignerError, read_public};
 /// The setting that names a clone's own directory for the sign state.
 pub(crate) const SIGN_STATE_KEY: &str = "quorum.signState";
 
+/// The setting that names the owner.
+pub(crate) const OWNER_SETTING: &str = "quorum.owner";
+
 /// A member, and where its key is.
 #[derive(Debug, Clone)]
 pub struct Identity {
@@ -138,6 +141,11 @@ pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
         Some(path) if path.starts_with('~') => repo.config_path(SIGN_STATE_KEY)?,
         Some(path) => Some(repo.git_dir().join(path)),
     })
+
+/// Returns the owner, if `start` has set this clone up for one.
+pub(crate) fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
+    let name = repo.config(OWNER_SETTING)?.filter(|name| !name.is_empty());
+    name.map(|name| parse_name(&name)).transpose()
 }
 
 /// Refuses a key file that does not hold this key of a member. The ssh-agent signs with the key

@@ -3,16 +3,16 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::command::SecondOpinion;
-use super::log::{RunLog, failure_path};
+use super::command::{CheckCommand, SecondOpinion};
+use super::log::{Logs, RunLog, secrets_beside};
 use crate::charter::MemberName;
-use crate::client::changes::check::{CheckOutcome, check_whole, outcome_of, prepare_check};
+use crate::client::changes::check::{CheckOutcome, check_whole, prepare_check};
 use crate::client::error::Result;
 use crate::client::session::Session;
-use crate::id::EntryId;
+use crate::id::{EntryId, Oid};
 use crate::ledger::CheckReport;
 use crate::quote;
-use crate::repo::{IsolatedCommand, Prepared, Repo};
+use crate::repo::{Prepared, Repo};
 use crate::store::{Soundness, check_binding};
 
 /// The first and the longest pause before a check without a result runs again.
@@ -21,29 +21,49 @@ pub(crate) const CHECK_BACKOFF: (Duration, Duration) =
 
 /// A check whose files are written. It can run in another thread.
 pub(crate) struct CheckRun {
-    name: MemberName,
-    request: IsolatedCommand,
+    pub name: MemberName,
+    pub log: RunLog,
+    command: CheckCommand,
     prepared: Prepared,
-    second_opinion: SecondOpinion,
-    log: RunLog,
+    /// `None` if the run is on no proposal.
+    second_opinion: Option<SecondOpinion>,
 }
 
 impl CheckRun {
-    pub fn new(
+    pub fn on_proposal(
         session: &Session,
         proposal: EntryId,
         name: &MemberName,
-        request: IsolatedCommand,
+        command: CheckCommand,
+        logs: &Logs,
     ) -> Result<Self> {
-        let prepared = prepare_check(session, proposal, &request.scratch)?;
+        let prepared = prepare_check(session, proposal, &command.request.scratch)?;
         check_whole(session, proposal, &prepared)?;
         let log_name = format!("{}.{name}", proposal.short());
         Ok(Self {
             name: name.clone(),
-            second_opinion: SecondOpinion::on(session, proposal, name)?,
-            log: RunLog::create(&session.repo, &log_name, &request.environment)?,
-            request,
+            second_opinion: Some(SecondOpinion::on(session, proposal, name)?),
+            log: create_log(&session.repo, logs, &log_name, &command)?,
+            command,
             prepared,
+        })
+    }
+
+    /// Prepares a run on the value of a branch.
+    pub fn on_commit(
+        repo: &Repo,
+        commit: Oid,
+        name: &MemberName,
+        command: CheckCommand,
+        logs: &Logs,
+    ) -> Result<Self> {
+        let log_name = format!("{}.{name}", commit.short());
+        Ok(Self {
+            name: name.clone(),
+            second_opinion: None,
+            prepared: repo.objects()?.prepare(commit, &command.request.scratch)?,
+            log: create_log(repo, logs, &log_name, &command)?,
+            command,
         })
     }
 
@@ -55,21 +75,26 @@ impl CheckRun {
         }
     }
 
-    /// Runs the command, and confirms a failure. Ends early when `stop` is set.
+    /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
     pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
-        let (request, prepared, mut log) = (self.request, self.prepared, self.log);
-        let ran = prepared.run_until(&request, stop, &mut |piece| log.write(piece));
-        drop(prepared);
-        let first = outcome_of(&request, ran)?;
-        let mut outcome = self.second_opinion.settle(first.clone(), &request, stop)?;
-        if !first.passed && !stop.load(Ordering::Relaxed) {
-            log.keep(first.log);
+        let (command, mut log) = (self.command, self.log);
+        let mut outcome = command.run(self.prepared, stop, &mut |piece| log.write(piece))?;
+        if !outcome.passed && !stop.load(Ordering::Relaxed) {
+            log.keep(outcome.log);
+        }
+        if let Some(second_opinion) = self.second_opinion {
+            outcome = second_opinion.settle(outcome, &command, stop)?;
         }
         if !outcome.passed {
             log.append_end(&mut outcome.text);
         }
         Ok(outcome)
     }
+}
+
+fn create_log(repo: &Repo, logs: &Logs, name: &str, command: &CheckCommand) -> Result<RunLog> {
+    let secrets = secrets_beside(command.files.values(), &command.request.environment);
+    RunLog::create_in(logs.clone(), repo, name, secrets)
 }
 
 /// Returns the report to sign for a run.
@@ -89,16 +114,14 @@ pub(crate) fn check_report(
 }
 
 /// Says in a line how a run ended.
-pub(crate) fn outcome_text(repo: &Repo, name: &MemberName, outcome: &CheckOutcome) -> String {
+pub(crate) fn outcome_text(logs: &Logs, name: &MemberName, outcome: &CheckOutcome) -> String {
     if outcome.passed {
         return format!("{name} passed");
     }
     let ending = outcome.text.lines().next().unwrap_or_default();
-    match failure_path(repo, outcome.log) {
-        Some(log) if log.exists() => {
-            format!("{name} FAILED. {ending} Its log is {}", quote::path(log))
-        }
-        _ => format!("{name} FAILED. {ending}"),
+    match logs.failure(outcome.log) {
+        Some(log) => format!("{name} FAILED. {ending} Its log is {}", quote::path(log)),
+        None => format!("{name} FAILED. {ending}"),
     }
 }
 

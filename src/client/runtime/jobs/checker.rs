@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
 use super::command::{RunOptions, charter_command, runner};
 use super::job::Job;
+use super::log::Logs;
 use super::turns::Turns;
 use crate::backoff::Backoff;
 use crate::client::Retry;
@@ -306,12 +307,9 @@ impl Run {
     ) -> Result<Self> {
         let (proposal, name) = (check.0, &check.1);
         let request = charter_command(session, proposal, name, options)?;
-        let run = CheckRun::new(
-            session,
-            proposal,
-            name,
-            options.confine(request, confinement)?,
-        )?;
+        let command = options.confine(request, confinement)?.into();
+        let run =
+            CheckRun::on_proposal(session, proposal, name, command, &Logs::of(&session.repo))?;
         Ok(Self {
             check: check.clone(),
             charter: session.loaded.tally.charter_in_force(),
@@ -357,7 +355,7 @@ fn sign(
     Ok(CheckNews {
         proposal: *proposal,
         stage: CheckStage::Reported,
-        text: outcome_text(&writer.session().repo, name, outcome),
+        text: outcome_text(&Logs::of(&writer.session().repo), name, outcome),
     })
 }
 

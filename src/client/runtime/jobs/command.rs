@@ -5,13 +5,15 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use super::extra_files::ExtraFiles;
 use crate::charter::MemberName;
+use crate::client::changes::by_hand::command_of;
 use crate::client::changes::check::{CheckOutcome, outcome_of};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, NextStep};
 use crate::id::{EntryId, Oid};
-use crate::repo::{IsolatedCommand, RUNNER, Repo, runner_prefix};
+use crate::repo::{IsolatedCommand, Prepared, RUNNER, Repo, runner_prefix};
 
 /// How commands run.
 #[derive(Debug, Clone)]
@@ -39,6 +41,76 @@ impl RunOptions {
             scratch: self.scratch.clone(),
         })
     }
+
+    /// The same as [`RunOptions::request`], with a cache that stays.
+    pub(crate) fn request_with_cache(
+        &self,
+        repo: &Repo,
+        words: &[OsString],
+        is_approved: bool,
+    ) -> Result<IsolatedCommand> {
+        // Code that nobody approved must not fill the caches with which approved code is tested.
+        let kind = if is_approved {
+            "approved"
+        } else {
+            "unapproved"
+        };
+        let caches = repo.cache_folder()?.join(kind);
+        std::fs::create_dir_all(&caches).map_err(|error| Error::file(&caches, error))?;
+        let mut request = self.request(repo, words)?;
+        request
+            .environment
+            .insert(0, ("XDG_CACHE_HOME".into(), caches.into()));
+        Ok(request)
+    }
+}
+
+/// The command of a check, and the files that it gets beside those of the commit.
+pub(crate) struct CheckCommand {
+    pub request: IsolatedCommand,
+    pub files: ExtraFiles,
+}
+
+impl From<IsolatedCommand> for CheckCommand {
+    fn from(request: IsolatedCommand) -> Self {
+        let files = ExtraFiles::default();
+        Self { request, files }
+    }
+}
+
+impl CheckCommand {
+    /// Runs the command on prepared files. `output` receives what it prints.
+    pub(super) fn run(
+        &self,
+        prepared: Prepared,
+        stop: &AtomicBool,
+        output: &mut dyn FnMut(&[u8]),
+    ) -> Result<CheckOutcome> {
+        self.files.copy_into(&prepared)?;
+        outcome_of(
+            &self.request,
+            prepared.run_until(&self.request, stop, output),
+        )
+    }
+
+    fn passes(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<bool> {
+        let prepared = repo.objects()?.prepare(commit, &self.request.scratch)?;
+        Ok(self.run(prepared, stop, &mut |_| {})?.passed)
+    }
+
+    fn confirm_failure(&self, repo: &Repo, before: Option<Oid>, stop: &AtomicBool) -> Result<()> {
+        let why = match before {
+            Some(commit) if self.passes(repo, commit, stop)? => return Ok(()),
+            Some(_) => "It also fails without the change",
+            None => "The ref has no earlier value to compare with",
+        };
+        let message = format!(
+            "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
+        );
+        let next = "install what is missing, or pass variables with --env; if the change is at fault, \
+                    report that with --fail";
+        Err(Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned())))
+    }
 }
 
 /// The shell command that keeps proposed code away from the user's files. `None` if none is set.
@@ -60,12 +132,7 @@ pub fn charter_command(
     name: &MemberName,
     options: &RunOptions,
 ) -> Result<IsolatedCommand> {
-    let (_, charter) = session.charter()?;
-    let Some(line) = charter
-        .workflow()
-        .step(name)
-        .and_then(|step| step.run.as_ref())
-    else {
+    let Some(line) = command_of(session.charter()?.1, name) else {
         let message =
             format!("The charter names no command for {name}. Give a command, --pass or --fail.");
         return Err(Error::new(Code::Usage, message).next(NextStep::Check {
@@ -73,19 +140,8 @@ pub fn charter_command(
             name: name.clone(),
         }));
     };
-    // Code that nobody approved must not fill the caches with which approved code is tested.
-    let kind = if session.loaded.tally.is_reviewed(proposal) {
-        "approved"
-    } else {
-        "unapproved"
-    };
-    let caches = session.repo.cache_folder()?.join(kind);
-    std::fs::create_dir_all(&caches).map_err(|error| Error::file(&caches, error))?;
-    let mut request = options.request(&session.repo, &shell_command(line))?;
-    request
-        .environment
-        .insert(0, ("XDG_CACHE_HOME".into(), caches.into()));
-    Ok(request)
+    let is_approved = session.loaded.tally.is_reviewed(proposal);
+    options.request_with_cache(&session.repo, &shell_command(line), is_approved)
 }
 
 /// The further runs that come before a failure of the charter's command is signed.
@@ -123,15 +179,15 @@ impl SecondOpinion {
     pub fn settle(
         &self,
         first: CheckOutcome,
-        request: &IsolatedCommand,
+        command: &CheckCommand,
         stop: &AtomicBool,
     ) -> Result<CheckOutcome> {
         if first.passed || stop.load(Ordering::Relaxed) {
             return Ok(first);
         }
-        confirm_failure(&self.repo, self.before, request, stop)?;
+        command.confirm_failure(&self.repo, self.before, stop)?;
         match self.again {
-            Some(commit) if passes(&self.repo, commit, request, stop)? => Ok(CheckOutcome {
+            Some(commit) if command.passes(&self.repo, commit, stop)? => Ok(CheckOutcome {
                 passed: true,
                 text: format!(
                     "The second run succeeded. The first one did not: {}",
@@ -142,17 +198,6 @@ impl SecondOpinion {
             _ => Ok(first),
         }
     }
-}
-
-/// Runs a command on the files of a commit, and returns whether it passes.
-pub(crate) fn passes(
-    repo: &Repo,
-    commit: Oid,
-    request: &IsolatedCommand,
-    stop: &AtomicBool,
-) -> Result<bool> {
-    let prepared = repo.objects()?.prepare(commit, &request.scratch)?;
-    Ok(outcome_of(request, prepared.run_until(request, stop, &mut |_| {}))?.passed)
 }
 
 /// Confirms that a change causes the failure of a command: the command passes on `before`, the
@@ -166,15 +211,5 @@ pub fn confirm_failure(
     request: &IsolatedCommand,
     stop: &AtomicBool,
 ) -> Result<()> {
-    let why = match before {
-        Some(commit) if passes(repo, commit, request, stop)? => return Ok(()),
-        Some(_) => "It also fails without the change",
-        None => "The ref has no earlier value to compare with",
-    };
-    let message = format!(
-        "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
-    );
-    let next = "install what is missing, or pass variables with --env; if the change is at fault, \
-                report that with --fail";
-    Err(Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned())))
+    CheckCommand::from(request.clone()).confirm_failure(repo, before, stop)
 }

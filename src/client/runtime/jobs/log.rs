@@ -51,9 +51,43 @@ const PUBLIC: [&str; 14] = [
 /// Shorter values occur in any output, so they are not masked.
 const MIN_SECRET_BYTES: usize = 4;
 
+/// The directory that holds `logs/` and `failures/`. `None` if the user has no cache.
+#[derive(Debug, Clone)]
+pub(crate) struct Logs(Option<PathBuf>);
+
+impl Logs {
+    /// Returns the logs in the user's cache for a clone.
+    pub fn of(repo: &Repo) -> Self {
+        Self(repo.cache_folder().ok())
+    }
+
+    pub fn at(directory: &Path) -> Self {
+        Self(Some(directory.to_owned()))
+    }
+
+    /// Returns the log of a failure. `None` if it is not kept.
+    pub fn failure(&self, digest: Digest) -> Option<PathBuf> {
+        self.failure_path(digest).filter(|path| path.exists())
+    }
+
+    fn failure_path(&self, digest: Digest) -> Option<PathBuf> {
+        Some(self.0.as_ref()?.join(format!("failures/{digest}.log")))
+    }
+
+    fn create_file(&self, name: &str) -> io::Result<(File, PathBuf)> {
+        let directory = self.0.as_ref().ok_or(io::ErrorKind::NotFound)?.join("logs");
+        make_room(&directory, RUNS)?;
+        let file = tempfile::Builder::new()
+            .prefix(&format!("{name}."))
+            .suffix(".log")
+            .tempfile_in(&directory)?;
+        Ok(file.keep()?)
+    }
+}
+
 /// The output of one run.
 pub(crate) struct RunLog {
-    repo: Repo,
+    logs: Logs,
     /// `None` if the cache cannot be written.
     file: Option<(File, PathBuf)>,
     /// How many bytes the command has printed.
@@ -70,6 +104,16 @@ impl RunLog {
     /// # Errors
     /// If `quorum.logLines` is not a number.
     pub fn create(repo: &Repo, name: &str, variables: &[(OsString, OsString)]) -> Result<Self> {
+        Self::create_in(Logs::of(repo), repo, name, secrets(variables))
+    }
+
+    /// The same among other logs, for a command that knows these secrets.
+    pub(super) fn create_in(
+        logs: Logs,
+        repo: &Repo,
+        name: &str,
+        secrets: Vec<String>,
+    ) -> Result<Self> {
         let lines = match repo.config(LINES_SETTING)? {
             None => DEFAULT_LINES,
             Some(text) => text.trim().parse().map_err(|_| {
@@ -79,12 +123,12 @@ impl RunLog {
             })?,
         };
         Ok(Self {
-            repo: repo.clone(),
-            file: create_file(repo, name).ok(),
+            file: logs.create_file(name).ok(),
+            logs,
             length: 0,
             end: Vec::new(),
             lines,
-            secrets: secrets(variables),
+            secrets,
         })
     }
 
@@ -107,7 +151,7 @@ impl RunLog {
 
     /// Keeps the log of a failure under its digest. Returns its path, or `None` if it was not written.
     pub fn keep(&mut self, digest: Digest) -> Option<PathBuf> {
-        let path = failure_path(&self.repo, digest)?;
+        let path = self.logs.failure_path(digest)?;
         self.copy_to(&path).ok()?;
         Some(path)
     }
@@ -147,25 +191,6 @@ impl RunLog {
     }
 }
 
-/// Returns where the log of a failure is kept. `None` if the user has no cache.
-pub(super) fn failure_path(repo: &Repo, digest: Digest) -> Option<PathBuf> {
-    Some(
-        repo.cache_folder()
-            .ok()?
-            .join(format!("failures/{digest}.log")),
-    )
-}
-
-fn create_file(repo: &Repo, name: &str) -> io::Result<(File, PathBuf)> {
-    let directory = repo.cache_folder().map_err(io::Error::other)?.join("logs");
-    make_room(&directory, RUNS)?;
-    let file = tempfile::Builder::new()
-        .prefix(&format!("{name}."))
-        .suffix(".log")
-        .tempfile_in(&directory)?;
-    Ok(file.keep()?)
-}
-
 /// Creates a directory, and removes its oldest files, so that it has at most `most` with one more.
 fn make_room(directory: &Path, most: usize) -> io::Result<()> {
     fs::create_dir_all(directory)?;
@@ -180,7 +205,14 @@ fn make_room(directory: &Path, most: usize) -> io::Result<()> {
 
 /// Returns the lines of all values that may be secrets, the longest first.
 pub(crate) fn secrets(variables: &[(OsString, OsString)]) -> Vec<String> {
-    let mut secrets = Vec::new();
+    secrets_beside(Vec::new(), variables)
+}
+
+/// The same as [`secrets`], together with further ones.
+pub(super) fn secrets_beside(
+    mut secrets: Vec<String>,
+    variables: &[(OsString, OsString)],
+) -> Vec<String> {
     for (name, value) in variables {
         let name = name.to_string_lossy();
         let is_public = |it: &&str| name == *it || (it.ends_with('_') && name.starts_with(it));

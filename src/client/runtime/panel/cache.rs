@@ -36,28 +36,57 @@ impl Caches {
         })
     }
 
-    /// Creates the empty directory for a copy.
-    pub fn new_copy(&self) -> Result<Scratch> {
+    /// Creates the empty directory for a copy of a check's cache.
+    pub fn new_copy(&self, check: &MemberName) -> Result<CacheCopy> {
+        Ok(CacheCopy {
+            directory: self.new_directory()?,
+            lasting: self.lasting.join(check.as_str()),
+            caches: self.clone(),
+        })
+    }
+
+    fn new_directory(&self) -> Result<Scratch> {
         let copy = tempfile::tempdir_in(&self.copies);
         Ok(Scratch(copy.map_err(|it| Error::file(&self.copies, it))?))
     }
+}
 
-    pub fn fill(&self, copy: &Scratch, check: &MemberName) -> Result<()> {
-        let _reading = self.lock.read().unwrap_or_else(PoisonError::into_inner);
-        let cache = self.lasting.join(check.as_str());
-        if !cache.exists() {
-            return Ok(());
-        }
-        copy_all(&cache, copy.0.path()).map_err(|error| Error::file(&cache, error))
+/// The cache of one run. Dropping the value removes it.
+pub(super) struct CacheCopy {
+    directory: Scratch,
+    lasting: PathBuf,
+    caches: Caches,
+}
+
+impl CacheCopy {
+    pub fn path(&self) -> &Path {
+        self.directory.0.path()
     }
 
-    /// Makes a copy the lasting cache of a check.
-    pub fn keep(&self, copy: Scratch, check: &MemberName) -> Result<()> {
-        let (cache, old) = (self.lasting.join(check.as_str()), self.new_copy()?);
-        let _writing = self.lock.write().unwrap_or_else(PoisonError::into_inner);
+    /// Copies the lasting cache here.
+    pub fn fill(&self) -> Result<()> {
+        let _reading = self
+            .caches
+            .lock
+            .read()
+            .unwrap_or_else(PoisonError::into_inner);
+        if !self.lasting.exists() {
+            return Ok(());
+        }
+        copy_all(&self.lasting, self.path()).map_err(|error| Error::file(&self.lasting, error))
+    }
+
+    /// Makes this the lasting cache.
+    pub fn keep(self) -> Result<()> {
+        let old = self.caches.new_directory()?;
+        let _writing = self
+            .caches
+            .lock
+            .write()
+            .unwrap_or_else(PoisonError::into_inner);
         // Half of a cache is worse than none, so the old one goes in one step.
-        let _ = fs::rename(&cache, old.0.path());
-        fs::rename(copy.0.path(), &cache).map_err(|error| Error::file(&cache, error))
+        let _ = fs::rename(&self.lasting, old.0.path());
+        fs::rename(self.path(), &self.lasting).map_err(|error| Error::file(&self.lasting, error))
     }
 }
 

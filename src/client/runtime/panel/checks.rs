@@ -1,32 +1,25 @@
 //! Which checks the testers of a panel run, and their reports.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
 
-use super::cache::Caches;
-use super::round::Round;
-use super::settings::{Settings, TesterSettings};
+use super::health::{MainCheck, RunningJob};
+use super::main_checks::MainChecks;
+use super::round::{PanelJob, Round};
 use super::slots::{Priority, Slot};
+use super::testers::Testers;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::no_result::no_result_notices;
 use crate::client::changes::proposal::ProposalView;
-use crate::client::reviewer::isolation::{Host, Isolation};
 use crate::client::runtime::events::EventKind;
 use crate::client::runtime::jobs::{
-    CHECK_BACKOFF, CheckRun, Job, RunOptions, charter_command, check_report, is_safe_to_check,
-    outcome_text, passes, shell_command,
+    CHECK_BACKOFF, Logs, check_report, is_safe_to_check, outcome_text,
 };
-use crate::client::session::Session;
-use crate::client::{Error, Result};
+use crate::client::{Code, Result};
 use crate::consensus::{ConditionKind, ProposalReport, State};
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
 use crate::ledger::Statement;
-use crate::repo::{IsolatedCommand, Scratch};
-
-/// The shortest time between two runs that fill the cache of a check.
-const CACHE_INTERVAL: Duration = Duration::from_secs(600);
 
 /// Whether a change has passed the tests that run before its reviews.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,63 +41,36 @@ struct RunId {
 struct Run {
     /// Another charter may name another command.
     charter: EntryId,
-    job: Option<Job<CheckOutcome>>,
+    job: Option<PanelJob<CheckOutcome>>,
     result: Option<Result<CheckOutcome>>,
     backoff: Backoff,
 }
 
-/// The last run that filled the cache of a check.
-struct CacheRun {
-    commit: Oid,
-    started: Instant,
-    job: Job<()>,
-}
-
 /// The testers of a panel, and their runs.
 pub(super) struct Checks {
-    testers: BTreeMap<MemberName, TesterSettings>,
-    /// The reviewers. `init --check` makes all voters holders, and a failure is final only after a
-    /// second report. So they stand in for testers, with the settings of the first one.
-    stand_ins: BTreeSet<MemberName>,
-    host: Host,
-    isolation: Isolation,
-    caches: Caches,
+    testers: Testers,
     runs: BTreeMap<RunId, Run>,
-    cache_runs: BTreeMap<MemberName, CacheRun>,
+    main: MainChecks,
 }
 
 impl Checks {
-    pub fn new(settings: &Settings, host: &Host, isolation: &Isolation) -> Result<Self> {
-        for tester in settings.testers.values() {
-            isolation.prefix(&tester.read)?;
-        }
-        Ok(Self {
-            testers: settings.testers.clone(),
-            stand_ins: settings.reviewers.keys().cloned().collect(),
-            host: host.clone(),
-            isolation: isolation.clone(),
-            caches: Caches::open(&settings.directory)?,
+    pub fn new(testers: Testers) -> Self {
+        Self {
+            testers,
             runs: BTreeMap::new(),
-            cache_runs: BTreeMap::new(),
-        })
-    }
-
-    fn tester(&self, name: &MemberName) -> Option<&TesterSettings> {
-        match self.testers.get(name) {
-            None if self.stand_ins.contains(name) => self.testers.values().next(),
-            own => own,
+            main: MainChecks::default(),
         }
     }
 
-    /// A runner takes the place of the confinement, because it needs the socket of its engine.
-    fn is_confined(&self, tester: &TesterSettings) -> bool {
-        tester.confine && self.isolation.is_confined() && !self.isolation.has_runner()
+    pub fn jobs(&self) -> impl Iterator<Item = &RunningJob> {
+        let on_proposals = self.runs.values().filter_map(|run| run.job.as_ref());
+        on_proposals
+            .map(|it| &it.description)
+            .chain(self.main.jobs())
     }
 
-    /// Whether a tester may run code that nobody has read. Its variables could be secrets.
-    fn runs_early(&self, tester: &TesterSettings) -> bool {
-        let inherits = tester.env.iter().any(|variable| !variable.contains('='));
-        self.is_confined(tester) && self.isolation.blocks_sockets() && !inherits
+    pub fn results_on_main(&self) -> impl Iterator<Item = &MainCheck> {
+        self.main.results()
     }
 
     /// Signs the results of the runs that have ended, and ends those that cannot matter any more.
@@ -122,8 +88,13 @@ impl Checks {
                 && !results.any(|it| it.check == id.check && it.member == id.tester)
         });
         for (id, run) in &mut self.runs {
-            if let Some(result) = run.job.as_mut().and_then(Job::take) {
-                run.end(round, id, result);
+            if let Some(result) = run.job.as_mut().and_then(PanelJob::take) {
+                if let Some(passed) = verdict_on_base(&result)
+                    && let Some(base) = tally.ref_change(id.proposal).and_then(|it| it.from)
+                {
+                    self.main.observe(&id.check, base, passed);
+                }
+                run.end(round, id, result, &self.testers.logs);
             }
             let statements = match &run.result {
                 Some(Ok(outcome)) => {
@@ -173,10 +144,7 @@ impl Checks {
     pub fn test_early(&mut self, round: &mut Round<'_>, view: &ProposalView) -> Result<Tests> {
         let tally = &round.session.loaded.tally;
         let has_files = view.to.is_some() && view.parts.is_empty();
-        if !has_files
-            || tally.is_reviewed(view.id)
-            || !self.testers.values().any(|it| self.runs_early(it))
-        {
+        if !has_files || tally.is_reviewed(view.id) || !self.testers.any_runs_early() {
             return Ok(Tests::Later);
         }
         // A version whose runs had no result may have a red base, which a renewal leaves behind.
@@ -211,12 +179,15 @@ impl Checks {
         for due in due_checks.iter().filter(|due| due.has_command) {
             let mut at_work = 0;
             let mut idle = Vec::new();
-            let has_tester = due.holders.iter().any(|it| self.testers.contains_key(it));
+            let has_tester = due.holders.iter().any(|it| self.testers.contains(it));
             for name in &due.holders {
-                match self.tester(name) {
-                    _ if has_tester && !self.testers.contains_key(name) => continue,
-                    Some(tester) if priority == Priority::Landing || self.runs_early(tester) => {}
-                    _ => continue,
+                let may_run = match priority {
+                    _ if has_tester && !self.testers.contains(name) => false,
+                    Priority::Landing => self.testers.can_run(name),
+                    _ => self.testers.runs_early(name),
+                };
+                if !may_run {
+                    continue;
                 }
                 is_at_work.get_or_insert(false);
                 let id = RunId {
@@ -264,105 +235,31 @@ impl Checks {
             result: None,
             backoff: earlier.map(|run| run.backoff).unwrap_or_default(),
         };
-        match self.prepare(round.session, &id) {
-            Ok((check_run, copy)) => {
-                let text = check_run.description();
+        let names = (&id.tester, &id.check);
+        match self.testers.on_proposal(round.session, names, id.proposal) {
+            Ok(test) => {
+                let text = test.check.description();
                 round.report(EventKind::Checking, &id.tester, id.proposal, text);
-                let (caches, check) = (self.caches.clone(), id.check.clone());
-                run.job = Some(round.start(slot, move |stop| {
-                    if let Some(copy) = &copy {
-                        caches.fill(copy, &check)?;
-                    }
-                    check_run.run(stop)
-                }));
+                let job = round.describe(&id.tester, Some(id.proposal), Some(&test.check));
+                run.job = Some(round.start(slot, job, move |stop| test.run(stop)));
             }
-            Err(error) => run.end(round, &id, Err(error)),
+            Err(error) => run.end(round, &id, Err(error), &self.testers.logs),
         }
         self.runs.insert(id, run);
     }
 
-    /// Returns a run, and the directory for its copy of the cache if it is confined.
-    fn prepare(&self, session: &Session, id: &RunId) -> Result<(CheckRun, Option<Scratch>)> {
-        let Some(tester) = self.tester(&id.tester) else {
-            return Err(Error::internal("A run has no tester."));
-        };
-        let mut request = charter_command(session, id.proposal, &id.check, &self.options(tester))?;
-        let mut copy = None;
-        if self.is_confined(tester) {
-            copy = Some(self.confine(&mut request, tester)?);
-        }
-        Ok((
-            CheckRun::new(session, id.proposal, &id.check, request)?,
-            copy,
-        ))
+    /// Runs the checks on the main branch where that is due.
+    pub fn test_main(&mut self, round: &mut Round<'_>) -> Result<()> {
+        self.main.advance(round, &self.testers)
     }
+}
 
-    fn options(&self, tester: &TesterSettings) -> RunOptions {
-        let usual = &self.host.options;
-        RunOptions {
-            environment: self.host.variables(&tester.env),
-            time_limit: tester
-                .timeout
-                .map_or(usual.time_limit, |it| Duration::from_secs(it.get())),
-            scratch: usual.scratch.clone(),
-        }
-    }
-
-    /// Confines a request, and returns the empty directory that it has as its cache.
-    fn confine(&self, request: &mut IsolatedCommand, tester: &TesterSettings) -> Result<Scratch> {
-        let copy = self.caches.new_copy()?;
-        request
-            .command
-            .splice(..0, self.isolation.prefix(&tester.read)?);
-        request
-            .environment
-            .push(("XDG_CACHE_HOME".into(), copy.0.path().into()));
-        Ok(copy)
-    }
-
-    /// Runs each check on the main branch after that has moved, to fill its lasting cache.
-    pub fn fill_caches(&mut self, round: &mut Round<'_>) -> Result<()> {
-        let session = round.session;
-        let Some(tester) = self.testers.values().find(|it| self.is_confined(it)) else {
-            return Ok(());
-        };
-        let (_, charter) = session.charter()?;
-        for step in &charter.workflow().steps {
-            let check = &step.name;
-            let is_busy = self
-                .cache_runs
-                .get_mut(check)
-                .is_some_and(CacheRun::is_busy_or_recent);
-            let (Some(line), false) = (&step.run, is_busy) else {
-                continue;
-            };
-            let last = self.cache_runs.get(check);
-            if let Some(commit) = main_commit(session)?
-                && last.is_none_or(|last| last.commit != commit)
-                && let Some(slot) = round.slots.take(Priority::Early)
-            {
-                let mut request = self
-                    .options(tester)
-                    .request(&session.repo, &shell_command(line))?;
-                let copy = self.confine(&mut request, tester)?;
-                let (repo, caches, name) =
-                    (session.repo.clone(), self.caches.clone(), check.clone());
-                let job = round.start(slot, move |stop| {
-                    caches.fill(&copy, &name)?;
-                    if passes(&repo, commit, &request, stop)? {
-                        caches.keep(copy, &name)?;
-                    }
-                    Ok(())
-                });
-                let run = CacheRun {
-                    commit,
-                    started: Instant::now(),
-                    job,
-                };
-                self.cache_runs.insert(check.clone(), run);
-            }
-        }
-        Ok(())
+/// Returns how the command ended without the change. It runs there only after a failure.
+fn verdict_on_base(result: &Result<CheckOutcome>) -> Option<bool> {
+    match result {
+        Ok(outcome) if !outcome.passed => Some(true),
+        Err(error) if error.code == Code::CommandFailed => Some(false),
+        _ => None,
     }
 }
 
@@ -372,12 +269,15 @@ impl Run {
         !matches!(self.result, Some(Err(_)))
     }
 
-    fn end(&mut self, round: &mut Round<'_>, id: &RunId, result: Result<CheckOutcome>) {
+    fn end(
+        &mut self,
+        round: &mut Round<'_>,
+        id: &RunId,
+        result: Result<CheckOutcome>,
+        logs: &Logs,
+    ) {
         let (kind, text) = match &result {
-            Ok(outcome) => (
-                EventKind::Checked,
-                outcome_text(&round.session.repo, &id.check, outcome),
-            ),
+            Ok(outcome) => (EventKind::Checked, outcome_text(logs, &id.check, outcome)),
             Err(error) => {
                 self.backoff
                     .fail(round.now, CHECK_BACKOFF.0, CHECK_BACKOFF.1);
@@ -391,20 +291,4 @@ impl Run {
         round.report(kind, &id.tester, id.proposal, text);
         (self.job, self.result) = (None, Some(result));
     }
-}
-
-impl CacheRun {
-    fn is_busy_or_recent(&mut self) -> bool {
-        self.started.elapsed() < CACHE_INTERVAL || self.job.wait(Duration::ZERO).is_none()
-    }
-}
-
-/// Returns the value of `main` or `master`, or else of the first protected branch.
-fn main_commit(session: &Session) -> Result<Option<Oid>> {
-    let values = session.protected_values()?;
-    let branches = values.iter().filter_map(|(name, value)| {
-        let branch = name.as_str().strip_prefix("refs/heads/")?;
-        Some((!["main", "master"].contains(&branch), branch, *value))
-    });
-    Ok(branches.min().map(|(_, _, value)| value))
 }

@@ -4,6 +4,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use super::health::Health;
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
 use crate::client::{Code, Error, NextStep, Result};
@@ -20,6 +21,8 @@ const LOG_BYTES: u64 = 16 << 20;
 pub(super) struct Directory {
     path: PathBuf,
     scratch: Scratch,
+    /// What was written last.
+    health: Option<Health>,
     _lock: File,
 }
 
@@ -56,8 +59,18 @@ impl Directory {
         Ok(Self {
             path: path.to_owned(),
             scratch: Scratch(scratch),
+            health: None,
             _lock: lock,
         })
+    }
+
+    /// Writes the health of the panel, unless the file has it already.
+    pub fn record(&mut self, health: Health) -> Result<()> {
+        if self.health.as_ref() != Some(&health) {
+            health.write(&self.path)?;
+            self.health = Some(health);
+        }
+        Ok(())
     }
 
     /// Returns the directory in which jobs run.

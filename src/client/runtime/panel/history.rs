@@ -1,4 +1,4 @@
-//! The rejected changes that came before a change, and disputes. They make loops of revisions end.
+//! The rejected changes that came before a change. They make loops of revisions end.
 
 use std::collections::BTreeSet;
 
@@ -124,18 +124,4 @@ pub(super) fn rejecters(
     opinions
         .filter(|opinion| opinion.verdict == Verdict::Reject)
         .map(|opinion| (opinion.member, opinion.entry))
-}
-
-/// Returns whether the author of a change has commented on it after the entry `rejection`.
-pub(super) fn is_disputed(session: &Session, change: EntryId, rejection: EntryId) -> bool {
-    let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
-    let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
-        return false;
-    };
-    session
-        .comments_on(change)
-        .iter()
-        .filter(|comment| comment.entry.member == proposal.author)
-        .filter_map(|comment| dag.find(comment.entry.id))
-        .any(|comment| dag.reaches(rejection, comment))
 }

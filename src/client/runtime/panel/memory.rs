@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use super::health::Usage;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::file::{json_line, replace};
+use crate::client::file::{load_json, save_json};
 use crate::client::reviewer::reading::Reading;
 use crate::id::{Digest, EntryId};
 
@@ -35,11 +35,13 @@ pub(super) struct Rejection {
     pub time: i64,
 }
 
-/// The runs of one day in UTC, by author.
+/// The runs of one day in UTC.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Runs {
     day: i64,
     by_author: BTreeMap<MemberName, u32>,
+    #[serde(default)]
+    by_reviewer: BTreeMap<MemberName, Usage>,
 }
 
 /// The files of a panel. One that cannot be read counts as missing.
@@ -59,11 +61,11 @@ impl Record {
     }
 
     pub fn reading(&self) -> Option<Reading> {
-        load(&self.0.join(VERDICT))
+        load_json(&self.0.join(VERDICT))
     }
 
     pub fn save(&self, reading: &Reading) -> Result<()> {
-        save(&self.0.join(VERDICT), reading)
+        save_json(&self.0.join(VERDICT), reading)
     }
 }
 
@@ -71,8 +73,8 @@ impl Memory {
     pub fn open(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
-            rejections: load(&directory.join(REJECTIONS)).unwrap_or_default(),
-            runs: load(&directory.join(RUNS)).unwrap_or_default(),
+            rejections: load_json(&directory.join(REJECTIONS)).unwrap_or_default(),
+            runs: load_json(&directory.join(RUNS)).unwrap_or_default(),
         }
     }
 
@@ -90,7 +92,7 @@ impl Memory {
         self.rejections.push(rejection);
         let old = self.rejections.len().saturating_sub(RECENT_COUNT);
         self.rejections.drain(..old);
-        save(&self.directory.join(REJECTIONS), &self.rejections)
+        save_json(&self.directory.join(REJECTIONS), &self.rejections)
     }
 
     /// Returns how many runs the changes of an author have had today.
@@ -101,24 +103,53 @@ impl Memory {
         }
     }
 
-    pub fn count_run(&mut self, author: &MemberName, now: i64) -> Result<()> {
+    pub fn usage_today(&self, reviewer: &MemberName, now: i64) -> Usage {
+        match self.runs.by_reviewer.get(reviewer) {
+            Some(usage) if self.runs.day == now / DAY_MILLIS => *usage,
+            _ => Usage::default(),
+        }
+    }
+
+    pub fn count_run(
+        &mut self,
+        author: &MemberName,
+        reviewer: &MemberName,
+        now: i64,
+    ) -> Result<()> {
+        self.update_runs(now, |runs| {
+            *runs.by_author.entry(author.clone()).or_default() += 1;
+            runs.by_reviewer.entry(reviewer.clone()).or_default().runs += 1;
+        })
+    }
+
+    /// Adds the tokens and the cost of a verdict.
+    pub fn count_usage(
+        &mut self,
+        reviewer: &MemberName,
+        reading: &Reading,
+        now: i64,
+    ) -> Result<()> {
+        let Some(reported) = &reading.usage else {
+            return Ok(());
+        };
+        self.update_runs(now, |runs| {
+            runs.by_reviewer
+                .entry(reviewer.clone())
+                .or_default()
+                .add(reported);
+        })
+    }
+
+    fn update_runs(&mut self, now: i64, update: impl FnOnce(&mut Runs)) -> Result<()> {
         if self.runs.day != now / DAY_MILLIS {
             self.runs = Runs {
                 day: now / DAY_MILLIS,
-                by_author: BTreeMap::new(),
+                ..Runs::default()
             };
         }
-        *self.runs.by_author.entry(author.clone()).or_default() += 1;
-        save(&self.directory.join(RUNS), &self.runs)
+        update(&mut self.runs);
+        save_json(&self.directory.join(RUNS), &self.runs)
     }
-}
-
-fn load<T: DeserializeOwned>(path: &Path) -> Option<T> {
-    serde_json::from_slice(&std::fs::read(path).ok()?).ok()
-}
-
-fn save(path: &Path, value: &impl Serialize) -> Result<()> {
-    replace(path, json_line(value)?.as_bytes())
 }
 
 #[cfg(test)]
@@ -131,11 +162,13 @@ mod tests {
         let (ann, bob) = ("ann".parse().unwrap(), "bob".parse().unwrap());
         let mut memory = Memory::open(directory.path());
         for now in [0, DAY_MILLIS, DAY_MILLIS + 1] {
-            memory.count_run(&ann, now).unwrap();
+            memory.count_run(&ann, &bob, now).unwrap();
         }
         let memory = Memory::open(directory.path());
         assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS - 1), 2);
         assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS), 0);
         assert_eq!(memory.runs_today(&bob, DAY_MILLIS), 0);
+        assert_eq!(memory.usage_today(&bob, DAY_MILLIS).runs, 2);
+        assert_eq!(memory.usage_today(&bob, 2 * DAY_MILLIS).runs, 0);
     }
 }

@@ -9,7 +9,9 @@ mod by_hand;
 mod cache;
 mod checks;
 mod directory;
+mod health;
 mod history;
+mod main_checks;
 mod memory;
 mod notify;
 mod reviews;
@@ -18,6 +20,8 @@ mod seats;
 mod serve;
 mod settings;
 mod slots;
+mod testers;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
+pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
 pub(crate) use serve::{PanelEvent, PanelNews, Serve, serve};

@@ -1,19 +1,20 @@
 //! Which reviewers run on a change, and what the panel signs for them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use super::checks::Tests;
-use super::history::{History, is_disputed, rejecters};
+use super::health::{ReviewerHealth, ReviewerState, RunningJob};
+use super::history::{History, rejecters};
 use super::memory::Memory;
-use super::round::Round;
+use super::round::{PanelJob, Round, seconds};
 use super::settings::Settings;
 use super::slots::Priority;
 use crate::backoff::Backoff;
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::Result;
-use crate::client::changes::notices::{COULD_NOT_REVIEW, kind_for_person};
+use crate::client::changes::notices::{COULD_NOT_REVIEW, is_disputed, kind_for_person};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, Duty};
 use crate::client::reviewer::no_result::{NoResult, Reaction};
@@ -21,7 +22,6 @@ use crate::client::reviewer::program::Program;
 use crate::client::reviewer::prompt::{Assignment, verdict_key};
 use crate::client::reviewer::reading::Reading;
 use crate::client::runtime::events::EventKind;
-use crate::client::runtime::jobs::Job;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
@@ -42,7 +42,11 @@ pub(super) struct Reviews {
     wait: Duration,
     attempts: BTreeMap<(Digest, MemberName), Attempt>,
     /// The reviewers that lack quota or a login.
-    pauses: BTreeMap<MemberName, Failure>,
+    outages: BTreeMap<MemberName, Failure>,
+    /// The reviewers that the owner has paused.
+    paused: BTreeSet<MemberName>,
+    /// Why the last run of a reviewer had no result.
+    causes: BTreeMap<MemberName, String>,
 }
 
 /// One reviewer's runs on one change.
@@ -50,7 +54,7 @@ struct Attempt {
     change: EntryId,
     /// When its first run was due. An `Instant` does not count the time that a machine sleeps.
     since: Instant,
-    job: Option<Job<std::result::Result<Reading, NoResult>>>,
+    job: Option<PanelJob<std::result::Result<Reading, NoResult>>>,
     /// Also on disk, unless that is full.
     reading: Option<Reading>,
     failure: Option<Failure>,
@@ -79,8 +83,46 @@ impl Reviews {
             runs_per_day: settings.reviews_per_day,
             wait: Duration::from_secs(settings.wait_for_reviewer),
             attempts: BTreeMap::new(),
-            pauses: BTreeMap::new(),
+            outages: BTreeMap::new(),
+            paused: BTreeSet::new(),
+            causes: BTreeMap::new(),
         }
+    }
+
+    /// Ends the runs of paused reviewers. After a pause, a reviewer starts afresh.
+    pub fn set_paused(&mut self, paused: BTreeSet<MemberName>) {
+        self.attempts
+            .retain(|(_, name), attempt| !paused.contains(name) || attempt.reading.is_some());
+        self.outages.retain(|name, _| !paused.contains(name));
+        self.paused = paused;
+    }
+
+    pub fn jobs(&self) -> impl Iterator<Item = &RunningJob> {
+        let jobs = self.attempts.values().filter_map(|it| it.job.as_ref());
+        jobs.map(|job| &job.description)
+    }
+
+    pub fn health(&self, round: &Round<'_>) -> BTreeMap<MemberName, ReviewerHealth> {
+        let mut all = BTreeMap::new();
+        for name in self.programs.keys() {
+            let outage = self.outages.get(name);
+            let state = match outage.map(|it| &it.last) {
+                _ if self.paused.contains(name) => ReviewerState::Paused,
+                _ if self.jobs().any(|job| job.member == *name) => ReviewerState::Reviewing,
+                Some(last) if last.reaction == Reaction::WaitForQuota => ReviewerState::OutOfQuota,
+                Some(last) if last.needs_login() => ReviewerState::NeedsLogin,
+                Some(_) => ReviewerState::CannotStart,
+                None => ReviewerState::Ready,
+            };
+            let health = ReviewerHealth {
+                state,
+                cause: self.causes.get(name).cloned(),
+                retry_at: outage.map(|it| seconds(it.backoff.end())),
+                today: self.memory.usage_today(name, round.date),
+            };
+            all.insert(name.clone(), health);
+        }
+        all
     }
 
     /// Takes the results of the runs that have ended, and ends those on changes that are not `open`.
@@ -93,13 +135,17 @@ impl Reviews {
         // Pauses are in proportion to the wait: 20 s, 5 minutes and 1 minute by default.
         let unit = (self.wait / 30).max(Duration::from_secs(1));
         for ((_, name), attempt) in &mut self.attempts {
-            let Some(result) = attempt.job.as_mut().and_then(Job::take) else {
+            let Some(result) = attempt.job.as_mut().and_then(PanelJob::take) else {
                 continue;
             };
             attempt.job = None;
             match result.unwrap_or_else(|error| Err(error.into())) {
                 Ok(reading) => {
-                    self.pauses.remove(name);
+                    self.outages.remove(name);
+                    self.causes.remove(name);
+                    if let Err(error) = self.memory.count_usage(name, &reading, round.date) {
+                        tracing::debug!(%error, "the usage was not saved");
+                    }
                     let verdict = reading.verdict.as_str().to_owned();
                     round.report(EventKind::Reviewed, name, attempt.change, verdict);
                     (attempt.reading, attempt.failure) = (Some(reading), None);
@@ -107,9 +153,10 @@ impl Reviews {
                 Err(last) => {
                     let kind = EventKind::Unreviewed;
                     round.report(kind, name, attempt.change, last.to_string());
+                    self.causes.insert(name.clone(), last.cause.clone());
                     let (earlier, first) = match last.reaction {
-                        Reaction::WaitForQuota => (self.pauses.remove(name), unit * 15),
-                        Reaction::TellPerson => (self.pauses.remove(name), unit * 3),
+                        Reaction::WaitForQuota => (self.outages.remove(name), unit * 15),
+                        Reaction::TellPerson => (self.outages.remove(name), unit * 3),
                         _ => (attempt.failure.take(), unit),
                     };
                     let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
@@ -118,7 +165,7 @@ impl Reviews {
                         backoff.fail(round.now, first, unit.saturating_mul(LONGEST_PAUSE));
                     }
                     if let Reaction::WaitForQuota | Reaction::TellPerson = last.reaction {
-                        self.pauses.insert(name.clone(), Failure { last, backoff });
+                        self.outages.insert(name.clone(), Failure { last, backoff });
                     } else {
                         attempt.failure = Some(Failure { last, backoff });
                     }
@@ -176,6 +223,8 @@ impl Reviews {
                     round.sign(name, Statement::Review(reading.review(id, &absent)));
                 }
                 return Ok(());
+            } else if let Some(why) = only_for_owner(round.session.charter()?.1, &lacking) {
+                round.leave_to_person(speaker, id, &why);
             }
         }
         let has_verdict = standing.unread.len() < reviewers.len();
@@ -244,14 +293,16 @@ impl Reviews {
         Ok(())
     }
 
-    /// Returns those of the `unread` that have had no result for too long, each with the cause.
+    /// Returns those of the `unread` that are paused or have had no result for too long, each with the cause.
     fn absent(&self, digest: Digest, unread: &[MemberName]) -> Vec<String> {
         let mut absent = Vec::new();
         for name in unread {
-            if let Some(attempt) = self.attempts.get(&(digest, name.clone()))
+            if self.paused.contains(name) {
+                absent.push(format!("{name} (paused by the owner)"));
+            } else if let Some(attempt) = self.attempts.get(&(digest, name.clone()))
                 && attempt.job.is_none()
                 && attempt.since.elapsed() >= self.wait
-                && let Some(failure) = attempt.failure.as_ref().or(self.pauses.get(name))
+                && let Some(failure) = attempt.failure.as_ref().or(self.outages.get(name))
                 && failure.last.reaction != Reaction::LeaveToPerson
             {
                 absent.push(format!("{name} ({})", failure.last.cause));
@@ -271,7 +322,7 @@ impl Reviews {
     ) -> Result<Option<String>> {
         let (id, author, now) = (view.change_id, &view.proposer, round.now);
         let (mut ready, mut is_begun) = (Vec::new(), has_verdict);
-        for name in unread {
+        for name in unread.iter().filter(|name| !self.paused.contains(name)) {
             let key = (digest, name.clone());
             if self.attempts.get(&key).is_some_and(|it| it.job.is_some()) {
                 is_begun = true;
@@ -281,7 +332,7 @@ impl Reviews {
             if let Some(own) = own.filter(|it| it.last.reaction == Reaction::LeaveToPerson) {
                 return Ok(Some(own.last.cause.clone()));
             }
-            let mut failures = self.pauses.get(name).into_iter().chain(own);
+            let mut failures = self.outages.get(name).into_iter().chain(own);
             let Some(pause) = failures.find(|it| !it.backoff.left(now).is_zero()) else {
                 ready.push((name, own.is_some()));
                 continue;
@@ -319,9 +370,10 @@ impl Reviews {
                 continue;
             };
             let assignment = Assignment::of(round.session, id, &history.earlier())?;
-            self.memory.count_run(author, round.date)?;
+            self.memory.count_run(author, name, round.date)?;
             let record = self.memory.record(digest, name);
-            let job = round.start(slot, move |stop| {
+            let description = round.describe(name, Some(id), None);
+            let job = round.start(slot, description, move |stop| {
                 let result = program.review(&assignment, &record.0, stop);
                 if let Ok(reading) = &result
                     && let Err(error) = record.save(reading)
@@ -408,4 +460,13 @@ fn can_pass_without(lacking: &[ConditionReport], absent: &[MemberName]) -> bool 
         let others = condition.missing.iter().filter(|it| !absent.contains(it));
         condition.by.len() + others.count() >= condition.needed
     })
+}
+
+/// Says what a change waits for, if only owners can give the approvals that it lacks.
+fn only_for_owner(charter: &Charter, lacking: &[ConditionReport]) -> Option<String> {
+    let missing = BTreeSet::from_iter(lacking.iter().flat_map(|condition| &condition.missing));
+    if missing.is_empty() || !missing.iter().all(|name| charter.is_owner(name)) {
+        return None;
+    }
+    Some(format!("{} must approve it", with_commas(missing)))
 }

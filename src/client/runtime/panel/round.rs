@@ -1,15 +1,17 @@
 //! One look of a panel at the ledger, and what comes of it: statements, events and jobs.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use super::health::RunningJob;
 use super::slots::{Priority, Slot, Slots};
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::changes::notices::NEEDS_PERSON;
 use crate::client::runtime::events::{Event, EventKind};
-use crate::client::runtime::jobs::Job;
+use crate::client::runtime::jobs::{CheckRun, Job};
 use crate::client::runtime::outbox::is_due;
 use crate::client::session::Session;
 use crate::id::EntryId;
@@ -60,14 +62,50 @@ impl Round<'_> {
         slot
     }
 
+    /// Describes a job that starts now: a check, or else a review.
+    pub fn describe(
+        &self,
+        member: &MemberName,
+        proposal: Option<EntryId>,
+        check: Option<&CheckRun>,
+    ) -> RunningJob {
+        RunningJob {
+            member: member.clone(),
+            check: check.map(|run| run.name.clone()),
+            change: proposal.map(|id| self.session.change_id(id)),
+            since: seconds(self.now),
+            log: check.and_then(|run| run.log.path()).map(Path::to_owned),
+        }
+    }
+
     pub fn start<V: Send + 'static>(
         &self,
         slot: Slot,
+        description: RunningJob,
         work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static,
-    ) -> Job<V> {
-        Job::start_with_alarm(self.alarm.clone(), move |stop| {
+    ) -> PanelJob<V> {
+        let job = Job::start_with_alarm(self.alarm.clone(), move |stop| {
             let _slot = slot;
             work(stop)
-        })
+        });
+        PanelJob { job, description }
     }
+}
+
+/// A job, and what the panel's health says about it.
+pub(super) struct PanelJob<V> {
+    job: Job<V>,
+    pub description: RunningJob,
+}
+
+impl<V: Send + 'static> PanelJob<V> {
+    /// Takes the result. Returns `None` while the work runs.
+    pub fn take(&mut self) -> Option<Result<V>> {
+        self.job.take()
+    }
+}
+
+/// Converts milliseconds since 1970.
+pub(super) fn seconds(millis: i64) -> u64 {
+    u64::try_from(millis / 1000).unwrap_or(0)
 }

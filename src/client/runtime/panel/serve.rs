@@ -13,12 +13,14 @@ use serde::Serialize;
 
 use super::checks::Checks;
 use super::directory::{Directory, home_in};
+use super::health::Health;
 use super::notify::Notifier;
 use super::reviews::Reviews;
 use super::round::Round;
 use super::seats::{Seats, options_of};
 use super::settings::Settings;
 use super::slots::Slots;
+use super::testers::Testers;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::note::Note;
 use crate::client::reviewer::isolation::{Host, Isolation};
@@ -193,7 +195,7 @@ impl<'a> Panel<'a> {
             lands: settings.land,
             seats: Seats::new(settings),
             reviews: Reviews::new(settings, programs),
-            checks: Checks::new(settings, &host, &isolation)?,
+            checks: Checks::new(Testers::new(settings, &host, &isolation)?),
             slots,
             alarm: Arc::default(),
             is_interrupted: request.is_interrupted,
@@ -258,6 +260,7 @@ impl<'a> Panel<'a> {
         let entries = member.session.loaded.tally.dag().entries().len();
         if !step.tick.is_skipped || entries != self.entries {
             self.publish(moment.advance(&member.session, None)?);
+            self.reviews.set_paused(member.session.paused_reviewers());
             self.entries = entries;
         }
         if !step.tick.is_skipped {
@@ -322,7 +325,18 @@ impl<'a> Panel<'a> {
             errors.extend(advanced.err());
         }
         self.reviews.end_loops(round);
-        errors.extend(self.checks.fill_caches(round).err());
+        errors.extend(self.checks.test_main(round).err());
+        let health = Health {
+            reviewers: self.reviews.health(round),
+            jobs: self
+                .reviews
+                .jobs()
+                .chain(self.checks.jobs())
+                .cloned()
+                .collect(),
+            main: self.checks.results_on_main().cloned().collect(),
+        };
+        errors.extend(self.directory.record(health).err());
         errors
     }
 

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use crate::charter::MemberName;
 use crate::client::file::folder_of;
 use crate::client::reviewer::settings::{ReviewerSettings, Words};
+use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result};
 use crate::quote;
 use crate::reader::read_text;
@@ -59,6 +60,10 @@ pub(super) struct TesterSettings {
     /// More paths that a confined command may read.
     #[serde(default)]
     pub read: Vec<PathBuf>,
+    /// A line of the shell that runs before the command of each check.
+    pub setup: Option<String>,
+    #[serde(default)]
+    pub files: ExtraFiles,
     /// How many seconds a run may take.
     pub timeout: Option<NonZeroU64>,
     #[serde(default = "yes")]
@@ -105,6 +110,7 @@ impl Settings {
         for (name, tester) in &mut settings.testers {
             keys.push((name.clone(), tester.key.clone()));
             paths.extend(&mut tester.read);
+            paths.extend(tester.files.sources_mut());
         }
         for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
             *path = match (path.strip_prefix("~"), home) {

@@ -1,0 +1,54 @@
+//! `git quorum pause`: switches the program of a reviewer off, or on again.
+
+use crate::cli::CommandResult;
+use crate::cli::reply::{never, reply};
+use crate::cli::shell::{self, WriteArgs};
+use crate::cli::style::Text;
+use crate::cli::table::{Data, Examples};
+use crate::client::changes::pause::{Pauses, set_paused};
+use crate::client::{WriteOptions, Writer, configured_owner, parse_name};
+use crate::wording::with_commas;
+
+/// Pause a reviewer of a panel, or resume it.
+///
+/// The program of a paused reviewer does not run, and no change waits for it. A change lands if the
+/// others are a quorum. Otherwise it goes to the owner. Objections that the reviewer has signed stay.
+///
+/// Only a member that holds `override` can do this. Without --as, the owner of this clone signs.
+#[derive(Debug, clap::Args)]
+pub struct PauseArgs {
+    /// The reviewer.
+    name: String,
+    /// End the pause.
+    #[arg(long)]
+    resume: bool,
+    #[command(flatten)]
+    write: WriteArgs,
+}
+
+pub const EXAMPLES: Examples = &[
+    ("git quorum pause codex", "Go on without codex."),
+    ("git quorum pause codex --resume", "Let it review again."),
+];
+
+pub const DATA: Data = Data::of::<Pauses>();
+
+pub fn run(args: PauseArgs) -> CommandResult {
+    let reviewer = parse_name(&args.name)?;
+    let context = shell::context();
+    let session = shell::open_session(&context)?;
+    let mut options = WriteOptions::from(args.write);
+    if options.member.is_none() {
+        options.member = configured_owner(&session.repo)?.map(|owner| owner.to_string());
+    }
+    let mut writer = Writer::open(session, &context, &options)?;
+    let answer = set_paused(&mut writer, &reviewer, !args.resume)?;
+    reply(answer, text_of, never)
+}
+
+fn text_of(pauses: &Pauses) -> Text {
+    if pauses.paused.is_empty() {
+        return Text::from("no reviewer is paused");
+    }
+    Text::from(format!("paused: {}", with_commas(&pauses.paused)))
+}

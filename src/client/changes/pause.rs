@@ -1,0 +1,98 @@
+//! Pausing the program of a reviewer (`ledger-spec/steps.md`, "Panels").
+//!
+//! A pause is a comment by a holder of `override`. So it is signed, and an author cannot make one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::overruling::check_may_override;
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::client::session::writer::Writer;
+use crate::client::{Answer, Code, Error, NextStep, Result};
+use crate::id::EntryId;
+use crate::ledger::{Comment, Statement};
+
+const PAUSE: &str = "pause reviewer: ";
+const RESUME: &str = "resume reviewer: ";
+
+/// The reviewers whose programs do not run.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Pauses {
+    /// All reviewers that are paused now.
+    pub paused: BTreeSet<MemberName>,
+}
+
+/// Pauses or resumes a reviewer, and pushes. The same again adds nothing.
+pub(crate) fn set_paused(
+    writer: &mut Writer,
+    reviewer: &MemberName,
+    is_paused: bool,
+) -> Result<Answer<Pauses>> {
+    check_may_override(writer)?;
+    let session = writer.session();
+    if !session.charter()?.1.votes(reviewer) {
+        let message = format!("The charter lists no reviewer {reviewer}, so nothing was signed.");
+        return Err(Error::new(Code::NotAMember, message).next(NextStep::ShowCharter));
+    }
+    if session.paused_reviewers().contains(reviewer) != is_paused {
+        let start = if is_paused { PAUSE } else { RESUME };
+        let comment = Comment {
+            proposal: proposal_to_comment_on(session)?,
+            text: format!("{start}{reviewer}"),
+        };
+        writer.append(vec![Statement::Comment(comment)], None)?;
+    }
+    writer.finish(&[])?;
+    let paused = writer.session().paused_reviewers();
+    Ok(Answer::yes(Pauses { paused }))
+}
+
+/// A comment must name a proposal. Nobody is asked to read one on a decided proposal.
+fn proposal_to_comment_on(session: &Session) -> Result<EntryId> {
+    let tally = &session.loaded.tally;
+    let decided = tally
+        .next_ref_slots()
+        .filter_map(|slot| tally.proposal(slot.base));
+    let Some(proposal) = decided.chain(tally.proposals()).next() else {
+        let message = "A pause is a comment on a proposal, and this ledger has none yet.";
+        let next = NextStep::Do("run this again after the first proposal".to_owned());
+        return Err(Error::new(Code::NotFound, message).next(next));
+    };
+    Ok(proposal.id)
+}
+
+impl Session {
+    /// Returns the voters that a holder of `override` has paused, and that none has resumed since.
+    pub(crate) fn paused_reviewers(&self) -> BTreeSet<MemberName> {
+        let (dag, Ok((_, charter))) = (self.loaded.tally.dag(), self.charter()) else {
+            return BTreeSet::new();
+        };
+        // An entry has a higher index than its ancestors, so the last word comes last.
+        let mut entries = BTreeMap::new();
+        let holders = dag.authors().filter(|name| charter.may_override(name));
+        let mut pending: Vec<_> = holders.flat_map(|name| dag.tips(name)).collect();
+        while let Some(index) = pending.pop() {
+            let entry = dag.entry(index);
+            if entries.insert(index, entry).is_none() {
+                let parents = entry.parents.iter();
+                pending.extend(parents.filter(|it| dag.entry(**it).member == entry.member));
+            }
+        }
+        let mut paused = BTreeSet::new();
+        for statement in entries.values().flat_map(|entry| &entry.statements) {
+            let Statement::Comment(Comment { text, .. }) = statement else {
+                continue;
+            };
+            let name_after = |start| text.strip_prefix(start)?.parse::<MemberName>().ok();
+            paused.extend(name_after(PAUSE));
+            if let Some(name) = name_after(RESUME) {
+                paused.remove(&name);
+            }
+        }
+        paused.retain(|name| charter.votes(name));
+        paused
+    }
+}

@@ -1,0 +1,111 @@
+//! Files that a check needs and that no commit has, such as `.env.test`.
+
+use std::collections::BTreeMap;
+use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
+
+use serde::Deserialize;
+
+use crate::client::error::{Error, Result};
+use crate::repo::{Prepared, remove_all};
+
+/// For each path in the directory of a job, the file that is copied there.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(try_from = "BTreeMap<PathBuf, PathBuf>")]
+pub(crate) struct ExtraFiles(BTreeMap<PathBuf, PathBuf>);
+
+impl TryFrom<BTreeMap<PathBuf, PathBuf>> for ExtraFiles {
+    type Error = &'static str;
+
+    fn try_from(files: BTreeMap<PathBuf, PathBuf>) -> std::result::Result<Self, Self::Error> {
+        for target in files.keys() {
+            let mut parts = target.components();
+            if target.file_name().is_none() || !parts.all(|it| matches!(it, Component::Normal(_))) {
+                return Err("each name in `files` must be a relative path without `.` and `..`");
+            }
+        }
+        Ok(Self(files))
+    }
+}
+
+impl ExtraFiles {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn sources_mut(&mut self) -> impl Iterator<Item = &mut PathBuf> {
+        self.0.values_mut()
+    }
+
+    /// Copies the files among those of a commit. They replace whatever is in their way.
+    pub(super) fn copy_into(&self, prepared: &Prepared) -> Result<()> {
+        for (target, source) in &self.0 {
+            let path = clear_way(prepared.path(), target).map_err(|it| Error::file(target, it))?;
+            fs::copy(source, path).map_err(|error| Error::file(source, error))?;
+        }
+        Ok(())
+    }
+
+    /// Returns what may be secret in the files: the value of each `NAME=VALUE`, and all other lines.
+    pub(super) fn values(&self) -> Vec<String> {
+        let mut values = Vec::new();
+        for source in self.0.values() {
+            for line in fs::read_to_string(source).unwrap_or_default().lines() {
+                let value = line.split_once('=').map_or(line, |(_, value)| value);
+                values.push(value.trim().trim_matches(['"', '\'']).to_owned());
+            }
+        }
+        values
+    }
+}
+
+/// Makes each directory on the way to `target` a real one, and removes `target`.
+///
+/// Why: the author chose these files. A link among them would lead the copy to any file of the user.
+fn clear_way(top: &Path, target: &Path) -> io::Result<PathBuf> {
+    let mut path = top.to_owned();
+    let mut parts = target.components().peekable();
+    while let Some(part) = parts.next() {
+        path.push(part);
+        let is_last = parts.peek().is_none();
+        match path.symlink_metadata() {
+            Ok(found) if found.is_dir() && !is_last => continue,
+            Ok(found) if found.is_dir() => remove_all(&path)?,
+            Ok(_) => fs::remove_file(&path)?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+            Err(error) => return Err(error),
+        }
+        if !is_last {
+            fs::create_dir(&path)?;
+        }
+    }
+    Ok(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_cannot_leave_the_directory_of_the_job() {
+        let parse = |name: &str| ExtraFiles::try_from(BTreeMap::from([(name.into(), "x".into())]));
+        for name in ["", ".", "../a", "a/../../b", "/etc/a"] {
+            assert!(parse(name).is_err(), "{name}");
+        }
+        assert!(parse("config/.env.test").is_ok());
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_link_in_the_proposed_files_leads_no_copy_outside() {
+        let (top, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let key = outside.path().join("key");
+        fs::write(&key, "mine").unwrap();
+        std::os::unix::fs::symlink(&key, top.path().join(".env")).unwrap();
+        std::os::unix::fs::symlink(outside.path(), top.path().join("config")).unwrap();
+        for target in [".env", "config/key"] {
+            fs::write(clear_way(top.path(), target.as_ref()).unwrap(), "copy").unwrap();
+        }
+        assert_eq!(fs::read_to_string(key).unwrap(), "mine");
+    }
+}
