@@ -141,6 +141,7 @@ pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
         Some(path) if path.starts_with('~') => repo.config_path(SIGN_STATE_KEY)?,
         Some(path) => Some(repo.git_dir().join(path)),
     })
+}
 
 /// Returns the owner, if `start` has set this clone up for one.
 pub(crate) fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
