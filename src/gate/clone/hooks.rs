@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::forge::{self, FORGE, PANEL_KEY};
 use super::protected_list;
 use super::rule;
 use super::state::{
@@ -227,10 +228,14 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
     )))
 }
 
-/// Refuses a push that the server's gate would refuse, by what is known here. Allows every push to
-/// a remote that does not hold the ledger.
+/// Refuses a push that the server's gate would refuse, by what is known here. In the clone of a
+/// panel, also refuses an undecided value for the forge. Allows every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
-    if !is_ledger_remote(repo, target)? {
+    if !goes_to(repo, target, &ledger_remote(repo)?)? {
+        let has_panel = repo.config(PANEL_KEY).map_err(unreadable)?.is_some();
+        if has_panel && goes_to(repo, target, FORGE)? {
+            return forge::judge_push(repo, pushed);
+        }
         return Ok(());
     }
     let state = read_and_update_list(repo);
@@ -295,10 +300,14 @@ fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Ref
     }
 }
 
-/// Whether a push goes to the remote that holds the ledger, by its name or by one of its URLs.
-fn is_ledger_remote(repo: &Repo, target: &PushTarget) -> Result<bool, Refusal> {
-    let remote = ledger_remote(repo)?;
+/// Whether a push goes to a remote, by its name or by one of its URLs.
+fn goes_to(repo: &Repo, target: &PushTarget, remote: &str) -> Result<bool, Refusal> {
     if target.remote == remote {
+        return Ok(true);
+    }
+    // Git passes the URL after `insteadOf` has changed it.
+    let addresses = repo.push_addresses(remote).map_err(unreadable)?;
+    if addresses.contains(&target.url) {
         return Ok(true);
     }
     let wanted = target.url.trim_end_matches('/');

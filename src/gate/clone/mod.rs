@@ -3,10 +3,12 @@
 //!
 //! - `rule` is the rule, a pure function of what is decided and what the remote was seen to hold.
 //! - `state` reads what the clone knows. `hooks` asks the rule.
+//! - `forge` asks it about a push to the forge that a panel mirrors to.
 //! - `protected_list` keeps the list by which the hooks' scripts know whether to ask at all.
 //!
 //! Knows nothing of the terminal, and nothing of how Git is led to the hooks.
 
+mod forge;
 mod hooks;
 mod protected_list;
 mod rule;
