@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 
+use super::forge_step::ForgeStep;
 use super::note::Bypass;
 use crate::charter::{MemberName, RefName};
 use crate::id::{Digest, EntryId, ObjectFormat, Oid};
@@ -345,6 +346,8 @@ pub enum NextStep {
     DistrustFile,
     /// The ledger is not the one that the caller knows. Its members may have the same names.
     DistrustLedger,
+    /// Do what a panel cannot do for its forge.
+    Forge(ForgeStep),
     /// Ask whoever runs the remote.
     AskOperator,
     /// The owner settles a proposal.

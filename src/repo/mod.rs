@@ -67,6 +67,7 @@ pub use remotes::configured::{TrackingRef, public_address};
 pub use remotes::error::TransportError;
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
+pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};

@@ -1,6 +1,7 @@
 //! The next step as a hint for people, and as a command line for people and programs.
 
 mod errors;
+mod forge;
 mod hint;
 mod steps;
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The hint for each next step that the client names.
 
+use super::forge::forge;
 use super::hint::Hint;
 use crate::charter::MemberName;
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
@@ -435,6 +436,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::DistrustLedger => {
             Hint::words("it says nothing about members of your ledger, whatever their names are")
         }
+        NextStep::Forge(step) => forge(step),
         NextStep::AskOperator => {
             Hint::words("ask whoever runs the remote; this clone keeps what it saw before")
         }

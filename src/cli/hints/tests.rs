@@ -162,7 +162,13 @@ fn steps() -> Vec<NextStep> {
         N::CompareWith(_) => Some(N::DistrustFile),
         N::DistrustFile => Some(N::DistrustLedger),
         N::DistrustLedger => Some(N::AskOperator),
-        N::AskOperator => Some(N::Do("git quorum install".to_owned())),
+        N::AskOperator => Some(N::Forge(crate::client::ForgeStep {
+            url: "/srv/it's".to_owned(),
+            branch: "refs/heads/main".parse().unwrap(),
+            landed: oid,
+            action: crate::client::ForgeAction::Merge(oid),
+        })),
+        N::Forge(_) => Some(N::Do("git quorum install".to_owned())),
         N::Do(_) => Some(N::CloneInFormat(crate::id::ObjectFormat::Sha256)),
         N::CloneInFormat(_) => Some(N::Repeat(Repeat {
             proposal: id,

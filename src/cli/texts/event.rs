@@ -66,6 +66,8 @@ pub fn event_text(event: &Event) -> String {
             quote::line(reason)
         ),
         EventKind::Red | EventKind::Green => quote::continued(reason),
+        EventKind::Mirrored | EventKind::Diverged => quote::line(reason),
+        EventKind::Unmirrored => format!("not mirrored: {}", quote::continued(reason)),
         EventKind::Recovered => "works again".to_owned(),
     }
 }

@@ -86,6 +86,12 @@ pub enum EventKind {
     Red,
     /// That check passes again.
     Green,
+    /// The forge of a panel has what has landed.
+    Mirrored,
+    /// The forge has commits that nobody decided, and the proposal merges them.
+    Diverged,
+    /// The forge does not get what has landed. The reason says why.
+    Unmirrored,
 }
 
 impl Event {

@@ -10,3 +10,4 @@ mod poll;
 pub(super) mod push;
 pub(super) mod push_report;
 mod transport;
+pub(super) mod unattended;

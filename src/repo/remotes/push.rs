@@ -45,7 +45,7 @@ impl RefPush {
     }
 
     /// Returns the argument that names the new value and the ref.
-    fn refspec(&self) -> String {
+    pub(super) fn refspec(&self) -> String {
         let new = self.new.map(|oid| oid.to_string()).unwrap_or_default();
         // `+` would switch the comparison off.
         let force = if self.rewrite && self.lease().is_none() {

@@ -13,6 +13,7 @@ mod health;
 mod history;
 mod main_checks;
 mod memory;
+pub(crate) mod mirror;
 mod notify;
 mod reviews;
 mod round;

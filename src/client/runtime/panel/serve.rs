@@ -14,6 +14,7 @@ use serde::Serialize;
 use super::checks::Checks;
 use super::directory::{Directory, home_in};
 use super::health::Health;
+use super::mirror::Mirror;
 use super::notify::Notifier;
 use super::reviews::Reviews;
 use super::round::Round;
@@ -143,6 +144,7 @@ struct Panel<'a> {
     seats: Seats,
     reviews: Reviews,
     checks: Checks,
+    mirror: Option<Mirror<'a>>,
     slots: Slots,
     alarm: Arc<AtomicBool>,
     is_interrupted: fn() -> bool,
@@ -187,6 +189,8 @@ impl<'a> Panel<'a> {
             Some(words) => Some(Notifier::start(words, settings.base().to_owned(), &host)?),
             None => None,
         };
+        let mirror = settings.mirror.as_ref();
+        let mirror = mirror.map(|it| (it, options_of(settings, &it.member)));
         let panel = Self {
             name: quote::path(settings.file.file_stem().unwrap_or_default()),
             context,
@@ -196,6 +200,7 @@ impl<'a> Panel<'a> {
             seats: Seats::new(settings),
             reviews: Reviews::new(settings, programs),
             checks: Checks::new(Testers::new(settings, &host, &isolation)?),
+            mirror: Mirror::of(mirror, &settings.directory, context),
             slots,
             alarm: Arc::default(),
             is_interrupted: request.is_interrupted,
@@ -288,9 +293,24 @@ impl<'a> Panel<'a> {
         self.publish(round.events);
         let failed_ticks = self.seats.tick(member, statements);
         self.publish(failed_ticks);
-        let timers = self.seats.pause().into_iter();
+        failures.extend(
+            self.step_mirror(&member.session)
+                .err()
+                .map(|it| it.to_string()),
+        );
+        let next_visit = self.mirror.as_ref().and_then(Mirror::pause);
+        let timers = self.seats.pause().into_iter().chain(next_visit);
         member.plan.longest_pause = timers.chain(is_waiting.then_some(GLANCE)).min();
         Ok(())
+    }
+
+    fn step_mirror(&mut self, session: &Session) -> Result<()> {
+        let Some(mut mirror) = self.mirror.take() else {
+            return Ok(());
+        };
+        let result = mirror.step(session, &self.alarm, |event| self.publish(event));
+        self.mirror = Some(mirror);
+        result
     }
 
     /// Collects and starts jobs, the oldest change first. An error stops only its own change.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::mirror::MirrorSettings;
 use crate::charter::MemberName;
 use crate::client::file::folder_of;
 use crate::client::reviewer::settings::{ReviewerSettings, Words};
@@ -44,7 +45,8 @@ pub(super) struct Settings {
     pub reviewers: BTreeMap<MemberName, ReviewerSettings>,
     #[serde(default)]
     pub testers: BTreeMap<MemberName, TesterSettings>,
-    /// The key of each reviewer and tester.
+    pub mirror: Option<MirrorSettings>,
+    /// The key of each member.
     #[serde(skip)]
     pub keys: BTreeMap<MemberName, PathBuf>,
 }
@@ -112,15 +114,20 @@ impl Settings {
             paths.extend(&mut tester.read);
             paths.extend(tester.files.sources_mut());
         }
+        if keys.is_empty() {
+            let why = "It has neither [reviewers.NAME] nor [testers.NAME].";
+            return Err(invalid(file, why));
+        }
+        if let Some(mirror) = &mut settings.mirror {
+            mirror.check().map_err(|why| invalid(file, why))?;
+            keys.push((mirror.member.clone(), mirror.key.clone()));
+            paths.extend(mirror.ssh_key.iter_mut().chain(&mut mirror.token_file));
+        }
         for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
             *path = match (path.strip_prefix("~"), home) {
                 (Ok(rest), Some(home)) => home.join(rest),
                 _ => folder_of(file).join(&*path),
             };
-        }
-        if keys.is_empty() {
-            let why = "It has neither [reviewers.NAME] nor [testers.NAME].";
-            return Err(invalid(file, why));
         }
         settings.keys = BTreeMap::from_iter(keys);
         Ok(settings)
@@ -134,7 +141,8 @@ impl Settings {
     /// Returns what jobs must never read, beside clone and sign state.
     pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
         let own = [&self.file, &self.directory];
-        self.keys.values().chain(own).cloned()
+        let logins = self.mirror.iter().flat_map(MirrorSettings::secrets);
+        self.keys.values().chain(own).chain(logins).cloned()
     }
 
     /// Says in an error which settings it is about.

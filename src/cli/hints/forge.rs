@@ -1,0 +1,52 @@
+//! The hints for a forge that a panel cannot bring up to date.
+
+use super::hint::Hint;
+use crate::client::{ForgeAction, ForgeStep};
+use crate::quote::shell_word;
+
+/// Returns the words and the command for a step. Ids are whole, because Git would take a short one
+/// for a tag of that name.
+pub(super) fn forge(step: &ForgeStep) -> Hint {
+    let (url, branch) = (shell_word(&step.url), shell_word(step.branch.as_str()));
+    let landed = step.landed;
+    // The sync brings the commit that has landed, and the decision that the hooks ask for.
+    let push =
+        |option: &str| format!("git quorum sync && git push {option}{url} {landed}:{branch}");
+    let merge = |options: &str, title: &str| {
+        format!(
+            "git quorum sync && git fetch {url} {branch} && git switch --detach {landed} && git \
+             merge --no-ff --no-edit {options} && {}",
+            propose(title)
+        )
+    };
+    let by_hand = |options: String| {
+        let command = merge(&options, "Merge the forge");
+        let then = propose("Merge the forge");
+        let text = format!("{command}\nif files conflict, resolve them, commit, then: {then}");
+        Hint::both(text, command)
+    };
+    let (words, command) = match step.action {
+        ForgeAction::Merge(commit) => return by_hand(commit.to_string()),
+        ForgeAction::MergeUnrelated(commit) => {
+            return by_hand(format!("--allow-unrelated-histories {commit}"));
+        }
+        ForgeAction::Connect => (
+            "the panel tries again by itself; to see whether you reach the forge",
+            format!("git ls-remote {url} {branch}"),
+        ),
+        ForgeAction::Push => ("to push what has landed with your own rights", push("")),
+        ForgeAction::Overwrite(commit) => (
+            "to replace what the forge has by what has landed",
+            push(&format!("--force-with-lease={branch}:{commit} ")),
+        ),
+        ForgeAction::Undo(commit) => (
+            "to keep the commits in the history, and undo their changes",
+            merge(&format!("-s ours {commit}"), "Undo commits of the forge"),
+        ),
+    };
+    Hint::both(format!("{words}: {command}"), command)
+}
+
+fn propose(title: &str) -> String {
+    format!("git quorum propose --keep-commits -m '{title}'")
+}

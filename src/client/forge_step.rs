@@ -1,0 +1,32 @@
+//! What the owner does in her clone when a panel cannot bring the forge up to date.
+
+use crate::charter::RefName;
+use crate::id::Oid;
+
+/// A step that concerns the forge of a mirror.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ForgeStep {
+    /// The address of the forge. It holds no secret.
+    pub(crate) url: String,
+    pub(crate) branch: RefName,
+    /// The commit that landed last.
+    pub(crate) landed: Oid,
+    pub(crate) action: ForgeAction,
+}
+
+/// What to do. Each commit is the one that the branch has on the forge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ForgeAction {
+    /// See whether the forge responds.
+    Connect,
+    /// Push what has landed, with her own rights.
+    Push,
+    /// Push what has landed in place of this commit.
+    Overwrite(Oid),
+    /// Merge this commit by hand, and propose the merge.
+    Merge(Oid),
+    /// The same for a commit that shares no history with the branch.
+    MergeUnrelated(Oid),
+    /// Propose a merge that has this commit in its history, and none of its changes.
+    Undo(Oid),
+}

@@ -1,0 +1,72 @@
+//! Finds out whether a panel can push to its forge, and changes nothing there.
+
+use std::time::{Duration, Instant};
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::forge::{Forge, Reply};
+use super::landed::Landed;
+use super::settings::MirrorSettings;
+use super::state::Condition;
+use super::visit::contains;
+use crate::client::Result;
+use crate::client::session::Session;
+
+/// How long a person waits for the result.
+const DEADLINE: Duration = Duration::from_secs(30);
+
+/// Whether a panel can push.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "push", rename_all = "kebab-case")]
+pub(crate) enum DryPush {
+    /// The forge lets the panel log in to write.
+    Possible { branch: ForgeBranch },
+    /// The panel cannot log in, may not write, or does not trust the host. A deploy key or a token
+    /// may help. `words` are untrusted text.
+    Denied { words: String },
+    /// The forge did not respond, or git failed. `words` are untrusted text.
+    Failed { words: String },
+}
+
+/// What the protected branch holds on the forge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ForgeBranch {
+    /// The branch does not exist. The first push creates it.
+    Absent,
+    /// It holds what has landed.
+    Current,
+    /// It lacks commits, which the first push sends.
+    Behind,
+    /// It has commits that have not landed, for which the panel proposes a merge.
+    Foreign,
+}
+
+/// Logs in to the forge as the mirror does, also if the mirror is paused. Takes at most 30 seconds.
+///
+/// A forge applies its rules for branches only to a push that sends something. So it stays unknown
+/// whether they admit the panel, and whether they refuse others.
+pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<DryPush> {
+    let forge = Forge::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    Ok(match rehearse(&forge, &Landed::read(session, settings)?) {
+        Ok(branch) => DryPush::Possible { branch },
+        Err(Condition::Denied { words }) => DryPush::Denied { words },
+        Err(failure) => DryPush::Failed {
+            words: failure.words().unwrap_or_default().to_owned(),
+        },
+    })
+}
+
+fn rehearse(forge: &Forge, landed: &Landed) -> Reply<ForgeBranch> {
+    forge.rehearse_push(&landed.branch, landed.commit)?;
+    let objects = forge.repo.objects()?;
+    Ok(
+        match forge.list(&landed.branch)?.get(landed.branch.as_str()) {
+            None => ForgeBranch::Absent,
+            Some(&commit) if commit == landed.commit => ForgeBranch::Current,
+            Some(&commit) if contains(&objects, landed.commit, commit)? => ForgeBranch::Behind,
+            Some(_) => ForgeBranch::Foreign,
+        },
+    )
+}

@@ -1,0 +1,137 @@
+//! The repository on the forge: all that the mirror does over the network.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use std::time::Instant;
+
+use super::settings::MirrorSettings;
+use super::state::Condition;
+use crate::charter::RefName;
+use crate::client::Result;
+use crate::id::Oid;
+use crate::quote;
+use crate::repo::{
+    Expect, GitError, PushReport, PushStatus, RefPush, Repo, RepoError, TransportError,
+    remote_label,
+};
+
+/// The result of a request. An error is the condition that it leaves the mirror in.
+pub(super) type Reply<T> = std::result::Result<T, Condition>;
+
+/// A connection to the forge. Nothing prompts, and nothing is forced.
+#[derive(Clone)]
+pub(super) struct Forge {
+    /// The clone of the panel, which logs in to the forge.
+    pub repo: Repo,
+    url: String,
+    token_file: Option<PathBuf>,
+}
+
+impl Forge {
+    pub fn new(clone: &Repo, settings: &MirrorSettings) -> Result<Self> {
+        Ok(Self {
+            repo: clone.unattended(&settings.url, settings.login())?,
+            url: settings.url.clone(),
+            token_file: settings.token_file.clone(),
+        })
+    }
+
+    pub fn with_deadline(self, deadline: Instant) -> Self {
+        let repo = self.repo.with_deadline(deadline);
+        Self { repo, ..self }
+    }
+
+    /// Returns the values of the branch and of all ledgers.
+    pub fn list(&self, branch: &RefName) -> Reply<BTreeMap<String, Oid>> {
+        let patterns = [branch.as_str(), "refs/quorum/*"];
+        let listed = self.repo.ls_remote(&self.url, &patterns);
+        listed.map_err(|error| self.condition_of(&error))
+    }
+
+    /// Fetches the commits of the branch. No ref gets them, so a crash leaves no lock behind.
+    pub fn fetch(&self, branch: &RefName) -> Reply<()> {
+        let fetched = self.repo.fetch(&self.url, &[branch.to_string()]);
+        fetched.map_err(|error| self.condition_of(&error))
+    }
+
+    /// Moves refs forward in one push, which need not be atomic.
+    pub fn push(&self, branch: &RefName, refs: &BTreeMap<String, Oid>) -> Reply<()> {
+        let pushes = Vec::from_iter(refs.iter().map(|(name, value)| forward(name, *value)));
+        let pushed = self.repo.push(&self.url, &pushes, false);
+        let report = pushed.map_err(|error| self.condition_of(&error))?;
+        if report.is_ok() {
+            return Ok(());
+        }
+        if let Some(PushStatus::Rejected(_)) = report.refs.get(branch.as_str()) {
+            // Somebody has just moved the branch. The next visit sees where to.
+            return Err(Condition::Pending);
+        }
+        let words = self.without_token(&words_of(&report));
+        let mut results = report.refs.values();
+        if results.any(|status| matches!(status, PushStatus::Unreported(_))) {
+            Err(Condition::Unreachable { words })
+        } else {
+            Err(Condition::Refused { words })
+        }
+    }
+
+    /// Logs in as for a push, and sends nothing.
+    pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> Reply<()> {
+        let pushed = forward(branch.as_str(), commit);
+        let report = self.repo.rehearse_push(&self.url, &pushed);
+        report.map(drop).map_err(|error| self.condition_of(&error))
+    }
+
+    fn condition_of(&self, error: &TransportError) -> Condition {
+        let text = error.to_string();
+        // The first mention of the forge is ours, and its host says enough.
+        let words = self.without_token(&text.replacen(&self.url, &remote_label(&self.url), 1));
+        match error {
+            TransportError::Unreachable { .. }
+            | TransportError::RateLimited { .. }
+            | TransportError::RemoteFailed { .. }
+            | TransportError::Other(RepoError::Git(GitError::TimedOut { .. })) => {
+                Condition::Unreachable { words }
+            }
+            TransportError::Denied { .. }
+            | TransportError::PushForbidden { .. }
+            | TransportError::NotTrusted { .. }
+            | TransportError::NoRepository { .. }
+            | TransportError::NoRemote { .. } => Condition::Denied { words },
+            _ => Condition::Failed { words },
+        }
+    }
+
+    /// Removes the token from a text, because a forge can repeat what it was sent.
+    fn without_token(&self, text: &str) -> String {
+        let file = self.token_file.as_ref();
+        let saved = file.and_then(|it| std::fs::read_to_string(it).ok());
+        let line = saved.as_deref().and_then(|it| it.lines().next());
+        let line = line.unwrap_or_default().trim();
+        match line.split_once(':').map_or(line, |(_user, token)| token) {
+            "" => quote::without_credentials(text),
+            token => quote::without_credentials(&text.replace(token, "***")),
+        }
+    }
+}
+
+fn forward(name: &str, value: Oid) -> RefPush {
+    RefPush {
+        name: name.to_owned(),
+        old: Expect::Any,
+        new: Some(value),
+        rewrite: false,
+    }
+}
+
+/// Returns what the forge printed, and the first ref that did not move.
+fn words_of(report: &PushReport) -> String {
+    let failed = report.refs.iter().find_map(|(name, status)| match status {
+        PushStatus::Ok | PushStatus::UpToDate => None,
+        PushStatus::Rejected(why)
+        | PushStatus::RemoteRejected(why)
+        | PushStatus::Unreported(why) => Some(format!("{name}: {why}")),
+    });
+    let lines = report.remote_lines.iter().cloned().chain(failed);
+    Vec::from_iter(lines).join("\n")
+}

@@ -1,0 +1,62 @@
+//! The mirror as a running panel sees it.
+
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use super::settings::MirrorSettings;
+use super::state::MirrorState;
+use super::tracker::{Setup, Tracker};
+use crate::client::runtime::events::Event;
+use crate::client::session::Session;
+use crate::client::{Context, Result, WriteOptions};
+
+/// The mirror of a panel.
+pub(crate) struct Mirror<'a> {
+    setup: Setup<'a>,
+    /// `None` until the branch exists. Reviews go on meanwhile.
+    tracker: Option<Tracker<'a>>,
+}
+
+impl<'a> Mirror<'a> {
+    /// Returns the mirror of a panel. If the panel has none, removes the state of an earlier one.
+    pub fn of(
+        settings: Option<(&MirrorSettings, WriteOptions)>,
+        directory: &Path,
+        context: &'a Context,
+    ) -> Option<Self> {
+        let Some((settings, options)) = settings else {
+            MirrorState::remove(directory);
+            return None;
+        };
+        let setup = Setup {
+            settings: settings.clone(),
+            directory: directory.to_owned(),
+            context,
+            options,
+        };
+        let tracker = None;
+        Some(Self { setup, tracker })
+    }
+
+    /// Does what is due, and passes on the event if there is one. `alarm` is set when the next step
+    /// has something to collect.
+    pub fn step(
+        &mut self,
+        session: &Session,
+        alarm: &Arc<AtomicBool>,
+        publish: impl FnOnce(Option<Event>),
+    ) -> Result<()> {
+        let tracker = match &mut self.tracker {
+            Some(tracker) => tracker,
+            None => self.tracker.insert(Tracker::open(&self.setup, session)?),
+        };
+        tracker.step(session, alarm, publish)
+    }
+
+    /// Returns how long it takes until the next step is due. `None` if no timer leads to one.
+    pub fn pause(&self) -> Option<Duration> {
+        self.tracker.as_ref()?.pause()
+    }
+}

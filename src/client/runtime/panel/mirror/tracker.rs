@@ -1,0 +1,272 @@
+//! Keeps the state of a mirror up to date, and starts its visits and merges.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+use std::sync::mpsc::{Receiver, TryRecvError};
+use std::time::Duration;
+
+use super::forge::Forge;
+use super::landed::Landed;
+use super::merge::Merger;
+use super::schedule::Schedule;
+use super::settings::MirrorSettings;
+use super::state::{Condition, MirrorState};
+use super::visit::{Finding, Report, Visit, contains};
+use crate::client::runtime::events::{Event, EventKind};
+use crate::client::session::Session;
+use crate::client::{Context, Result, WriteOptions, rfc3339};
+use crate::id::Oid;
+
+/// What a mirror is made of.
+pub(super) struct Setup<'a> {
+    pub settings: MirrorSettings,
+    /// The directory of the panel.
+    pub directory: PathBuf,
+    pub context: &'a Context,
+    /// How the member of the mirror writes.
+    pub options: WriteOptions,
+}
+
+/// A mirror whose branch is known.
+pub(super) struct Tracker<'a> {
+    settings: MirrorSettings,
+    context: &'a Context,
+    directory: PathBuf,
+    forge: Forge,
+    merger: Merger<'a>,
+    schedule: Schedule,
+    landed: Landed,
+    /// How many entries the ledger had when `landed` was read.
+    entries: usize,
+    state: MirrorState,
+    /// The state as the file has it.
+    saved: Option<MirrorState>,
+    visit: Option<Receiver<Report>>,
+    /// The commit that had landed when the last visit began.
+    visited: Option<Oid>,
+    /// The foreign commit at which the last visit found the branch.
+    foreign: Option<Oid>,
+}
+
+impl<'a> Tracker<'a> {
+    /// Takes up the state in the panel's directory.
+    pub fn open(setup: &Setup<'a>, session: &Session) -> Result<Self> {
+        let (settings, directory, context) = (&setup.settings, &setup.directory, setup.context);
+        let landed = Landed::read(session, settings)?;
+        let saved = MirrorState::read(directory)
+            .filter(|it| it.url == settings.url && it.branch == landed.branch);
+        let state = saved.clone().unwrap_or_else(|| MirrorState {
+            url: settings.url.clone(),
+            branch: landed.branch.clone(),
+            landed: landed.commit,
+            condition: Condition::Pending,
+            since: time_of(context),
+            mirrored: None,
+            last_push: None,
+        });
+        let (polls, pushes) = (settings.poll_interval(), settings.push_interval());
+        Ok(Self {
+            settings: settings.clone(),
+            context,
+            directory: directory.clone(),
+            forge: Forge::new(&session.repo, settings)?,
+            merger: Merger::new(context, settings.member.clone(), setup.options.clone()),
+            schedule: Schedule::new(polls, pushes, state.last_push),
+            landed,
+            entries: 0,
+            state,
+            saved,
+            visit: None,
+            visited: None,
+            foreign: None,
+        })
+    }
+
+    /// Does what is due, and passes on the events. `alarm` wakes the panel when a visit ends.
+    pub fn step(
+        &mut self,
+        session: &Session,
+        alarm: &Arc<AtomicBool>,
+        publish: impl FnOnce(Option<Event>),
+    ) -> Result<()> {
+        let (before, now) = (self.state.clone(), self.context.clock.now());
+        if let Err(error) = self.update(session, now) {
+            let words = error.to_string();
+            self.state.condition = Condition::Failed { words };
+            // A merge that the gate refuses leaves entries behind, so it is repeated seldom.
+            if self.schedule.may_push(now) {
+                self.schedule.refuse(now);
+            }
+        }
+        if self.state.condition.is_news_after(&before.condition) {
+            self.state.since = time_of(self.context);
+        }
+        // The event comes before the file. So a crash can repeat it, and cannot lose it.
+        publish(self.event(session, &before));
+        let is_due = self.pause().is_some_and(|pause| pause.is_zero());
+        self.state.last_push = self.schedule.last_push;
+        if is_due {
+            // The visit may push, and a crash would hide that from the next process.
+            self.state.last_push = Some(now);
+        }
+        let saved = self.save();
+        if is_due {
+            self.visit = Some(self.next_visit(now).start(alarm.clone()));
+        }
+        saved
+    }
+
+    /// Returns how long it takes until the next visit is due. `None` if no timer leads to one.
+    pub fn pause(&self) -> Option<Duration> {
+        if self.settings.paused || !self.landed.is_decided || self.visit.is_some() {
+            return None;
+        }
+        let has_news = self.visited != Some(self.landed.commit);
+        let now = self.context.clock.now();
+        Some(self.schedule.until_visit(now, has_news))
+    }
+
+    /// Brings the state up to date with the ledger, and with a visit that has ended.
+    fn update(&mut self, session: &Session, now: i64) -> Result<()> {
+        let report = self.take_report();
+        let mut has_news = report.is_some();
+        if let Some(report) = report {
+            self.record(session, report, now)?;
+        }
+        has_news |= self.read_ledger(session)?;
+        if self.settings.paused {
+            self.state.condition = Condition::Paused;
+        } else if !self.landed.is_decided {
+            (self.state.condition, self.visited) = (Condition::Undecided, None);
+        } else if let Some(forge) = self.foreign {
+            if has_news {
+                self.merge(session, forge, now)?;
+            }
+        } else if self.is_outdated() {
+            self.state.condition = Condition::Pending;
+        }
+        Ok(())
+    }
+
+    /// Reads what has landed, if the ledger or the branch has changed. Returns whether one has.
+    fn read_ledger(&mut self, session: &Session) -> Result<bool> {
+        let entries = session.loaded.tally.dag().entries().len();
+        let value = session.ref_value(self.landed.branch.as_str())?;
+        let is_unchanged = entries == self.entries && value == Some(self.landed.commit);
+        // Without all entries, nobody can say whether the value of the branch is decided.
+        if is_unchanged || session.is_fetch_incomplete() {
+            return Ok(false);
+        }
+        self.landed = Landed::read(session, &self.settings)?;
+        (self.state.landed, self.entries) = (self.landed.commit, entries);
+        Ok(true)
+    }
+
+    /// Returns whether the condition no longer holds, although no visit has said so.
+    fn is_outdated(&self) -> bool {
+        match self.state.condition {
+            Condition::Current => self.state.mirrored != Some(self.landed.commit),
+            Condition::Paused | Condition::Undecided => true,
+            _ => false,
+        }
+    }
+
+    fn take_report(&mut self) -> Option<Report> {
+        match self.visit.as_ref()?.try_recv() {
+            Err(TryRecvError::Empty) => None,
+            ended => {
+                self.visit = None;
+                ended.ok()
+            }
+        }
+    }
+
+    fn record(&mut self, session: &Session, report: Report, now: i64) -> Result<()> {
+        (self.visited, self.foreign) = (Some(report.landed), None);
+        self.state.mirrored = report.mirrored.or(self.state.mirrored);
+        if report.has_pushed {
+            self.schedule.last_push = Some(now);
+        }
+        match report.finding {
+            Finding::Current => {
+                self.schedule.look(now);
+                self.merger.withdraw(session)?;
+                self.schedule.forget_refusals();
+                self.state.condition = Condition::Current;
+            }
+            Finding::Behind => self.schedule.look(now),
+            Finding::Foreign(forge) => {
+                self.schedule.look(now);
+                self.foreign = Some(forge);
+            }
+            Finding::Stuck(Condition::Pending) => {
+                self.schedule.succeed(now);
+                (self.state.condition, self.visited) = (Condition::Pending, None);
+            }
+            Finding::Stuck(condition) => {
+                match condition {
+                    Condition::Refused { .. } => self.schedule.refuse(now),
+                    _ if condition.words().is_some() => self.schedule.fail(now),
+                    _ => self.schedule.succeed(now),
+                }
+                self.state.condition = condition;
+            }
+        }
+        Ok(())
+    }
+
+    fn merge(&mut self, session: &Session, forge: Oid, now: i64) -> Result<()> {
+        let has_failed = matches!(self.state.condition, Condition::Failed { .. });
+        if contains(session.loaded.objects(), self.landed.commit, forge)? {
+            (self.state.condition, self.foreign) = (Condition::Pending, None);
+        } else if !has_failed || self.schedule.may_push(now) {
+            self.state.condition = self.merger.advance(session, &self.landed, forge)?;
+            self.schedule.forget_refusals();
+        }
+        Ok(())
+    }
+
+    fn next_visit(&self, now: i64) -> Visit {
+        Visit {
+            forge: self.forge.clone(),
+            landed: self.landed.clone(),
+            mirrored: self.state.mirrored,
+            fetched: self.foreign,
+            may_push: self.schedule.may_push(now),
+            was_refused: matches!(self.state.condition, Condition::Refused { .. }),
+        }
+    }
+
+    /// Returns the event for what has changed since `before`.
+    fn event(&self, session: &Session, before: &MirrorState) -> Option<Event> {
+        let state = &self.state;
+        if !state.condition.is_news_after(&before.condition) {
+            return None;
+        }
+        let reason = state.describe();
+        Some(match state.condition {
+            Condition::Pending => return None,
+            Condition::Current => Event::of_remote(EventKind::Mirrored, reason),
+            Condition::Merging { change, .. } => {
+                Event::of_proposal(session, change, EventKind::Diverged, reason)
+            }
+            Condition::MergeRejected { change, .. } => {
+                Event::of_proposal(session, change, EventKind::Unmirrored, reason)
+            }
+            _ => Event::of_remote(EventKind::Unmirrored, reason),
+        })
+    }
+
+    fn save(&mut self) -> Result<()> {
+        if self.saved.as_ref() != Some(&self.state) {
+            self.state.write(&self.directory)?;
+            self.saved = Some(self.state.clone());
+        }
+        Ok(())
+    }
+}
+
+fn time_of(context: &Context) -> String {
+    rfc3339(u64::try_from(context.clock.now() / 1000).unwrap_or(0))
+}
