@@ -50,6 +50,7 @@ mod hosts;
 mod install;
 mod interrupted;
 mod library;
+mod manual;
 mod orchestrator;
 mod readme;
 mod released;

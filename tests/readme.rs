@@ -10,7 +10,16 @@ use crate::session::{Step, compare, empty_folder, page, run, run_steps, steps, w
 /// The line of the tutorial up to which the README's session needs it.
 const README_STARTS_HERE: &str = "<!-- The README's session starts here.";
 
-/// The README's session and these pages continue from the folder that the tutorial leaves. So the
+/// The pages that continue the tutorial. Pages in one row continue each other.
+const SEQUELS: [&[&str]; 5] = [
+    &["guides/audit", "reference/evidence"],
+    &["guides/members-and-keys"],
+    &["guides/questions"],
+    &["guides/recovery"],
+    &["reference/charter-file"],
+];
+
+/// The README's session and the sequels continue from the folder that the tutorial leaves. So the
 /// tutorial runs once, and the test copies its folder for each of them. The copy keeps the folder's
 /// name, because Git's settings contain it. The pages also use the variables of the tutorial's
 /// shell.
@@ -28,13 +37,14 @@ fn the_tutorial_the_readme_and_the_pages_after_them_run_as_written_and_answer_as
     all.push(command("cp -a . ../for-the-readme"));
     all.extend(steps(after));
     all.push(command("cp -a . ../for-pages"));
-    let pages = ["audit", "parallel-changes", "questions", "recovery"];
     // Running all pages takes long.
-    let count = if cfg!(has_time) { pages.len() } else { 1 };
-    for name in &pages[..count] {
+    let count = if cfg!(has_time) { SEQUELS.len() } else { 1 };
+    for sequel in &SEQUELS[..count] {
         all.push(command(&go_back_to("for-pages")));
         all.push(command("("));
-        all.extend(steps(&page(&format!("docs/guides/{name}.md"))));
+        for name in *sequel {
+            all.extend(steps(&page(&format!("docs/{name}.md"))));
+        }
         all.push(command(")"));
     }
     let parent = empty_folder();
@@ -113,7 +123,7 @@ fn run_story(name: &str) {
     let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/charters");
     let prepare = Step {
         script: format!(
-            "mkdir docs && cp -r '{}' docs && export TMPDIR=$PWD",
+            "mkdir -p docs/reference && cp -r '{}' docs/reference && export TMPDIR=$PWD",
             charters.display()
         ),
         answer: Vec::new(),
@@ -125,7 +135,7 @@ fn run_story(name: &str) {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
-fn tests_come_before_judges() {
+fn tests_come_before_reviews() {
     run_story("tests-first");
 }
 
@@ -139,4 +149,10 @@ fn design_comes_before_code_and_a_person_comes_last() {
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_release_needs_another_model() {
     run_story("other-model");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn edits_of_one_file_merge_or_conflict() {
+    run_story("shared-files");
 }

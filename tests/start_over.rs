@@ -41,7 +41,9 @@ fn join(folder: &Path, members: &[&str]) {
 /// Makes a mistake, lets these members join, removes the ledger as the page says, and founds another
 /// one that everybody can use.
 fn start_over(joined: &[&str], gate: bool) {
-    let page = steps(&page("docs/guides/leave.md"));
+    let page = page("docs/guides/leave.md");
+    let (_, for_teams) = page.split_once("## If you are a team").unwrap();
+    let page = steps(for_teams);
     let [forget, delete, remove_with_gate] = &page[..] else {
         panic!("the page has three blocks");
     };

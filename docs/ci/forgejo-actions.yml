@@ -1,5 +1,5 @@
 # A required check for Forgejo and Gitea. It fails if main is, or is about to become, a value that
-# no quorum decided. docs/guides/server.md says what this check promises and what it cannot promise.
+# no quorum decided. docs/reference/hosting.md says what this check promises and what it cannot promise.
 # If you run the server yourself, install the gate instead: the gate refuses such a push.
 #
 # To set it up:

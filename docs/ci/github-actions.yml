@@ -1,4 +1,4 @@
-# A check for GitHub. It fails if main has become a value that no quorum decided. docs/guides/server.md
+# A check for GitHub. It fails if main has become a value that no quorum decided. docs/reference/hosting.md
 # says what this check promises and what it cannot promise.
 #
 # To set it up:

@@ -1,5 +1,5 @@
 # A required check for GitLab. It fails if main is, or is about to become, a value that no quorum
-# decided. docs/guides/server.md says what this check promises and what it cannot promise.
+# decided. docs/reference/hosting.md says what this check promises and what it cannot promise.
 #
 # To set it up:
 #  - Copy this job to .gitlab-ci.yml. Fill in where git-quorum comes from (below).

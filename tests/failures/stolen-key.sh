@@ -22,9 +22,3 @@ git quorum faults || echo
 
 # PAGE: commands
 # PAGE: answer
-
-git quorum keygen dave-2 --dir ../keys
-cd ../alice
-
-# PAGE: commands
-# PAGE: answer

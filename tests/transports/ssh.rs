@@ -307,7 +307,7 @@ fn an_sshd_that_accepts_variables_is_unsafe_unless_the_script_removes_them() {
     );
     assert!(
         runs_what_a_fetch_says(&team),
-        "no gate helps against this; docs/guides/server.md says so"
+        "no gate helps against this; docs/reference/hosting.md says so"
     );
 
     let (_sshd, team) = behind(1, git_only, "AcceptEnv GIT_* PATH");

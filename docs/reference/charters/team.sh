@@ -1,10 +1,10 @@
-# Shell functions for the stories in this folder. Read them from the top of the repository:
+# Shell functions for the stories in this directory. Read them from the top of the repository:
 #
 #     . docs/reference/charters/team.sh
 
 charters=$PWD/docs/reference/charters
 
-# found CHARTER MEMBER...: goes to a new temporary folder, and makes a gated server there, a key and
+# found CHARTER MEMBER...: goes to a new temporary directory, and makes a gated server there, a key and
 # a clone for each member, and a ledger with this charter.
 found() {
     charter=$1

@@ -1,5 +1,5 @@
 //! The runner: a shell command of the user that starts proposed code somewhere else, such as in a
-//! container. Defines its arguments and its variables (`docs/guides/checks.md`, "A runner").
+//! container. Defines its arguments and its variables (`docs/reference/checks.md`, "A runner").
 
 use std::ffi::OsString;
 use std::path::Path;
