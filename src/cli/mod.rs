@@ -6,6 +6,7 @@ mod clean;
 mod command_lines;
 mod commands;
 mod confining;
+mod dashboard;
 mod environment;
 mod help;
 mod hints;

@@ -14,6 +14,7 @@ pub mod charter;
 mod clock;
 mod code;
 mod context;
+pub(crate) mod dashboard;
 mod error;
 pub mod evidence;
 mod excerpt;

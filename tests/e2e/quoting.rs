@@ -42,6 +42,7 @@ const ROWS: &[&[&str]] = &[
     &["show", ID, "--full"],
     &["next", "--member", NAME],
     &["queue"],
+    &["dashboard", "--panel", NAME],
     &["log"],
     &["log", "--graph"],
     &["log", "--member", NAME],

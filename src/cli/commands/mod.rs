@@ -16,6 +16,7 @@ mod checkpoint;
 mod comment;
 mod compare;
 mod completions;
+mod dashboard;
 mod demo;
 mod diff;
 mod doctor;
@@ -88,6 +89,7 @@ command_table! {
     Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;
+    Dashboard(dashboard::DashboardArgs) "dashboard" in Look;
     Queue(queue::QueueArgs) "queue" in Look;
     Show(show::ShowArgs) "show" in Look;
     Diff(diff::DiffArgs) "diff" in Look;

@@ -111,6 +111,11 @@ fn left_out(stat: &[FileStat]) -> impl Iterator<Item = &FileStat> {
 }
 
 fn file_line(file: &FileStat) -> String {
+    format!("{} ({})", file.label, file_facts(file))
+}
+
+/// How many lines of a file change, and what else does.
+pub fn file_facts(file: &FileStat) -> String {
     let mut facts = vec![format!("+{} -{}", file.added, file.removed)];
     if file.is_binary {
         facts.push("binary".to_owned());
@@ -125,7 +130,7 @@ fn file_line(file: &FileStat) -> String {
         (Some(_), Some(USUAL_MODE)) => {}
         (Some(_), Some(mode)) => facts.push(kind(mode)),
     }
-    format!("{} ({})", file.label, facts.join(", "))
+    facts.join(", ")
 }
 
 fn kind(mode: &str) -> String {

@@ -107,7 +107,7 @@ pub(crate) fn diff_with(
 }
 
 /// The patch of a proposal, or its difference from the earlier proposal `since`.
-pub(super) fn patch_of(
+pub(crate) fn patch_of(
     session: &Session,
     proposal: &ProposalView,
     since: Option<EntryId>,

@@ -5,6 +5,7 @@
 //! for several members whose judgement comes from programs.
 
 pub mod events;
+pub(crate) mod follow;
 pub mod inbox;
 pub mod jobs;
 mod landing;

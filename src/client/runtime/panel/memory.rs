@@ -53,7 +53,7 @@ pub(super) struct Memory {
 }
 
 /// The files of one reviewer's run on one change.
-pub(super) struct Record(pub PathBuf);
+pub(crate) struct Record(pub PathBuf);
 
 impl Record {
     pub fn of(directory: &Path, change: Digest, reviewer: &MemberName) -> Self {

@@ -25,4 +25,5 @@ mod testers;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
+pub(crate) use memory::Record;
 pub(crate) use serve::{PanelEvent, PanelNews, Serve, serve};

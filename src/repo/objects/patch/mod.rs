@@ -9,6 +9,7 @@
 mod escape;
 mod file;
 mod files;
+mod numbered;
 mod render;
 mod revision;
 #[cfg(test)]
@@ -17,6 +18,7 @@ mod tests;
 pub(crate) use escape::visible;
 pub(crate) use file::FileChange;
 pub(crate) use files::{Patch, Pathspecs};
+pub(crate) use numbered::{LineKind, NumberedFile, NumberedLine};
 pub use render::{Coverage, FileStat};
 pub(crate) use render::{PatchText, TextOptions};
 pub(crate) use revision::Span;

@@ -129,7 +129,7 @@ impl Patch {
 }
 
 impl FileStat {
-    fn of(file: &FileChange, sections: &[Section]) -> Self {
+    pub(super) fn of(file: &FileChange, sections: &[Section]) -> Self {
         let counts = || sections.iter().filter_map(Section::line_counts);
         let rename = file.rename.as_ref();
         Self {

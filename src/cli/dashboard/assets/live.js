@@ -1,0 +1,107 @@
+// Keeps the page up to date, and copies commands. The page works without this script.
+"use strict";
+
+// Ages such as "3 min ago" move on although nothing happens.
+const AGE_MS = 30_000;
+
+// Makes `old` equal to `fresh` in place, so that focus, selection and scrolling stay.
+function morph(old, fresh) {
+  if (old.nodeType !== Node.ELEMENT_NODE) {
+    if (old.nodeValue !== fresh.nodeValue) old.nodeValue = fresh.nodeValue;
+    return;
+  }
+  if (old.isEqualNode(fresh)) return;
+  for (const name of new Set([...old.getAttributeNames(), ...fresh.getAttributeNames()])) {
+    // The reader decides what is open.
+    if (name === "open") continue;
+    const value = fresh.getAttribute(name);
+    if (value === null) old.removeAttribute(name);
+    else if (value !== old.getAttribute(name)) old.setAttribute(name, value);
+  }
+  morphChildren(old, fresh);
+}
+
+// Pairs children by their ids, and those without one by their order.
+function morphChildren(old, fresh) {
+  const key = (node) => `${node.nodeName}#${node.id ?? ""}`;
+  const unpaired = new Map();
+  for (const node of [...old.childNodes].reverse()) {
+    if (!unpaired.has(key(node))) unpaired.set(key(node), []);
+    unpaired.get(key(node)).push(node);
+  }
+  const wanted = [...fresh.childNodes].map((node) => {
+    const partner = unpaired.get(key(node))?.pop();
+    if (partner) morph(partner, node);
+    return partner ?? node;
+  });
+  for (const node of [...unpaired.values()].flat()) node.remove();
+  let next = old.firstChild;
+  for (const node of wanted) {
+    if (node === next) next = next.nextSibling;
+    else old.insertBefore(node, next);
+  }
+}
+
+function show(text) {
+  const fresh = new DOMParser().parseFromString(text, "text/html");
+  const focused = document.activeElement;
+  morph(document.querySelector("main"), fresh.querySelector("main"));
+  morph(document.querySelector("link[rel=icon]"), fresh.querySelector("link[rel=icon]"));
+  document.title = fresh.title;
+  // An element that moves loses the focus.
+  if (focused !== document.activeElement) focused?.focus({ preventScroll: true });
+}
+
+function setConnected(isConnected) {
+  const label = document.getElementById("connection");
+  label.className = isConnected ? "live" : "offline";
+  const text = isConnected ? "Live" : "Not connected";
+  if (label.textContent !== text) label.textContent = text;
+}
+
+let isStale = false;
+let isLoading = false;
+
+// Loads one page at a time, and rests in between, so that a busy ledger cannot keep the server busy.
+async function refresh() {
+  isStale = true;
+  if (isLoading) return;
+  isLoading = true;
+  while (isStale) {
+    isStale = false;
+    const start = performance.now();
+    try {
+      show(await (await fetch(location.pathname)).text());
+      setConnected(true);
+    } catch {
+      setConnected(false);
+    }
+    await new Promise((resume) => setTimeout(resume, performance.now() - start));
+  }
+  isLoading = false;
+}
+
+let events = null;
+
+// A browser opens six connections to a server at most. So a hidden tab gives up its stream.
+function listen() {
+  events?.close();
+  if (document.hidden) return;
+  events = new EventSource(document.body.dataset.events);
+  events.onmessage = refresh;
+  events.onerror = () => setConnected(false);
+}
+
+async function copy(button) {
+  const command = button.parentElement.querySelector("code");
+  getSelection().selectAllChildren(command);
+  await navigator.clipboard.writeText(command.textContent);
+  button.textContent = "Copied";
+  setTimeout(() => (button.textContent = "Copy"), 1500);
+}
+
+document.documentElement.classList.add("scripted");
+document.addEventListener("click", ({ target }) => target.matches("button.copy") && copy(target));
+document.addEventListener("visibilitychange", listen);
+setInterval(refresh, AGE_MS);
+listen();

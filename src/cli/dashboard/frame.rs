@@ -1,0 +1,100 @@
+//! What every page has: its head, its header, and the files that it loads.
+
+use maud::{DOCTYPE, Markup, html};
+
+use super::parts::{line, notice};
+use super::route::Links;
+use crate::http::Response;
+use crate::quote;
+
+/// The name, type and content of each file that pages load.
+pub const ASSETS: [(&str, &str, &str); 4] = [
+    ("style.css", "text/css", include_str!("assets/style.css")),
+    ("live.js", "text/javascript", include_str!("assets/live.js")),
+    ("calm.svg", "image/svg+xml", include_str!("assets/calm.svg")),
+    (
+        "needs.svg",
+        "image/svg+xml",
+        include_str!("assets/needs.svg"),
+    ),
+];
+
+/// The part of a page that is its own.
+pub struct Document {
+    pub title: String,
+    /// How many things need the person. The tab shows that.
+    pub needs: usize,
+    pub main: Markup,
+}
+
+/// The ledger that a page is about.
+pub struct Place<'a> {
+    pub name: &'a str,
+    pub links: Links,
+    /// Seconds since 1970.
+    pub now: u64,
+}
+
+pub struct Frame<'a> {
+    pub base: &'a str,
+    /// Why fetching fails.
+    pub outage: Option<&'a str>,
+}
+
+impl Document {
+    pub fn new(title: impl Into<String>, main: Markup) -> Self {
+        let (title, needs) = (title.into(), 0);
+        Self { title, needs, main }
+    }
+}
+
+impl Frame<'_> {
+    pub fn respond(&self, status: u16, place: Option<&Place<'_>>, document: Document) -> Response {
+        let base = self.base;
+        let events = place.map_or(format!("{base}/events"), |it| it.links.events());
+        let icon = if document.needs > 0 { "needs" } else { "calm" };
+        let page = html! {
+            (DOCTYPE)
+            html lang="en" {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    title {
+                        @if document.needs > 0 { "(" (document.needs) ") " }
+                        (quote::line(&document.title)) " · git-quorum"
+                    }
+                    link rel="icon" href={ (base) "/assets/" (icon) ".svg" };
+                    link rel="stylesheet" href={ (base) "/assets/style.css" };
+                    script defer src={ (base) "/assets/live.js" } {}
+                }
+                body data-events=(events) {
+                    (self.header(place))
+                    main {
+                        @if let Some(reason) = self.outage {
+                            (notice(&format!("This page may be out of date. {reason}")))
+                        }
+                        (document.main)
+                    }
+                }
+            }
+        };
+        Response::new(status, "text/html; charset=utf-8", page.into_string())
+    }
+
+    fn header(&self, place: Option<&Place<'_>>) -> Markup {
+        html! {
+            header.top {
+                nav aria-label="Breadcrumb" {
+                    a.brand href={ (self.base) "/" } {
+                        img src={ (self.base) "/assets/calm.svg" } alt="";
+                        "git-quorum"
+                    }
+                    @if let Some(place) = place {
+                        a href=(place.links.board()) { (line(place.name)) }
+                    }
+                }
+                span #connection role="status" {}
+            }
+        }
+    }
+}

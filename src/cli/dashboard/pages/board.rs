@@ -1,0 +1,101 @@
+//! The first page of a ledger: what needs the person, what is on its way, and what has landed.
+
+use maud::{Markup, html};
+
+use super::history::landed_list;
+use super::sidebar::sidebar;
+use super::status::{label, location, steps};
+use crate::cli::dashboard::frame::{Document, Place};
+use crate::cli::dashboard::parts::{ago, counted, line, notice};
+use crate::cli::{notes, texts};
+use crate::client::Result;
+use crate::client::dashboard::Reader;
+use crate::client::dashboard::board::Board;
+use crate::client::dashboard::progress::Progress;
+
+/// How many landed changes the page has.
+const LANDED: usize = 8;
+
+/// How many steps a row has.
+const STEPS: usize = 6;
+
+pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
+    let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
+    let changes = &board.changes;
+    let main = html! {
+        header.heading {
+            h1 { (headline(&board)) }
+        }
+        @for note in &board.notes { (notice(&notes::describe(note))) }
+        @if !board.faults.shown.is_empty() {
+            @let lines = Vec::from_iter(texts::fault::lines(&board.faults).iter().map(|it| it.plain()));
+            (notice(&lines.join("\n")))
+        }
+        div.columns {
+            div {
+                section #open {
+                    h2 { "On the way" span.count { (changes.shown.len() + changes.more) } }
+                    @if changes.shown.is_empty() {
+                        p.card.empty { "No change is open. " code { "git quorum propose" } " opens one." }
+                    } @else {
+                        ul.card.rows { @for change in &changes.shown { (row(change, place)) } }
+                    }
+                    @if changes.more > 0 {
+                        p.more { (changes.more) " more: " code { "git quorum status --all" } }
+                    }
+                }
+                section #landed {
+                    h2 { "Landed" }
+                    (landed_list(&history, place))
+                    @if history.has_older { p.more { a href=(place.links.history(0)) { "All that landed" } } }
+                }
+            }
+            (sidebar(&board, place))
+        }
+    };
+    Ok(Document::new(place.name, main))
+}
+
+/// Returns the state of a ledger in a sentence.
+pub fn headline(board: &Board) -> String {
+    match board.changes.shown.len() + board.changes.more {
+        0 => "All quiet".to_owned(),
+        count => format!("{} on the way", counted(count, "change")),
+    }
+}
+
+fn row(change: &Progress, place: &Place<'_>) -> Markup {
+    let view = &change.view;
+    let (tone, words) = label(view);
+    html! {
+        li.row id={ "open-" (view.id.short()) } {
+            div.what {
+                a.title href=(place.links.change(view.change_id)) { (line(&view.title)) }
+                p.meta {
+                    span.state.(tone.class()) title=[texts::proposal::waits_for(view)] { (words) }
+                    code { (view.change_id.short()) }
+                    span { (view.proposer) }
+                    (ago(change.proposed, place.now))
+                }
+            }
+            (steps(&change.steps, STEPS))
+            @if let Some(reason) = reason(change) { p.reason { (reason) } }
+        }
+    }
+}
+
+/// Returns the first thing that stops a change, in the words of whoever says so.
+fn reason(change: &Progress) -> Option<Markup> {
+    let status = &change.view.status;
+    if let Some(signed) = change.findings.first() {
+        let finding = &signed.finding;
+        return Some(
+            html! { b { (signed.member) } " " (location(finding)) " " (line(&finding.what)) },
+        );
+    }
+    if let Some(objection) = status.objections.iter().find(|it| it.is_about_this_change) {
+        return Some(html! { b { (objection.member) } " " (line(&objection.reason)) });
+    }
+    let notice = status.needs_person.as_ref().or(status.no_result.as_ref())?;
+    Some(line(notice))
+}

@@ -1,0 +1,130 @@
+//! The page of one change.
+
+use maud::{Markup, html};
+
+use super::patch::content;
+use super::remarks::remarks;
+use super::status::{label, step_words};
+use crate::cli::dashboard::frame::{Document, Place};
+use crate::cli::dashboard::parts::{ago, duration, hint, line, notice, prose, seconds};
+use crate::cli::hints;
+use crate::cli::texts::{self, dossier};
+use crate::client::dashboard::Reader;
+use crate::client::dashboard::change::Change;
+use crate::client::dashboard::progress::StepKind;
+use crate::client::dashboard::transcript::Kind;
+use crate::client::evidence::decision_record::DecisionFact;
+use crate::client::{NextStep, Result};
+use crate::id::EntryId;
+
+pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> {
+    let change = reader.change(id)?;
+    let (view, record) = (&change.progress.view, &change.record);
+    let (tone, words) = label(view);
+    let main = html! {
+        header.heading {
+            h1 { (line(&view.title)) }
+            p.meta {
+                span.state.(tone.class()) { (words) }
+                code { (view.change_id.short()) }
+                span { (view.proposer) " to " (line(&format!("{:#}", view.subject))) }
+                (ago(change.progress.proposed, place.now))
+                @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
+            }
+            (prose(&record.text))
+        }
+        @if record.rewrite { (notice("This change rewrites history.")) }
+        @for fact in texts::patch::background(&change.background) { (notice(&fact)) }
+        div.columns {
+            div {
+                @if let Some(decision) = &record.decision { (why(&change, decision, place)) }
+                (remarks(&change, place))
+            }
+            aside { (steps(&change, place)) (relatives(&change, place)) }
+        }
+        (content(&change))
+    };
+    Ok(Document::new(&view.title, main))
+}
+
+fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
+    let record = &change.record;
+    let voters = dossier::signers(decision.votes.iter().map(|vote| &vote.member));
+    let mut facts = dossier::exception_words(record);
+    facts.extend(record.merges.iter().map(dossier::merge_words));
+    facts.extend(dossier::cherry_pick_words(record));
+    html! {
+        section #why {
+            h2 { "Why it was decided" }
+            div.card.padded {
+                p {
+                    "Decided by " (voters) " " (ago(seconds(&decision.time), place.now))
+                    @if let Ok(took) = u64::try_from(decision.seconds) { ", after " (duration(took)) }
+                    ". " (decision.quorum) " of " (decision.voters) " had to agree"
+                    (dossier::grounds_clause(decision)) "."
+                }
+                @for fact in facts { p.fact { (line(&fact)) } }
+                (hint(&hints::step(&NextStep::Why(change.progress.view.change_id))))
+            }
+        }
+    }
+}
+
+/// Shows each step with the files that this machine has of it.
+fn steps(change: &Change, place: &Place<'_>) -> Markup {
+    let id = change.progress.view.change_id;
+    html! {
+        section #steps {
+            h2 { "Steps" }
+            ul.roster {
+                @for step in &change.progress.steps {
+                    @let (tone, words) = step_words(step);
+                    li {
+                        (tone.icon())
+                        p { b { (step.name) } " " (words) }
+                        p.meta {
+                            @for file in &change.transcripts {
+                                @if file.name == step.name && (file.kind == Kind::Log) == (step.kind == StepKind::Check) {
+                                    a href=(place.links.transcript(id, &file.name, file.kind)) { (file.kind.as_str()) }
+                                }
+                            }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+/// Links to the other changes that the status names.
+fn relatives(change: &Change, place: &Place<'_>) -> Markup {
+    let view = &change.progress.view;
+    let objections = view.status.objections.iter();
+    let earlier = objections.filter(|it| !it.is_about_this_change);
+    let mut groups: Vec<(&str, Vec<EntryId>)> = vec![
+        ("Replaced by", Vec::from_iter(view.status.replaced_by)),
+        ("Objection to", earlier.map(|it| it.rejected).collect()),
+        (
+            "Batch",
+            Vec::from_iter(view.batch.or(view.status.open_batch)),
+        ),
+        ("Carries", view.parts.clone()),
+    ];
+    if view.state.is_open() {
+        groups.push(("Conflicts with", view.rival_changes.shown.clone()));
+    }
+    groups.retain(|(_, ids)| !ids.is_empty());
+    html! {
+        @if !groups.is_empty() {
+            section #related {
+                h2 { "Related" }
+                dl.facts {
+                    @for (relation, ids) in groups {
+                        dt { (relation) }
+                        dd { @for id in ids { a href=(place.links.change(id)) { code { (id.short()) } } " " } }
+                    }
+                }
+            }
+        }
+    }
+}

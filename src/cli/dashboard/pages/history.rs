@@ -1,0 +1,70 @@
+//! What has landed, and who let it in.
+
+use maud::{Markup, html};
+
+use crate::cli::dashboard::frame::{Document, Place};
+use crate::cli::dashboard::parts::{Tone, ago, line, seconds};
+use crate::client::Result;
+use crate::client::dashboard::Reader;
+use crate::client::dashboard::history::{History, Landed};
+use crate::client::evidence::decision_record::Dossier;
+use crate::wording::approved_by;
+
+/// How many changes a page has.
+const PAGE: usize = 50;
+
+pub fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result<Document> {
+    let history = reader.history(usize::from(number) * PAGE, PAGE)?;
+    let older = number.checked_add(1).filter(|_| history.has_older);
+    let main = html! {
+        header.heading { h1 { "All that landed" } }
+        (landed_list(&history, place))
+        nav.more aria-label="Pages" {
+            @if let Some(newer) = number.checked_sub(1) { a href=(place.links.history(newer)) { "Newer" } }
+            @if let Some(older) = older { a href=(place.links.history(older)) { "Older" } }
+        }
+    };
+    Ok(Document::new(format!("Landed in {}", place.name), main))
+}
+
+pub fn landed_list(history: &History, place: &Place<'_>) -> Markup {
+    html! {
+        @if history.landed.is_empty() {
+            p.card.empty { "Nothing has landed yet." }
+        } @else {
+            ul.card.rows { @for landed in &history.landed { (row(landed, place)) } }
+        }
+    }
+}
+
+fn row(Landed { change_id, record }: &Landed, place: &Place<'_>) -> Markup {
+    html! {
+        li.row.brief id={ "landed-" (change_id.short()) } {
+            (Tone::Good.icon())
+            a.title href=(place.links.change(*change_id)) { (line(&record.title)) }
+            @if let Some(decision) = &record.decision {
+                @let approvers = Vec::from_iter(decision.approvals.iter().map(|it| it.name.clone()));
+                p.meta {
+                    @if let Some(words) = exception(record) { span.state.attention { (words) } }
+                    span { (approved_by(&approvers, &decision.overridden_by)) }
+                    (ago(seconds(&decision.time), place.now))
+                }
+            }
+        }
+    }
+}
+
+/// Names what is unusual about a decision, beside an override.
+fn exception(record: &Dossier) -> Option<&'static str> {
+    if !record.objections.is_empty() {
+        Some("Objection stands")
+    } else if !record.overrulings.is_empty() {
+        Some("Objection overruled")
+    } else if record.counted_passes().iter().any(|pass| pass.by_hand) {
+        Some("Check waived")
+    } else if record.rewrite {
+        Some("Rewrites history")
+    } else {
+        None
+    }
+}

@@ -1,0 +1,118 @@
+//! What members said about a change: reports on checks, reviews and comments, in order.
+
+use maud::{Markup, html};
+
+use super::patch::anchor;
+use super::status::location;
+use crate::charter::MemberName;
+use crate::cli::dashboard::frame::Place;
+use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds};
+use crate::cli::texts::dossier::check_marks;
+use crate::client::changes::findings::Finding;
+use crate::client::dashboard::change::{Change, Comment};
+use crate::client::evidence::decision_record::{CheckFact, ReviewFact};
+use crate::ledger::Verdict;
+
+struct Remark<'a> {
+    time: u64,
+    tone: Tone,
+    member: &'a MemberName,
+    /// What follows the member's name.
+    verb: String,
+    body: Markup,
+    evidence: &'a [String],
+}
+
+pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
+    let record = &change.record;
+    let mut all = Vec::from_iter(record.checks.iter().map(check));
+    all.extend(record.reviews.iter().map(|fact| review(fact, change)));
+    all.extend(change.comments.iter().map(comment));
+    all.sort_by_key(|remark| remark.time);
+    html! {
+        section #remarks {
+            h2 { "Checks, reviews and comments" }
+            @if all.is_empty() {
+                p.card.empty { "Nobody has said anything yet." }
+            } @else {
+                ol.card.rows { @for remark in all { (render(&remark, place)) } }
+            }
+        }
+    }
+}
+
+fn render(remark: &Remark<'_>, place: &Place<'_>) -> Markup {
+    html! {
+        li.remark {
+            (remark.tone.icon())
+            p { b { (remark.member) } " " (remark.verb) " " (ago(remark.time, place.now)) }
+            (remark.body)
+            @if !remark.evidence.is_empty() {
+                details.evidence {
+                    summary { "Evidence" }
+                    ul { @for item in remark.evidence { li { (line(item)) } } }
+                }
+            }
+        }
+    }
+}
+
+fn check(fact: &CheckFact) -> Remark<'_> {
+    let (tone, result, body) = if fact.passed {
+        (Tone::Good, "passed", prose(&fact.text))
+    } else {
+        (Tone::Bad, "failed", output(&fact.text))
+    };
+    Remark {
+        time: seconds(&fact.time),
+        tone,
+        member: &fact.member.name,
+        verb: format!("reported that {} {result}{}", fact.name, check_marks(fact)),
+        body,
+        evidence: &fact.evidence,
+    }
+}
+
+fn review<'a>(fact: &'a ReviewFact, change: &Change) -> Remark<'a> {
+    let (tone, verb) = match fact.verdict {
+        _ if change.record.is_taken_back(fact) => {
+            (Tone::Quiet, "approved, and later retracted that")
+        }
+        Verdict::Approve => (Tone::Good, "approved"),
+        Verdict::Reject => (Tone::Bad, "rejected"),
+        Verdict::Abstain => (Tone::Quiet, "abstained"),
+    };
+    let lines = || fact.text.lines();
+    let summary = Vec::from_iter(lines().filter(|it| Finding::parse(it).is_none()));
+    let body = html! {
+        @for finding in lines().filter_map(Finding::parse) {
+            p.finding.blocking[finding.blocking] {
+                @match anchor(change, &finding) {
+                    Some(id) => a href={ "#" (id) } { (location(&finding)) },
+                    None => (location(&finding)),
+                }
+                " " (line(&finding.what))
+            }
+        }
+        (prose(&summary.join("\n")))
+    };
+    Remark {
+        time: seconds(&fact.time),
+        tone,
+        member: &fact.member.name,
+        verb: verb.to_owned(),
+        body,
+        evidence: &fact.evidence,
+    }
+}
+
+fn comment(comment: &Comment) -> Remark<'_> {
+    Remark {
+        time: comment.time,
+        tone: Tone::Quiet,
+        member: &comment.member,
+        verb: "commented".to_owned(),
+        body: prose(&comment.text),
+        evidence: &[],
+    }
+}

@@ -1,0 +1,76 @@
+//! The status of a change as a label, a sentence, and a mark for each step.
+
+use maud::{Markup, html};
+
+use crate::cli::dashboard::parts::{Tone, line};
+use crate::client::changes::findings::Finding;
+use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::status::Blocker;
+use crate::client::dashboard::progress::{Step, StepKind, StepState};
+
+/// Returns the status in a word or two.
+pub fn label(view: &ProposalView) -> (Tone, &'static str) {
+    match view.status.blocker {
+        Some(Blocker::Reviews) => (Tone::Waiting, "Awaits reviews"),
+        Some(Blocker::Checks) => (Tone::Waiting, "Awaits checks"),
+        Some(Blocker::Votes) => (Tone::Ready, "Approved"),
+        Some(Blocker::Queue | Blocker::Batch) => (Tone::Ready, "Queued"),
+        Some(Blocker::Landing) => (Tone::Ready, "Decided"),
+        Some(Blocker::Stack) => (Tone::Quiet, "Stacked"),
+        Some(Blocker::Person) => (Tone::Attention, "Needs a person"),
+        Some(Blocker::CannotLand) => (Tone::Bad, "Cannot land"),
+        Some(Blocker::Objection) => (Tone::Bad, "Objection"),
+        Some(Blocker::FailedCheck) => (Tone::Bad, "Check failed"),
+        Some(Blocker::Conflict) => (Tone::Bad, "Conflict"),
+        Some(Blocker::MissingAnswer | Blocker::Outdated) => (Tone::Bad, "Outdated"),
+        None if view.status.replaced_by.is_some() => (Tone::Quiet, "Replaced"),
+        None => match view.state {
+            ProposalState::Landed => (Tone::Good, "Landed"),
+            ProposalState::Decided => (Tone::Good, "Decided"),
+            ProposalState::Withdrawn => (Tone::Quiet, "Withdrawn"),
+            ProposalState::Contained => (Tone::Quiet, "Already there"),
+            _ => (Tone::Quiet, "Closed"),
+        },
+    }
+}
+
+/// Shows the steps in order. Of more than `most`, shows those that say most.
+pub fn steps(steps: &[Step], most: usize) -> Markup {
+    let mut shown = Vec::from_iter(steps.iter().enumerate());
+    shown.sort_by_key(|(_, step)| (step.kind == StepKind::Review, step.state));
+    shown.truncate(most);
+    shown.sort_by_key(|(index, _)| *index);
+    html! {
+        ul.steps {
+            @for (_, step) in &shown {
+                @let (tone, words) = step_words(step);
+                li.(tone.class()) title={ (step.name) " " (words) } {
+                    (tone.icon()) (step.name) span.spoken { " " (words) }
+                }
+            }
+            @if steps.len() > most { li.quiet { (steps.len() - most) " more" } }
+        }
+    }
+}
+
+/// Returns the words that follow the name of a step.
+pub fn step_words(step: &Step) -> (Tone, &'static str) {
+    match (step.state, step.kind) {
+        (StepState::Passed, StepKind::Check) => (Tone::Good, "passed"),
+        (StepState::Passed, StepKind::Review) => (Tone::Good, "approves"),
+        (StepState::Passed, StepKind::Requirement) => (Tone::Good, "is satisfied"),
+        (StepState::Failed, StepKind::Check) => (Tone::Bad, "failed"),
+        (StepState::Failed, _) => (Tone::Bad, "rejects"),
+        (StepState::Running, StepKind::Check) => (Tone::Busy, "is running"),
+        (StepState::Running, _) => (Tone::Busy, "is reading"),
+        (StepState::Unsigned, _) => (Tone::Ready, "has read it"),
+        (StepState::Abstained, _) => (Tone::Quiet, "abstains"),
+        (StepState::Due, _) => (Tone::Waiting, "is due"),
+        (StepState::Idle, _) => (Tone::Quiet, "is not due"),
+    }
+}
+
+/// Shows the file and the line of a finding.
+pub fn location(finding: &Finding) -> Markup {
+    html! { code { (line(&finding.file)) @if let Some(number) = finding.line { ":" (number) } } }
+}

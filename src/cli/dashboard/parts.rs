@@ -1,0 +1,124 @@
+//! What pages share: untrusted text, times, commands, and the marks for states.
+
+use maud::{Markup, html};
+
+use crate::cli::clean;
+use crate::cli::hints::Hint;
+use crate::client::{parse_date, rfc3339};
+use crate::quote;
+
+/// How a state feels. A colour and a shape show it, and words always stand beside them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Tone {
+    Good,
+    Bad,
+    Attention,
+    Busy,
+    /// Done, and not final yet.
+    Ready,
+    Waiting,
+    Quiet,
+}
+
+impl Tone {
+    pub fn class(self) -> &'static str {
+        match self {
+            Self::Good => "good",
+            Self::Bad => "bad",
+            Self::Attention => "attention",
+            Self::Busy => "busy",
+            Self::Ready => "ready",
+            Self::Waiting => "waiting",
+            Self::Quiet => "quiet",
+        }
+    }
+
+    pub fn icon(self) -> Markup {
+        let path = match self {
+            Self::Good => "M3.5 8.5l3 3 6-7",
+            Self::Bad => "M4 4l8 8M12 4l-8 8",
+            Self::Attention => "M8 3v6M8 12.5v.5",
+            Self::Busy => "M8 3a5 5 0 1 1-5 5",
+            Self::Ready => "M8 6.5a1.5 1.5 0 1 0 .01 0M8 3a5 5 0 1 0 .01 0",
+            Self::Waiting => "M8 3.5a4.5 4.5 0 1 0 .01 0",
+            Self::Quiet => "M5 8h6",
+        };
+        html! {
+            svg.icon.(self.class()) viewBox="0 0 16 16" aria-hidden="true" { path d=(path) {} }
+        }
+    }
+}
+
+/// Shows untrusted text in a line. It can neither hide anything nor turn its neighbours around.
+pub fn line(text: &str) -> Markup {
+    html! { bdi { (quote::line(text)) } }
+}
+
+/// Shows untrusted text with its line breaks.
+pub fn prose(text: &str) -> Markup {
+    html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }
+}
+
+/// Shows what a program printed.
+pub fn output(text: &str) -> Markup {
+    html! { pre.output { (clean(&text.replace("\r\n", "\n"))) } }
+}
+
+/// Shows a warning above a page.
+pub fn notice(text: &str) -> Markup {
+    html! { div.notice { (Tone::Attention.icon()) (prose(text)) } }
+}
+
+/// Shows a command with a button that copies it.
+pub fn command(text: &str) -> Markup {
+    html! {
+        div.command {
+            code { (quote::line(text)) }
+            button.copy type="button" { "Copy" }
+        }
+    }
+}
+
+/// Shows a hint: its words, then its command.
+pub fn hint(hint: &Hint) -> Markup {
+    let line = hint.command.as_deref();
+    let words = hint.text.replace(line.unwrap_or_default(), "");
+    html! {
+        div.hint {
+            (prose(&words))
+            @if let Some(line) = line { (command(line)) }
+        }
+    }
+}
+
+/// Shows how long ago a time was. Both are in seconds since 1970.
+pub fn ago(time: u64, now: u64) -> Markup {
+    let exact = rfc3339(time);
+    html! {
+        time datetime=(exact) title=(exact) {
+            @match now.saturating_sub(time) {
+                0..60 => "just now",
+                seconds => { (duration(seconds)) " ago" },
+            }
+        }
+    }
+}
+
+/// Returns a time of a view in seconds since 1970.
+pub fn seconds(time: &str) -> u64 {
+    parse_date(time).map_or(0, |(first, _)| first)
+}
+
+pub fn duration(seconds: u64) -> String {
+    match seconds {
+        0..60 => format!("{seconds} s"),
+        60..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// Returns a number with its noun, such as "1 file" or "2 files".
+pub fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -1,0 +1,83 @@
+//! The addresses of the dashboard, both ways.
+
+use crate::charter::MemberName;
+use crate::client::dashboard::transcript::Kind;
+use crate::id::EntryId;
+
+/// What a path asks for. Its texts are untrusted, and are only ever compared.
+#[derive(Debug, PartialEq, Eq)]
+pub enum Route<'a> {
+    /// The list of ledgers, or the only one.
+    Home,
+    /// The news of all ledgers, or of the one with this key.
+    Events(Option<&'a str>),
+    Asset(&'a str),
+    Page(&'a str, Page<'a>),
+}
+
+/// A page about one ledger.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Page<'a> {
+    Board,
+    /// A page of the history, from 0.
+    History(u16),
+    Change(&'a str),
+    Transcript {
+        change: &'a str,
+        name: &'a str,
+        kind: Kind,
+    },
+}
+
+impl<'a> Route<'a> {
+    /// Parses a path below the base of the site. Returns `None` if nothing is there.
+    pub fn parse(path: &'a str) -> Option<Self> {
+        let segments = Vec::from_iter(path.split('/').filter(|it| !it.is_empty()));
+        Some(match *segments.as_slice() {
+            [] => Self::Home,
+            ["events"] => Self::Events(None),
+            ["assets", name] => Self::Asset(name),
+            [key] => Self::Page(key, Page::Board),
+            [key, "events"] => Self::Events(Some(key)),
+            [key, "landed", number] => Self::Page(key, Page::History(number.parse().ok()?)),
+            [key, "change", id] => Self::Page(key, Page::Change(id)),
+            [key, "change", change, name, file] => {
+                let kind = Kind::ALL.into_iter().find(|it| it.as_str() == file)?;
+                Self::Page(key, Page::Transcript { change, name, kind })
+            }
+            _ => return None,
+        })
+    }
+}
+
+/// Makes the addresses of one ledger's pages.
+pub struct Links {
+    board: String,
+}
+
+impl Links {
+    pub fn new(base: &str, key: &str) -> Self {
+        let board = format!("{base}/{key}");
+        Self { board }
+    }
+
+    pub fn board(&self) -> &str {
+        &self.board
+    }
+
+    pub fn events(&self) -> String {
+        format!("{}/events", self.board)
+    }
+
+    pub fn history(&self, number: u16) -> String {
+        format!("{}/landed/{number}", self.board)
+    }
+
+    pub fn change(&self, id: EntryId) -> String {
+        format!("{}/change/{}", self.board, id.short())
+    }
+
+    pub fn transcript(&self, change: EntryId, name: &MemberName, kind: Kind) -> String {
+        format!("{}/{name}/{}", self.change(change), kind.as_str())
+    }
+}

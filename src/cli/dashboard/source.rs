@@ -1,0 +1,38 @@
+//! Where the dashboard reads a ledger.
+
+use std::path::PathBuf;
+
+use crate::cli::shell;
+use crate::client::dashboard::Reader;
+use crate::client::{Context, Result};
+use crate::id::Digest;
+use crate::repo::Repo;
+use crate::store::{despite_damage, reading_lazily};
+
+/// A ledger that the dashboard shows. Somebody else keeps its clone fresh.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Source {
+    /// What people call the repository.
+    pub name: String,
+    pub clone: PathBuf,
+    /// The directory of the panel that serves the ledger from this clone.
+    pub panel_directory: Option<PathBuf>,
+}
+
+impl Source {
+    /// Returns the part of an address that names the ledger. Names are neither unique nor harmless.
+    pub fn key(&self) -> String {
+        Digest::of(self.clone.as_os_str().as_encoded_bytes()).short()
+    }
+
+    /// Opens the ledger for `work`, and reads only those parts of it that `work` needs.
+    pub(super) fn read<T>(&self, work: impl Fn(Reader) -> Result<T>) -> Result<T> {
+        let context = Context {
+            progress: Default::default(),
+            ..shell::context()
+        };
+        let repo = Repo::discover(&self.clone)?;
+        let panel = self.panel_directory.as_deref();
+        despite_damage(|| reading_lazily(|| work(Reader::open(repo.clone(), panel, &context)?)))
+    }
+}

@@ -1,0 +1,105 @@
+//! Everything about one change: how far it is, what members said, and its patch.
+
+use super::Reader;
+use super::progress::Progress;
+use super::transcript::Transcript;
+use crate::charter::MemberName;
+use crate::client::changes::background::Background;
+use crate::client::changes::diff::patch_of;
+use crate::client::changes::findings::{Finding, SignedFinding};
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::show::charter_difference;
+use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::client::{Error, Result};
+use crate::id::EntryId;
+use crate::repo::objects::patch::{NumberedFile, Pathspecs};
+
+/// How much of a patch a page has, in bytes.
+const PATCH_BYTES: usize = 300_000;
+
+pub(crate) struct Change {
+    pub progress: Progress,
+    pub record: Dossier,
+    pub comments: Vec<Comment>,
+    /// The findings in each member's latest review, the blocking ones first.
+    pub findings: Vec<SignedFinding>,
+    pub background: Background,
+    pub content: Content,
+    pub transcripts: Vec<Transcript>,
+}
+
+pub(crate) struct Comment {
+    pub member: MemberName,
+    /// Seconds since 1970.
+    pub time: u64,
+    pub text: String,
+}
+
+/// What a proposal changes.
+pub(crate) enum Content {
+    /// The patch of the first version. Reviewers read that one, so findings name its lines.
+    Proposed(Vec<NumberedFile>),
+    /// The patch of a renewal, because the commits of the first version are not here.
+    Renewed(Vec<NumberedFile>),
+    /// The changes of a charter in words. Empty for an answer.
+    Words(Vec<String>),
+    Unreadable(Error),
+}
+
+impl Reader {
+    /// Reads the change of which any version begins with these digits.
+    pub fn change(&self, typed: &str) -> Result<Change> {
+        let (session, tally) = (&self.session, &self.session.loaded.tally);
+        let view = session.view(session.change(typed)?)?;
+        let record = dossier(tally, session.loaded.objects(), view.id)
+            .ok_or_else(|| Error::internal(format!("Proposal {} has no record.", view.id)))?;
+        Ok(Change {
+            record,
+            comments: self.comments(view.id),
+            findings: self.findings(view.id),
+            background: Background::of(session, &view)?,
+            content: self.content(&view),
+            transcripts: self.transcripts(view.id)?,
+            progress: self.progress(view)?,
+        })
+    }
+
+    fn comments(&self, id: EntryId) -> Vec<Comment> {
+        let tally = &self.session.loaded.tally;
+        let all = tally.versions(id).flat_map(|it| tally.comments(it));
+        all.map(|(entry, comment)| Comment {
+            member: entry.member.clone(),
+            time: entry.time,
+            text: comment.text.clone(),
+        })
+        .collect()
+    }
+
+    fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
+        let mut found = Vec::new();
+        for (member, review) in self.session.latest_reviews(id) {
+            for finding in review.text.lines().filter_map(Finding::parse) {
+                let member = member.clone();
+                found.push(SignedFinding { member, finding });
+            }
+        }
+        found.sort_by_key(|signed| !signed.finding.blocking);
+        found
+    }
+
+    fn content(&self, view: &ProposalView) -> Content {
+        if view.subject.ref_name().is_none() {
+            return Content::Words(charter_difference(&self.session.loaded.tally, view.id));
+        }
+        self.files(view.change_id)
+            .map(Content::Proposed)
+            .or_else(|_| self.files(view.id).map(Content::Renewed))
+            .unwrap_or_else(Content::Unreadable)
+    }
+
+    fn files(&self, version: EntryId) -> Result<Vec<NumberedFile>> {
+        let view = self.session.view(version)?;
+        let patch = patch_of(&self.session, &view, None, Pathspecs::default())?;
+        Ok(patch.numbered(PATCH_BYTES)?)
+    }
+}

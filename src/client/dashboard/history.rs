@@ -1,0 +1,65 @@
+//! What has landed, the newest first.
+
+use std::cmp::Reverse;
+
+use super::Reader;
+use crate::audit::review_records::changes_of;
+use crate::client::Result;
+use crate::client::changes::status::ProposalState;
+use crate::client::evidence::decision_record::{Dossier, dossier};
+use crate::consensus::{State, Subject};
+use crate::id::EntryId;
+
+/// A part of the history.
+pub(crate) struct History {
+    pub landed: Vec<Landed>,
+    pub has_older: bool,
+}
+
+/// A change that its ref holds, or a decided charter.
+pub(crate) struct Landed {
+    pub change_id: EntryId,
+    pub record: Dossier,
+}
+
+impl Reader {
+    /// Returns `count` landed changes after the `skip` newest ones. Reads no older decision.
+    pub fn history(&self, skip: usize, count: usize) -> Result<History> {
+        let (session, tally) = (&self.session, &self.session.loaded.tally);
+        let end = skip.saturating_add(count);
+        let refs = tally.proposed_refs().cloned().map(Subject::Ref);
+        let chains = Vec::from_iter(refs.chain([Subject::Charter]));
+        let decisions = |subject| tally.decisions_back(subject).into_iter().flatten();
+        let newest = chains.iter().filter_map(|it| decisions(it).next());
+        let standing = session.ref_standing(newest.map(|decision| decision.id))?;
+        let mut timed = Vec::new();
+        for subject in &chains {
+            let changes = decisions(subject)
+                .skip_while(|it| {
+                    let state = session.proposal_state(it.id, State::Decided, &standing);
+                    state != ProposalState::Landed && !subject.is_charter()
+                })
+                .flat_map(|it| {
+                    let newest_first = changes_of(tally, it.id).into_iter().rev();
+                    newest_first.map(|change| (self.time_of(it.id), change))
+                });
+            // Times only interleave the chains. A wrong clock must not reorder one.
+            let mut latest = u64::MAX;
+            for (time, change) in changes.take(end.saturating_add(1)) {
+                latest = latest.min(time);
+                timed.push((latest, change));
+            }
+        }
+        timed.sort_by_key(|(time, _)| Reverse(*time));
+        let landed = timed.iter().take(end).skip(skip).filter_map(|(_, id)| {
+            Some(Landed {
+                change_id: session.change_id(*id),
+                record: dossier(tally, session.loaded.objects(), *id)?,
+            })
+        });
+        Ok(History {
+            landed: landed.collect(),
+            has_older: timed.len() > end,
+        })
+    }
+}

@@ -1,0 +1,146 @@
+//! How far a change is with each check, reviewer and requirement.
+
+use std::collections::BTreeMap;
+
+use super::Reader;
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::changes::findings::SignedFinding;
+use crate::client::changes::proposal::ProposalView;
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::ledger::Verdict;
+
+/// A change with its steps.
+pub(crate) struct Progress {
+    pub view: ProposalView,
+    /// When its first version was proposed, in seconds since 1970.
+    pub proposed: u64,
+    /// The checks, then the reviewers, then the requirements.
+    pub steps: Vec<Step>,
+    /// The findings in its standing rejections, the blocking ones first.
+    pub findings: Vec<SignedFinding>,
+}
+
+pub(crate) struct Step {
+    pub name: MemberName,
+    pub kind: StepKind,
+    pub state: StepState,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum StepKind {
+    Check,
+    Review,
+    Requirement,
+}
+
+/// The most telling state comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum StepState {
+    Failed,
+    /// A job of the panel works on it.
+    Running,
+    Passed,
+    /// The reviewer program has answered. Its panel signs when the others have too.
+    Unsigned,
+    Abstained,
+    Due,
+    /// It is nobody's turn.
+    Idle,
+}
+
+impl Reader {
+    pub(super) fn progress(&self, view: ProposalView) -> Result<Progress> {
+        let mut steps = self.reviews(&view)?;
+        for condition in &view.conditions {
+            let (kind, state) = match condition.kind {
+                ConditionKind::Check => (StepKind::Check, self.check_state(&view, condition)),
+                _ => (StepKind::Requirement, requirement_state(&view, condition)),
+            };
+            // A requirement that is named after its only holder would repeat that member's step.
+            let is_shown = |name| kind != StepKind::Check && steps.iter().any(|it| it.name == name);
+            if let Some(name) = condition.name.clone().filter(|it| !is_shown(it.clone())) {
+                steps.push(Step { name, kind, state });
+            }
+        }
+        steps.sort_by_key(|step| step.kind);
+        Ok(Progress {
+            proposed: self.time_of(view.change_id),
+            findings: self.session.findings(view.id),
+            steps,
+            view,
+        })
+    }
+
+    /// Returns a step for each voter beside the author, and for each other member that has reviewed.
+    fn reviews(&self, view: &ProposalView) -> Result<Vec<Step>> {
+        let (_, charter) = self.session.charter()?;
+        let mut states = BTreeMap::new();
+        if view.state.is_open() && view.parts.is_empty() {
+            for voter in charter.voters().filter(|it| it.name != view.proposer) {
+                states.insert(voter.name.clone(), self.unreviewed_state(view, &voter.name));
+            }
+        }
+        for opinion in self.session.loaded.tally.opinions(view.id) {
+            let state = match opinion.verdict {
+                // A new charter can end an approval.
+                Verdict::Approve if view.open_steps.reviewers.contains(&opinion.member) => continue,
+                Verdict::Approve => StepState::Passed,
+                Verdict::Reject => StepState::Failed,
+                Verdict::Abstain => StepState::Abstained,
+            };
+            states.insert(opinion.member, state);
+        }
+        let kind = StepKind::Review;
+        let steps = states.into_iter();
+        Ok(Vec::from_iter(steps.map(|(name, state)| Step {
+            name,
+            kind,
+            state,
+        })))
+    }
+
+    fn unreviewed_state(&self, view: &ProposalView, voter: &MemberName) -> StepState {
+        if self.is_running(view, StepKind::Review, voter) {
+            StepState::Running
+        } else if !view.open_steps.reviewers.contains(voter) {
+            StepState::Idle
+        } else if let Some(record) = self.record(view.id, voter)
+            && record.reading().is_some()
+        {
+            StepState::Unsigned
+        } else {
+            StepState::Due
+        }
+    }
+
+    fn check_state(&self, view: &ProposalView, check: &ConditionReport) -> StepState {
+        let is_it = |name: &MemberName| check.name.as_ref() == Some(name);
+        let is_running = |name| self.is_running(view, StepKind::Check, name);
+        if check.satisfied {
+            StepState::Passed
+        } else if check.name.as_ref().is_some_and(is_running) {
+            StepState::Running
+        } else if view.failures.iter().any(|it| is_it(&it.check)) {
+            StepState::Failed
+        } else if view.open_steps.checks.iter().any(|it| is_it(&it.name)) {
+            StepState::Due
+        } else {
+            StepState::Idle
+        }
+    }
+
+    fn is_running(&self, _: &ProposalView, _: StepKind, _: &MemberName) -> bool {
+        false
+    }
+}
+
+fn requirement_state(view: &ProposalView, requirement: &ConditionReport) -> StepState {
+    if requirement.satisfied {
+        StepState::Passed
+    } else if requirement.missing.is_disjoint(&view.open_steps.reviewers) {
+        StepState::Idle
+    } else {
+        StepState::Due
+    }
+}

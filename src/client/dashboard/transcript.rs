@@ -1,0 +1,111 @@
+//! What programs on this machine read and printed for a change: prompts, answers and logs.
+//!
+//! A request chooses among the files that are listed here. No part of it becomes a path.
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+
+use super::Reader;
+use crate::charter::MemberName;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::reviewer::prompt::verdict_key;
+use crate::client::runtime::panel::Record;
+use crate::client::{Code, Error, Result};
+use crate::id::EntryId;
+
+/// How much of a file a page has, in bytes. The end says most.
+const SHOWN_BYTES: u64 = 1 << 20;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Prompt,
+    Answer,
+    /// Everything that a reviewer program printed.
+    Output,
+    /// The output of a check.
+    Log,
+}
+
+impl Kind {
+    pub const ALL: [Self; 4] = [Self::Prompt, Self::Answer, Self::Output, Self::Log];
+
+    /// Returns the name in addresses, which is also that of a reviewer's file.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Prompt => "prompt",
+            Self::Answer => "answer",
+            Self::Output => "output",
+            Self::Log => "log",
+        }
+    }
+}
+
+/// A file that exists.
+pub(crate) struct Transcript {
+    /// The reviewer or the check.
+    pub name: MemberName,
+    pub kind: Kind,
+    path: PathBuf,
+}
+
+/// The end of a file, without the codes for colours. It is untrusted.
+pub(crate) struct Tail {
+    pub text: String,
+    /// How many bytes come before it.
+    pub left_out: u64,
+}
+
+impl Tail {
+    pub(super) fn of(path: &Path) -> Result<Self> {
+        let read = || -> io::Result<Self> {
+            let mut file = File::open(path)?;
+            let left_out = file.metadata()?.len().saturating_sub(SHOWN_BYTES);
+            file.seek(SeekFrom::Start(left_out))?;
+            let mut bytes = Vec::new();
+            file.take(SHOWN_BYTES).read_to_end(&mut bytes)?;
+            let text = String::from_utf8_lossy(&bytes).into_owned();
+            Ok(Self { text, left_out })
+        };
+        read().map_err(|error| Error::file(path, error))
+    }
+}
+
+impl Reader {
+    /// Reads one transcript of the change that begins with these digits.
+    pub fn transcript(&self, typed: &str, name: &str, kind: Kind) -> Result<(ProposalView, Tail)> {
+        let id = self.session.change(typed)?;
+        let mut all = self.transcripts(id)?.into_iter();
+        let Some(found) = all.find(|it| it.name.as_str() == name && it.kind == kind) else {
+            let message = format!("This machine has no such {}.", kind.as_str());
+            return Err(Error::new(Code::NotFound, message));
+        };
+        Ok((self.session.view(id)?, Tail::of(&found.path)?))
+    }
+
+    pub(super) fn transcripts(&self, id: EntryId) -> Result<Vec<Transcript>> {
+        let (_, charter) = self.session.charter()?;
+        let mut found = Vec::new();
+        let mut add = |name: &MemberName, kind, path: Option<PathBuf>| {
+            if let Some(path) = path.filter(|path| path.is_file()) {
+                let name = name.clone();
+                found.push(Transcript { name, kind, path });
+            }
+        };
+        for member in charter.members() {
+            if let Some(record) = self.record(id, &member.name) {
+                for kind in [Kind::Prompt, Kind::Answer, Kind::Output] {
+                    add(&member.name, kind, Some(record.0.join(kind.as_str())));
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns where the panel keeps a reviewer's run on a change. `None` without a panel.
+    pub(super) fn record(&self, id: EntryId, reviewer: &MemberName) -> Option<Record> {
+        let first = self.session.change_id(id);
+        let key = verdict_key(self.session.loaded.tally.ref_change(first)?);
+        Some(Record::of(self.panel_directory.as_ref()?, key, reviewer))
+    }
+}

@@ -1,0 +1,32 @@
+//! Keeps the ledger of a clone fresh for a reader. Signs nothing and lands nothing.
+
+use std::ops::ControlFlow;
+use std::time::Duration;
+
+use super::member_loop::{Member, Plan};
+use crate::client::{Context, Result, WriteOptions};
+use crate::repo::Repo;
+
+/// How often the caller is asked whether to go on.
+const ASK_EVERY: Duration = Duration::from_millis(500);
+
+/// Fetches again and again until `report` breaks. It gets the reason while fetching fails.
+///
+/// # Errors
+/// When a retry cannot help.
+pub(crate) fn follow(
+    repo: &Repo,
+    context: &Context,
+    interval: Duration,
+    mut report: impl FnMut(Option<String>) -> ControlFlow<()>,
+) -> Result<()> {
+    let plan = Plan {
+        interval,
+        is_observer: true,
+        ..Plan::default()
+    };
+    Member::open(repo, context, &WriteOptions::default(), plan)?.run(|step| {
+        step.member.plan.longest_pause = Some(ASK_EVERY);
+        Ok(report(step.outage.map(|outage| outage.reason)))
+    })
+}
