@@ -22,6 +22,8 @@ pub enum Page<'a> {
     /// A page of the history, from 0.
     History(u16),
     Change(&'a str),
+    /// The log of a check that fails on the main branch.
+    BranchLog(&'a str),
     Transcript {
         change: &'a str,
         name: &'a str,
@@ -40,6 +42,7 @@ impl<'a> Route<'a> {
             [key] => Self::Page(key, Page::Board),
             [key, "events"] => Self::Events(Some(key)),
             [key, "landed", number] => Self::Page(key, Page::History(number.parse().ok()?)),
+            [key, "log", check] => Self::Page(key, Page::BranchLog(check)),
             [key, "change", id] => Self::Page(key, Page::Change(id)),
             [key, "change", change, name, file] => {
                 let kind = Kind::ALL.into_iter().find(|it| it.as_str() == file)?;
@@ -71,6 +74,10 @@ impl Links {
 
     pub fn history(&self, number: u16) -> String {
         format!("{}/landed/{number}", self.board)
+    }
+
+    pub fn branch_log(&self, check: &MemberName) -> String {
+        format!("{}/log/{check}", self.board)
     }
 
     pub fn change(&self, id: EntryId) -> String {

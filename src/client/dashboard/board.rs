@@ -6,11 +6,15 @@ use super::Reader;
 use super::progress::Progress;
 use crate::charter::{MemberName, RefName, Threshold};
 use crate::client::evidence::fault::{FaultView, first_faults};
-use crate::client::{Bounded, Note, Result};
+use crate::client::changes::attention::{Need, attention};
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::Duty;
+use crate::client::runtime::panel::Health;
+use crate::client::{Bounded, NextStep, Note, Result};
 
 use crate::id::{EntryId, Oid};
 
-/// How many changes of each kind a board has. Anybody may make a thousand proposals.
+/// How many changes a board has. Anybody may make a thousand proposals.
 const CHANGES: usize = 200;
 
 /// How many refs and faults it has.
@@ -20,41 +24,75 @@ pub(crate) struct Board {
     pub ledger: EntryId,
     pub voters: Vec<MemberName>,
     pub threshold: Threshold,
-    /// The protected refs that exist, branches first.
+    /// The protected refs that exist.
     pub refs: Bounded<(RefName, Oid)>,
     /// The changes that are open, or that wait for their authors. The newest comes first.
     pub changes: Bounded<Progress>,
+    /// What needs the owner, the most urgent first.
+    pub needs: Vec<Need>,
+    /// What is due from the member of this clone. Empty in the clone of a panel.
+    pub turns: Vec<OwnTurn>,
+    pub health: Option<Health>,
     /// How many questions have no answer.
     pub questions: usize,
     pub faults: Bounded<FaultView>,
     pub notes: Vec<Note>,
 }
 
+/// A duty that no sync does.
+pub(crate) struct OwnTurn {
+    pub change_id: EntryId,
+    pub title: String,
+    pub duty: Duty,
+    pub step: NextStep,
+}
+
 impl Reader {
     pub fn board(&self) -> Result<Board> {
         let session = &self.session;
         let (_, charter) = session.charter()?;
+        let mut views = session.open_proposals(usize::MAX)?.shown;
+        let needs = attention(session, &views, self.health.as_ref())?;
+        views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
+        views.sort_by_cached_key(|it| (Reverse(self.time_of(it.change_id)), it.change_id));
+        let Bounded { shown, more } = Bounded::first(views, CHANGES);
+        let mut turns = self.own_turns(&shown)?;
+        turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));
+        let shown = shown.into_iter().map(|view| self.progress(view));
+        let shown = shown.collect::<Result<_>>()?;
         Ok(Board {
             ledger: session.ledger(),
             voters: charter.voters().map(|it| it.name.clone()).collect(),
             threshold: charter.threshold(),
             refs: Bounded::first(Vec::from_iter(session.protected_values()?), FEW),
-            changes: self.changes()?,
+            changes: Bounded { shown, more },
+            needs,
+            turns,
+            health: self.health.clone(),
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
             notes: session.daily_notes(None),
         })
     }
 
-    fn changes(&self) -> Result<Bounded<Progress>> {
-        let open = self.session.open_proposals(CHANGES)?;
-        let lost = self.session.waiting_for_authors(None, CHANGES)?;
-        let more = open.more + lost.more;
-        let views = open.shown.into_iter().chain(lost.shown);
-        let mut shown = views
-            .map(|view| self.progress(view))
-            .collect::<Result<Vec<_>>>()?;
-        shown.sort_by_key(|it| (Reverse(it.proposed), it.view.change_id));
-        Ok(Bounded { shown, more })
+    fn own_turns(&self, views: &[ProposalView]) -> Result<Vec<OwnTurn>> {
+        let (Some(member), None) = (self.session.member()?, &self.panel_directory) else {
+            return Ok(Vec::new());
+        };
+        let mut turns = Vec::new();
+        for view in views {
+            if let Some(duty) = view.status.duties_of(&member).next()
+                && !matches!(duty, Duty::Vote | Duty::Renew)
+                && let Some(step) = self.session.next_step(view, Some(&member))
+            {
+                turns.push(OwnTurn {
+                    change_id: view.change_id,
+                    title: view.title.clone(),
+                    duty: duty.clone(),
+                    step,
+                });
+            }
+        }
+        Ok(turns)
     }
 }

@@ -4,6 +4,7 @@ use super::Reader;
 use super::progress::Progress;
 use super::transcript::Transcript;
 use crate::charter::MemberName;
+use crate::client::changes::attention::{Need, need_of_change, owner_of};
 use crate::client::changes::background::Background;
 use crate::client::changes::diff::patch_of;
 use crate::client::changes::findings::{Finding, SignedFinding};
@@ -20,6 +21,8 @@ const PATCH_BYTES: usize = 300_000;
 pub(crate) struct Change {
     pub progress: Progress,
     pub record: Dossier,
+    /// What it needs from the owner.
+    pub need: Option<Need>,
     pub comments: Vec<Comment>,
     /// The findings in each member's latest review, the blocking ones first.
     pub findings: Vec<SignedFinding>,
@@ -53,13 +56,18 @@ impl Reader {
         let view = session.view(session.change(typed)?)?;
         let record = dossier(tally, session.loaded.objects(), view.id)
             .ok_or_else(|| Error::internal(format!("Proposal {} has no record.", view.id)))?;
+        let need = match owner_of(session.charter()?.1) {
+            Some(owner) if view.status.blocker.is_some() => need_of_change(session, owner, &view)?,
+            _ => None,
+        };
         Ok(Change {
             record,
+            need,
             comments: self.comments(view.id),
             findings: self.findings(view.id),
             background: Background::of(session, &view)?,
             content: self.content(&view),
-            transcripts: self.transcripts(view.id)?,
+            transcripts: self.transcripts(&view)?,
             progress: self.progress(view)?,
         })
     }

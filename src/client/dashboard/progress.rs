@@ -101,7 +101,7 @@ impl Reader {
     }
 
     fn unreviewed_state(&self, view: &ProposalView, voter: &MemberName) -> StepState {
-        if self.is_running(view, StepKind::Review, voter) {
+        if self.is_reviewing(view, voter) {
             StepState::Running
         } else if !view.open_steps.reviewers.contains(voter) {
             StepState::Idle
@@ -116,7 +116,7 @@ impl Reader {
 
     fn check_state(&self, view: &ProposalView, check: &ConditionReport) -> StepState {
         let is_it = |name: &MemberName| check.name.as_ref() == Some(name);
-        let is_running = |name| self.is_running(view, StepKind::Check, name);
+        let is_running = |name| self.running_check(view, name).is_some();
         if check.satisfied {
             StepState::Passed
         } else if check.name.as_ref().is_some_and(is_running) {
@@ -128,10 +128,6 @@ impl Reader {
         } else {
             StepState::Idle
         }
-    }
-
-    fn is_running(&self, _: &ProposalView, _: StepKind, _: &MemberName) -> bool {
-        false
     }
 }
 

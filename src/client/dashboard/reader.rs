@@ -2,6 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
+use crate::charter::MemberName;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::runtime::panel::{Health, RunningJob};
 use crate::client::{Context, Result, Session};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -11,6 +14,8 @@ pub(crate) struct Reader {
     pub(super) session: Session,
     /// `None` if no panel on this machine serves the ledger.
     pub(super) panel_directory: Option<PathBuf>,
+    /// `None` also if that panel has never run.
+    pub(super) health: Option<Health>,
 }
 
 impl Reader {
@@ -18,7 +23,23 @@ impl Reader {
         Ok(Self {
             session: Session::open(repo, context)?,
             panel_directory: panel_directory.map(Path::to_owned),
+            health: panel_directory.and_then(Health::read),
         })
+    }
+
+    /// Returns the panel's jobs on a change, or on the batch that carries it.
+    fn jobs(&self, view: &ProposalView) -> impl Iterator<Item = &RunningJob> {
+        let ids = [Some(view.change_id), view.status.open_batch];
+        let all = self.health.iter().flat_map(|health| &health.jobs);
+        all.filter(move |job| job.change.is_some() && ids.contains(&job.change))
+    }
+
+    pub(super) fn is_reviewing(&self, view: &ProposalView, reviewer: &MemberName) -> bool {
+        self.jobs(view).any(|job| job.check.is_none() && job.member == *reviewer)
+    }
+
+    pub(super) fn running_check(&self, view: &ProposalView, name: &MemberName) -> Option<&RunningJob> {
+        self.jobs(view).find(|job| job.check.as_ref() == Some(name))
     }
 
     /// Returns the time that an entry claims, in seconds since 1970.

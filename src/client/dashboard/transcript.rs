@@ -9,9 +9,11 @@ use std::path::{Path, PathBuf};
 use super::Reader;
 use crate::charter::MemberName;
 use crate::client::changes::proposal::ProposalView;
+use crate::client::evidence::decision_record::dossier;
 use crate::client::reviewer::prompt::verdict_key;
-use crate::client::runtime::panel::Record;
-use crate::client::{Code, Error, Result};
+use crate::client::runtime::jobs::{Logs, without_colors};
+use crate::client::runtime::panel::{Health, Record};
+use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
 
 /// How much of a file a page has, in bytes. The end says most.
@@ -57,14 +59,14 @@ pub(crate) struct Tail {
 }
 
 impl Tail {
-    pub(super) fn of(path: &Path) -> Result<Self> {
+    fn of(path: &Path) -> Result<Self> {
         let read = || -> io::Result<Self> {
             let mut file = File::open(path)?;
             let left_out = file.metadata()?.len().saturating_sub(SHOWN_BYTES);
             file.seek(SeekFrom::Start(left_out))?;
             let mut bytes = Vec::new();
             file.take(SHOWN_BYTES).read_to_end(&mut bytes)?;
-            let text = String::from_utf8_lossy(&bytes).into_owned();
+            let text = without_colors(&String::from_utf8_lossy(&bytes));
             Ok(Self { text, left_out })
         };
         read().map_err(|error| Error::file(path, error))
@@ -74,16 +76,13 @@ impl Tail {
 impl Reader {
     /// Reads one transcript of the change that begins with these digits.
     pub fn transcript(&self, typed: &str, name: &str, kind: Kind) -> Result<(ProposalView, Tail)> {
-        let id = self.session.change(typed)?;
-        let mut all = self.transcripts(id)?.into_iter();
-        let Some(found) = all.find(|it| it.name.as_str() == name && it.kind == kind) else {
-            let message = format!("This machine has no such {}.", kind.as_str());
-            return Err(Error::new(Code::NotFound, message));
-        };
-        Ok((self.session.view(id)?, Tail::of(&found.path)?))
+        let view = self.session.view(self.session.change(typed)?)?;
+        let mut all = self.transcripts(&view)?.into_iter();
+        let found = all.find(|it| it.name.as_str() == name && it.kind == kind);
+        Ok((view, Tail::of(&found.ok_or_else(|| missing(kind))?.path)?))
     }
 
-    pub(super) fn transcripts(&self, id: EntryId) -> Result<Vec<Transcript>> {
+    pub(super) fn transcripts(&self, view: &ProposalView) -> Result<Vec<Transcript>> {
         let (_, charter) = self.session.charter()?;
         let mut found = Vec::new();
         let mut add = |name: &MemberName, kind, path: Option<PathBuf>| {
@@ -92,8 +91,11 @@ impl Reader {
                 found.push(Transcript { name, kind, path });
             }
         };
+        for check in &charter.rules().checks {
+            add(&check.name, Kind::Log, self.log(view, &check.name));
+        }
         for member in charter.members() {
-            if let Some(record) = self.record(id, &member.name) {
+            if let Some(record) = self.record(view.id, &member.name) {
                 for kind in [Kind::Prompt, Kind::Answer, Kind::Output] {
                     add(&member.name, kind, Some(record.0.join(kind.as_str())));
                 }
@@ -108,4 +110,34 @@ impl Reader {
         let key = verdict_key(self.session.loaded.tally.ref_change(first)?);
         Some(Record::of(self.panel_directory.as_ref()?, key, reviewer))
     }
+
+    /// Reads the log of a check that fails on the main branch.
+    pub fn branch_log(&self, name: &str) -> Result<Tail> {
+        let mut red = self.health.iter().flat_map(Health::red_checks);
+        let check = red.find(|it| it.check.as_str() == name);
+        let path = check.and_then(|it| it.log.as_ref());
+        Tail::of(path.ok_or_else(|| missing(Kind::Log))?)
+    }
+
+    /// Returns the log of the current run, or else of the last report, or else of the last run.
+    fn log(&self, view: &ProposalView, check: &MemberName) -> Option<PathBuf> {
+        if let Some(job) = self.running_check(view, check) {
+            return job.log.clone();
+        }
+        let session = &self.session;
+        let logs = match &self.panel_directory {
+            Some(directory) => Logs::at(directory),
+            None => Logs::of(&session.repo),
+        };
+        let record = dossier(&session.loaded.tally, session.loaded.objects(), view.id)?;
+        let report = record.checks.iter().rfind(|fact| fact.name == *check);
+        let versions = [view.batch, view.status.open_batch, Some(view.id), Some(view.change_id)];
+        let last_run = || versions.iter().flatten().find_map(|id| logs.last_run(*id, check));
+        report.and_then(|fact| logs.failure(fact.log?)).or_else(last_run)
+    }
+}
+
+fn missing(kind: Kind) -> Error {
+    let message = format!("This machine has no such {}.", kind.as_str());
+    Error::new(Code::NotFound, message).next(NextStep::Overview)
 }

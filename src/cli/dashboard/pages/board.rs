@@ -3,15 +3,18 @@
 use maud::{Markup, html};
 
 use super::history::landed_list;
+use super::needs::cards;
 use super::sidebar::sidebar;
 use super::status::{label, location, steps};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, counted, line, notice};
+use crate::cli::dashboard::parts::{ago, line, notice};
 use crate::cli::{notes, texts};
 use crate::client::Result;
 use crate::client::dashboard::Reader;
-use crate::client::dashboard::board::Board;
 use crate::client::dashboard::progress::Progress;
+
+/// How many needs are unfolded.
+const CARDS: usize = 4;
 
 /// How many landed changes the page has.
 const LANDED: usize = 8;
@@ -21,10 +24,10 @@ const STEPS: usize = 6;
 
 pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
-    let changes = &board.changes;
+    let (changes, cards) = (&board.changes, cards(&board));
     let main = html! {
         header.heading {
-            h1 { (headline(&board)) }
+            h1 { (headline(cards.len())) }
         }
         @for note in &board.notes { (notice(&notes::describe(note))) }
         @if !board.faults.shown.is_empty() {
@@ -33,6 +36,17 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
         }
         div.columns {
             div {
+                @if !cards.is_empty() {
+                    section #needs aria-label="What needs you" {
+                        @for card in cards.iter().take(CARDS) { (card.render(place)) }
+                        @if cards.len() > CARDS {
+                            details #other-needs {
+                                summary.more { (cards.len() - CARDS) " more" }
+                                @for card in cards.iter().skip(CARDS) { (card.render(place)) }
+                            }
+                        }
+                    }
+                }
                 section #open {
                     h2 { "On the way" span.count { (changes.shown.len() + changes.more) } }
                     @if changes.shown.is_empty() {
@@ -53,14 +67,18 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
             (sidebar(&board, place))
         }
     };
-    Ok(Document::new(place.name, main))
+    Ok(Document {
+ needs: cards.len(),
+ ..Document::new(place.name, main)
+})
 }
 
-/// Returns the state of a ledger in a sentence.
-pub fn headline(board: &Board) -> String {
-    match board.changes.shown.len() + board.changes.more {
-        0 => "All quiet".to_owned(),
-        count => format!("{} on the way", counted(count, "change")),
+/// Says how many things need the person.
+pub fn headline(needs: usize) -> String {
+    match needs {
+        0 => "Nothing needs you".to_owned(),
+        1 => "One thing needs you".to_owned(),
+        _ => format!("{needs} things need you"),
     }
 }
 

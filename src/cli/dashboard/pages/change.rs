@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
@@ -37,6 +38,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
         @for fact in texts::patch::background(&change.background) { (notice(&fact)) }
         div.columns {
             div {
+                @if let Some(need) = &change.need { section #needs { (Card::of_need(need).render(place)) } }
                 @if let Some(decision) = &record.decision { (why(&change, decision, place)) }
                 (remarks(&change, place))
             }

@@ -3,17 +3,27 @@
 use maud::html;
 
 use super::board::headline;
+use super::needs::cards;
 use crate::cli::dashboard::frame::Document;
-use crate::cli::dashboard::parts::{Tone, line};
+use crate::cli::dashboard::parts::{Tone, counted, line};
 use crate::cli::dashboard::route::Links;
 use crate::cli::dashboard::source::Source;
 
 pub fn index(base: &str, sources: &[Source]) -> Document {
-    let mut rows = Vec::new();
+    let (mut rows, mut needs) = (Vec::new(), 0);
     for source in sources {
         let (tone, words) = match source.read(|reader| reader.board()) {
-            Ok(board) => (Tone::Good, headline(&board)),
-            Err(error) => (Tone::Bad, error.message),
+            Ok(board) => {
+                let (own, changes) = (cards(&board).len(), &board.changes);
+                needs += own;
+                let open = counted(changes.shown.len() + changes.more, "change");
+                let tone = if own == 0 { Tone::Good } else { Tone::Attention };
+                (tone, format!("{} · {open} on the way", headline(own)))
+            }
+            Err(error) => {
+                needs += 1;
+                (Tone::Bad, error.message)
+            }
         };
         rows.push(html! {
             li.row.brief id={ "ledger-" (source.key()) } {
@@ -24,12 +34,13 @@ pub fn index(base: &str, sources: &[Source]) -> Document {
         });
     }
     let main = html! {
-        header.heading { h1 { "Repositories" } }
+        header.heading { h1 { (headline(needs)) } }
+        h2 { "Repositories" }
         @if rows.is_empty() {
             p.card.empty { "No repository is served." }
         } @else {
             ul.card.rows { @for row in rows { (row) } }
         }
     };
-    Document::new("Repositories", main)
+    Document { needs, ..Document::new("Repositories", main) }
 }

@@ -1,10 +1,11 @@
-//! The pages, one a file. `status.rs`, `patch.rs`, `remarks.rs` and `sidebar.rs` are parts of them.
+//! The pages, one a file. The files that export nothing here are parts of pages.
 
 mod board;
 mod change;
 mod failure;
 mod history;
 mod index;
+mod needs;
 mod patch;
 mod remarks;
 mod sidebar;
@@ -16,4 +17,4 @@ pub use change::change;
 pub use failure::{failure, not_found};
 pub use history::history;
 pub use index::index;
-pub use transcript::transcript;
+pub use transcript::{branch_log, transcript};

@@ -2,28 +2,97 @@
 
 use maud::{Markup, html};
 
+use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{counted, line};
+use crate::cli::dashboard::parts::{Tone, counted, duration, line};
 use crate::client::dashboard::board::Board;
+use crate::client::runtime::panel::{Health, ReviewerHealth, ReviewerState, Usage};
 use crate::wording::with_commas;
 
-pub fn sidebar(board: &Board, _place: &Place<'_>) -> Markup {
+pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
+    let health = board.health.as_ref();
     html! {
         aside {
-            section #ledger {
-                h2 { "Ledger" }
-                dl.facts {
-                    @for (name, value) in &board.refs.shown {
-                        dt { (line(name.as_str().trim_start_matches("refs/heads/"))) }
-                        dd { code { (value.short()) } }
-                    }
-                    dt { "Voters" } dd { (with_commas(&board.voters)) }
-                    dt { "Quorum" } dd { (board.threshold.q) " of " (board.threshold.n) }
-                    @if board.questions > 0 {
-                        dt { "Open" } dd { (counted(board.questions, "question")) }
-                    }
-                    dt { "Id" } dd { code { (board.ledger.short()) } }
+            @if let Some(health) = health {
+                @if !health.main.is_empty() { (checks(health, place)) }
+                section #reviewers {
+                    h2 { "Reviewers" }
+                    ul.roster { @for (name, it) in &health.reviewers { (reviewer(name, it, place.now)) } }
                 }
+            }
+            (ledger(board))
+        }
+    }
+}
+
+fn checks(health: &Health, place: &Place<'_>) -> Markup {
+    html! {
+        section #checks {
+            h2 { "Checks" }
+            ul.roster {
+                @for check in &health.main {
+                    @let (tone, verb) = if check.passed { (Tone::Good, "passed") } else { (Tone::Bad, "failed") };
+                    li {
+                        (tone.icon())
+                        p { b { (check.check) } " " (verb) " on " (line(&check.branch)) }
+                        p.meta {
+                            code { (check.commit.short()) }
+                            @if check.log.is_some() { a href=(place.links.branch_log(&check.check)) { "log" } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
+    let (tone, words) = match health.state {
+        ReviewerState::Ready => (Tone::Good, "is ready"),
+        ReviewerState::Reviewing => (Tone::Busy, "is reading"),
+        ReviewerState::Paused => (Tone::Quiet, "is paused"),
+        ReviewerState::OutOfQuota => (Tone::Attention, "has no quota left"),
+        ReviewerState::NeedsLogin => (Tone::Attention, "needs a login"),
+        ReviewerState::CannotStart => (Tone::Bad, "cannot start"),
+    };
+    html! {
+        li {
+            (tone.icon())
+            p { b { (name) } " " (words) }
+            p.meta { (usage(&health.today)) }
+            @if let Some(cause) = &health.cause { p.meta { (line(&format!("No result: {cause}"))) } }
+            @if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {
+                p.meta { "Tries again in " (duration(left)) }
+            }
+        }
+    }
+}
+
+fn usage(today: &Usage) -> String {
+    let mut parts = vec![format!("{} today", counted(today.runs as usize, "run"))];
+    match today.input_tokens.saturating_add(today.output_tokens) {
+        0 => {}
+        tokens @ ..10_000 => parts.push(format!("{tokens} tokens")),
+        tokens @ ..1_000_000 => parts.push(format!("{}k tokens", tokens / 1000)),
+        tokens => parts.push(format!("{:.1}M tokens", tokens as f64 / 1e6)),
+    }
+    parts.extend(today.cost.map(|dollars| format!("${dollars:.2}")));
+    parts.join(" · ")
+}
+
+fn ledger(board: &Board) -> Markup {
+    html! {
+        section #ledger {
+            h2 { "Ledger" span.count { code { (board.ledger.short()) } } }
+            dl.facts {
+                @for (name, value) in &board.refs.shown {
+                    dt { (line(name.as_str().trim_start_matches("refs/heads/"))) }
+                    dd { code { (value.short()) } }
+                }
+                @if board.refs.more > 0 { dt { "Other refs" } dd { (board.refs.more) } }
+                dt { "Voters" } dd { (with_commas(&board.voters)) }
+                dt { "Quorum" } dd { (board.threshold.q) " of " (board.threshold.n) }
+                @if board.questions > 0 { dt { "Open questions" } dd { (board.questions) } }
             }
         }
     }

@@ -1,12 +1,12 @@
 //! A prompt, an answer or a log.
 
-use maud::html;
+use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{line, output};
 use crate::client::Result;
 use crate::client::dashboard::Reader;
-use crate::client::dashboard::transcript::Kind;
+use crate::client::dashboard::transcript::{Kind, Tail};
 
 pub fn transcript(
     reader: &Reader,
@@ -22,15 +22,26 @@ pub fn transcript(
         Kind::Output => format!("What {name} printed"),
         Kind::Log => format!("The log of {name}"),
     };
+    let link = html! { a href=(place.links.change(view.change_id)) { (line(&view.title)) } };
+    Ok(document(title, link, &tail))
+}
+
+pub fn branch_log(reader: &Reader, check: &str) -> Result<Document> {
+    let tail = reader.branch_log(check)?;
+    let about = html! { span { "It fails on the protected branch." } };
+    Ok(document(format!("The log of {check}"), about, &tail))
+}
+
+fn document(title: String, about: Markup, tail: &Tail) -> Document {
     let main = html! {
         header.heading {
             h1 { (title) }
             p.meta {
-                a href=(place.links.change(view.change_id)) { (line(&view.title)) }
-                @if tail.left_out > 0 { span { "the first " (tail.left_out) " bytes are left out" } }
+                (about)
+                @if tail.left_out > 0 { span { "The first " (tail.left_out) " bytes are left out." } }
             }
         }
-        div.card { (output(&tail.text)) }
+        @if tail.text.is_empty() { p.card.empty { "It is empty." } } @else { div.card { (output(&tail.text)) } }
     };
-    Ok(Document::new(title, main))
+    Document::new(title, main)
 }

@@ -11,7 +11,8 @@ use std::path::{Path, PathBuf};
 
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
-use crate::id::Digest;
+use crate::charter::MemberName;
+use crate::id::{Digest, EntryId};
 use crate::ledger::limits;
 use crate::quote;
 use crate::repo::Repo;
@@ -68,6 +69,15 @@ impl Logs {
     /// Returns the log of a failure. `None` if it is not kept.
     pub fn failure(&self, digest: Digest) -> Option<PathBuf> {
         self.failure_path(digest).filter(|path| path.exists())
+    }
+
+    /// Returns the log of the last run of a check on a proposal. `None` if it is not kept.
+    pub fn last_run(&self, proposal: EntryId, check: &MemberName) -> Option<PathBuf> {
+        let prefix = format!("{}.{check}.", proposal.short());
+        let files = fs::read_dir(self.0.as_ref()?.join("logs")).ok()?.flatten();
+        let own = files.filter(|file| file.file_name().to_string_lossy().starts_with(&prefix));
+        let last = own.max_by_key(|file| file.metadata().and_then(|it| it.modified()).ok())?;
+        Some(last.path())
     }
 
     fn failure_path(&self, digest: Digest) -> Option<PathBuf> {
@@ -250,7 +260,7 @@ fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> 
 }
 
 /// Removes the sequences `ESC [ ... letter`, with which programs color their output.
-fn without_colors(text: &str) -> String {
+pub(crate) fn without_colors(text: &str) -> String {
     let mut parts = text.split("\x1b[");
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {

@@ -18,7 +18,7 @@ pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::refuse_runner;
 pub(crate) use extra_files::ExtraFiles;
 pub(crate) use job::Job;
-pub(crate) use log::{Logs, RunLog, secrets};
+pub(crate) use log::{Logs, RunLog, secrets, without_colors};
 pub(crate) use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

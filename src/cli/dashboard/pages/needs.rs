@@ -1,0 +1,108 @@
+//! What needs the person: one card each, with the command that settles it.
+
+use maud::{Markup, html};
+
+use crate::cli::dashboard::frame::Place;
+use crate::cli::dashboard::parts::{Tone, hint, line, output, prose};
+use crate::cli::hints;
+use crate::client::NextStep;
+use crate::client::changes::attention::{Need, NeedKind};
+use crate::client::changes::status::Duty;
+use crate::client::dashboard::board::{Board, OwnTurn};
+use crate::id::{Digest, EntryId};
+
+/// A thing that the person has to do or to know.
+pub struct Card<'a> {
+    tone: Tone,
+    /// What kind of thing it is, in a word or two.
+    label: &'static str,
+    title: &'a str,
+    change: Option<EntryId>,
+    body: Markup,
+    /// The step that settles it, and then the other choices.
+    steps: Vec<NextStep>,
+}
+
+/// Returns the cards of a board, the most urgent one first.
+pub fn cards(board: &Board) -> Vec<Card<'_>> {
+    let needs = board.needs.iter().map(Card::of_need);
+    needs.chain(board.turns.iter().map(Card::of_turn)).collect()
+}
+
+impl<'a> Card<'a> {
+    pub fn of_need(need: &'a Need) -> Self {
+        let (tone, label) = match need.kind {
+            NeedKind::RedMain => (Tone::Bad, "Red branch"),
+            NeedKind::Login => (Tone::Attention, "Log in"),
+            NeedKind::Charter => (Tone::Attention, "New rules"),
+            NeedKind::Approve => (Tone::Attention, "Your approval"),
+            NeedKind::Override => (Tone::Attention, "Your decision"),
+            NeedKind::Waive => (Tone::Attention, "Stuck check"),
+            NeedKind::Merge => (Tone::Attention, "From the forge"),
+            NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
+            NeedKind::Paused => (Tone::Quiet, "Paused"),
+        };
+        let body = html! {
+            div.sentence { (prose(&need.reason)) }
+            @if need.kind == NeedKind::RedMain {
+                (output(&need.details.join("\n")))
+            } @else if !need.details.is_empty() {
+                ul.details { @for detail in &need.details { li { (line(detail)) } } }
+            }
+        };
+        Self {
+            tone,
+            label,
+            title: &need.title,
+            change: need.change_id,
+            body,
+            steps: need.steps.clone(),
+        }
+    }
+
+    fn of_turn(turn: &'a OwnTurn) -> Self {
+        let label = match turn.duty {
+            Duty::Review => "Your review",
+            Duty::Check { .. } => "Your check",
+            Duty::Revise | Duty::ProposeAgain => "Your revision",
+            Duty::Vote | Duty::Renew => "Your sync",
+        };
+        Self {
+            tone: Tone::Attention,
+            label,
+            title: &turn.title,
+            change: Some(turn.change_id),
+            body: html! {},
+            steps: vec![turn.step.clone()],
+        }
+    }
+
+    pub fn render(&self, place: &Place<'_>) -> Markup {
+        // An update pairs cards by this id, so a button that has the focus keeps its command.
+        let subject = format!("{} {} {:?}", self.label, self.title, self.change);
+        let hints = Vec::from_iter(self.steps.iter().map(hints::step));
+        html! {
+            article.card.need.(self.tone.class()) id={ "need-" (Digest::of(subject.as_bytes()).short()) } {
+                header {
+                    h3 {
+                        @match self.change {
+                            Some(id) => a.title href=(place.links.change(id)) { (line(self.title)) },
+                            None => (line(self.title)),
+                        }
+                    }
+                    span.state { (self.label) }
+                }
+                (self.body)
+                @if let Some((first, others)) = hints.split_first() {
+                    (hint(first))
+                    @if !others.is_empty() {
+                        details.choices {
+                            summary { "Other choices" }
+                            @for other in others { (hint(other)) }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
