@@ -5,10 +5,10 @@ use std::cmp::Reverse;
 use super::Reader;
 use super::progress::Progress;
 use crate::charter::{MemberName, RefName, Threshold};
-use crate::client::evidence::fault::{FaultView, first_faults};
 use crate::client::changes::attention::{Need, attention};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
+use crate::client::evidence::fault::{FaultView, first_faults};
 use crate::client::runtime::panel::Health;
 use crate::client::{Bounded, NextStep, Note, Result};
 

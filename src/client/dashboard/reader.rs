@@ -35,10 +35,15 @@ impl Reader {
     }
 
     pub(super) fn is_reviewing(&self, view: &ProposalView, reviewer: &MemberName) -> bool {
-        self.jobs(view).any(|job| job.check.is_none() && job.member == *reviewer)
+        self.jobs(view)
+            .any(|job| job.check.is_none() && job.member == *reviewer)
     }
 
-    pub(super) fn running_check(&self, view: &ProposalView, name: &MemberName) -> Option<&RunningJob> {
+    pub(super) fn running_check(
+        &self,
+        view: &ProposalView,
+        name: &MemberName,
+    ) -> Option<&RunningJob> {
         self.jobs(view).find(|job| job.check.as_ref() == Some(name))
     }
 

@@ -131,9 +131,21 @@ impl Reader {
         };
         let record = dossier(&session.loaded.tally, session.loaded.objects(), view.id)?;
         let report = record.checks.iter().rfind(|fact| fact.name == *check);
-        let versions = [view.batch, view.status.open_batch, Some(view.id), Some(view.change_id)];
-        let last_run = || versions.iter().flatten().find_map(|id| logs.last_run(*id, check));
-        report.and_then(|fact| logs.failure(fact.log?)).or_else(last_run)
+        let versions = [
+            view.batch,
+            view.status.open_batch,
+            Some(view.id),
+            Some(view.change_id),
+        ];
+        let last_run = || {
+            versions
+                .iter()
+                .flatten()
+                .find_map(|id| logs.last_run(*id, check))
+        };
+        report
+            .and_then(|fact| logs.failure(fact.log?))
+            .or_else(last_run)
     }
 }
 

@@ -68,9 +68,9 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
         }
     };
     Ok(Document {
- needs: cards.len(),
- ..Document::new(place.name, main)
-})
+        needs: cards.len(),
+        ..Document::new(place.name, main)
+    })
 }
 
 /// Says how many things need the person.

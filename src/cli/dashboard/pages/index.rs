@@ -17,7 +17,11 @@ pub fn index(base: &str, sources: &[Source]) -> Document {
                 let (own, changes) = (cards(&board).len(), &board.changes);
                 needs += own;
                 let open = counted(changes.shown.len() + changes.more, "change");
-                let tone = if own == 0 { Tone::Good } else { Tone::Attention };
+                let tone = if own == 0 {
+                    Tone::Good
+                } else {
+                    Tone::Attention
+                };
                 (tone, format!("{} · {open} on the way", headline(own)))
             }
             Err(error) => {
@@ -42,5 +46,8 @@ pub fn index(base: &str, sources: &[Source]) -> Document {
             ul.card.rows { @for row in rows { (row) } }
         }
     };
-    Document { needs, ..Document::new("Repositories", main) }
+    Document {
+        needs,
+        ..Document::new("Repositories", main)
+    }
 }

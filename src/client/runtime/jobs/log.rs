@@ -9,9 +9,9 @@ use std::fs::{self, File};
 use std::io::{self, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
+use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::{Code, NextStep};
-use crate::charter::MemberName;
 use crate::id::{Digest, EntryId};
 use crate::ledger::limits;
 use crate::quote;
