@@ -96,6 +96,11 @@ pub const SETTINGS: &[Row] = &[
         "quorum.signState",
         "A directory for its sign state, counted from .git. Only for a key that no other clone uses.",
     ),
+    ("quorum.owner", "The person behind the panel of this clone."),
+    (
+        "quorum.ownerKey",
+        "Her key file. Its passphrase comes only from a terminal.",
+    ),
     ("quorum.agent", "Whether the ssh-agent signs."),
     (
         "quorum.remote",

@@ -55,7 +55,7 @@ pub use released_paths::{
 };
 pub use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;
-pub(crate) use session::identity::configured_owner;
+pub(crate) use session::identity::{check_may_judge, configured_owner};
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};
 pub use session::workspace::{MemberClone, Workspace};

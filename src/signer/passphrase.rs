@@ -6,6 +6,7 @@ use std::fmt;
 use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use zeroize::Zeroizing;
 
@@ -21,7 +22,7 @@ pub type Secret = Zeroizing<Vec<u8>>;
 /// Asks a person for the passphrase of the key in the given file.
 ///
 /// `Ok(None)` means that there is nobody to ask.
-type Prompt = Box<dyn Fn(&Path) -> io::Result<Option<Secret>> + Send + Sync>;
+type Prompt = Arc<dyn Fn(&Path) -> io::Result<Option<Secret>> + Send + Sync>;
 
 /// The places to look for a passphrase, in this order: a given text, a file, a person.
 ///
@@ -84,8 +85,16 @@ impl PassphraseSource {
         prompt: impl Fn(&Path) -> io::Result<Option<Secret>> + Send + Sync + 'static,
     ) -> Self {
         Self {
-            prompt: Some(Box::new(prompt)),
+            prompt: Some(Arc::new(prompt)),
             ..self
+        }
+    }
+
+    /// Returns a source that only asks the person.
+    pub(crate) fn terminal_only(&self) -> Self {
+        Self {
+            prompt: self.prompt.clone(),
+            ..Self::none()
         }
     }
 

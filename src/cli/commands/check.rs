@@ -27,7 +27,7 @@ use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
-use crate::client::{Answer, Code, Error, Session, Writer, parse_name};
+use crate::client::{Answer, Code, Error, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
@@ -140,6 +140,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let context = shell::context();
     let options = args.write.clone().into();
     let mut writer = Writer::open(shell::open_session(&context)?, &context, &options)?;
+    check_may_judge(writer.session(), writer.member())?;
     let renewal = note_on_renewal(writer.session(), &args.id)?;
     let mut report = CheckReport {
         evidence: args.evidence.clone(),

@@ -13,12 +13,12 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, Reply, texts};
-use crate::client::Writer;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{ReviewOptions, note_on_renewal, review_with};
 use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
 use crate::client::runtime::panel::{ByHand, review_by_program};
+use crate::client::{Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
 use crate::quote;
 
@@ -185,6 +185,7 @@ pub fn judge(args: JudgementArgs, verdict: Verdict, approval: ApprovalArgs) -> C
     let session = shell::open_session(&context)?;
     let options = args.write.into();
     let mut writer = Writer::open(session, &context, &options)?;
+    check_may_judge(writer.session(), writer.member())?;
     let mut notes = Vec::from_iter(note_on_renewal(writer.session(), &args.id)?);
     let mut request = Review {
         evidence: args.evidence,

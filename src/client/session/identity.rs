@@ -9,6 +9,7 @@ use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
 use crate::client::{Code, NextStep};
+use crate::quote;
 use crate::repo::Repo;
 use crate::signer::{Signer, SignerError, read_public};
 
@@ -17,6 +18,9 @@ pub(crate) const SIGN_STATE_KEY: &str = "quorum.signState";
 
 /// The setting that names the owner.
 pub(crate) const OWNER_SETTING: &str = "quorum.owner";
+
+/// The setting that names the owner's key file.
+pub(crate) const OWNER_KEY_SETTING: &str = "quorum.ownerKey";
 
 /// A member, and where its key is.
 #[derive(Debug, Clone)]
@@ -34,6 +38,8 @@ enum NamedKey {
     Asked(PathBuf),
     /// The setting `quorum.key`.
     Configured(PathBuf),
+    /// Either an option or the setting `quorum.ownerKey`, if the member is the clone's owner.
+    Owners(PathBuf),
 }
 
 impl Identity {
@@ -52,6 +58,9 @@ impl Identity {
             .next(NextStep::Join)
         })?;
         let member = parse_name(&name)?;
+        if configured_owner(repo)?.as_ref() == Some(&member) {
+            return Self::of_owner(repo, member, options);
+        }
         let key = match &options.key {
             Some(path) => Some(NamedKey::Asked(path.clone())),
             None => repo.config_path("quorum.key")?.map(NamedKey::Configured),
@@ -59,6 +68,26 @@ impl Identity {
         let stored_agent = repo.is_on("quorum.agent")?;
         let agent = options.agent || (options.key.is_none() && stored_agent);
         Ok(Identity { member, key, agent })
+    }
+
+    /// Agents run in the owner's clone, and they can use her ssh-agent. So it never signs for her.
+    fn of_owner(repo: &Repo, member: MemberName, options: &WriteOptions) -> Result<Identity> {
+        if options.agent {
+            let message = "No ssh-agent signs for the owner, because any program could use it.";
+            let next = NextStep::Do("run the command in a terminal, without --agent".to_owned());
+            return Err(Error::new(Code::Usage, message).next(next));
+        }
+        let configured = repo.config_path(OWNER_KEY_SETTING)?;
+        let Some(path) = options.key.clone().or(configured) else {
+            return Err(no_owner_key(
+                "This clone does not say where the owner's key is.",
+            ));
+        };
+        Ok(Identity {
+            member,
+            key: Some(NamedKey::Owners(path)),
+            agent: false,
+        })
     }
 
     /// Returns the member's key, and a signer for it. Also works for a former member, because its
@@ -75,6 +104,11 @@ impl Identity {
         };
         let signer = self.open(key, context)?;
         if signer.public() != *key.bytes() {
+            if let Some(owner) = configured_owner(&session.repo)?
+                && charter.votes(&self.member)
+            {
+                return Err(is_a_reviewer(&self.member, &owner));
+            }
             let message = format!(
                 "The given key is not the key of {}. The charter lists {key}.",
                 self.member
@@ -115,6 +149,7 @@ impl Identity {
         }
         match &self.key {
             Some(NamedKey::Asked(path)) => Ok(Signer::from_file(path, &context.passphrase)?),
+            Some(NamedKey::Owners(path)) => owner_signer(path, context),
             Some(NamedKey::Configured(path)) if !path.exists() => {
                 let message = format!(
                     "The setting quorum.key of this clone names {}, which does not exist.",
@@ -147,6 +182,63 @@ pub(crate) fn own_sign_state(repo: &Repo) -> Result<Option<PathBuf>> {
 pub(crate) fn configured_owner(repo: &Repo) -> Result<Option<MemberName>> {
     let name = repo.config(OWNER_SETTING)?.filter(|name| !name.is_empty());
     name.map(|name| parse_name(&name)).transpose()
+}
+
+/// Refuses a judgement by an author in the owner's clone. It would count for nothing, and she could
+/// believe that she has given hers.
+pub(crate) fn check_may_judge(session: &Session, member: &MemberName) -> Result<()> {
+    let Some(owner) = configured_owner(&session.repo)? else {
+        return Ok(());
+    };
+    let (_, charter) = session.charter()?;
+    let rules = charter.rules();
+    let mut conditions = rules.requirements.iter().chain(&rules.checks);
+    let has_say = charter.member(member).is_some_and(|own| {
+        own.vote || charter.may_override(member) || conditions.any(|it| it.by.include(own))
+    });
+    if has_say {
+        return Ok(());
+    }
+    let message = format!(
+        "This clone signs as {member}, whose judgement counts for nothing. Nothing was signed."
+    );
+    let next = format!(
+        "if you are the owner, repeat the command with --as {owner}; to see what needs her: git quorum next"
+    );
+    Err(Error::new(Code::WouldNotCount, message).remedied(Some(next)))
+}
+
+/// Opens the owner's key. Its passphrase comes only from a terminal, because agents can read
+/// variables and files.
+pub(crate) fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
+    if matches!(path.try_exists(), Ok(false)) {
+        let path = quote::path(path);
+        return Err(no_owner_key(&format!(
+            "The owner's key {path} does not exist."
+        )));
+    }
+    match Signer::from_file(path, &context.passphrase.terminal_only()) {
+        Err(SignerError::NoPassphrase { .. }) => {
+            let message = "Only the owner can do this. Her passphrase comes from her terminal, and \
+                           there is none here, so nothing was signed.";
+            let next = "the person must run this command herself, in a terminal".to_owned();
+            Err(Error::new(Code::Passphrase, message).next(NextStep::Do(next)))
+        }
+        result => Ok(result?),
+    }
+}
+
+fn no_owner_key(message: &str) -> Error {
+    let next = format!("say where it is: git config {OWNER_KEY_SETTING} FILE");
+    Error::new(Code::NoKey, message).remedied(Some(next))
+}
+
+fn is_a_reviewer(reviewer: &MemberName, owner: &MemberName) -> Error {
+    let message = format!(
+        "{reviewer} is a reviewer of the panel, and only the panel signs for it. Nothing was signed."
+    );
+    let next = format!("only {owner} can act in its place; to see what needs her: git quorum next");
+    Error::new(Code::WrongKey, message).remedied(Some(next))
 }
 
 /// Refuses a key file that does not hold this key of a member. The ssh-agent signs with the key
