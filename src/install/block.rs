@@ -48,7 +48,7 @@ pub(super) fn refspecs(refs: &LedgerRefs, remote: &str) -> Vec<String> {
 
 /// Returns the folders of a ledger's refs that a fetch brings.
 fn folders() -> impl Iterator<Item = String> {
-    LedgerRefs::lane_folders().chain(["proposal", "kept"].map(String::from))
+    LedgerRefs::lane_directories().chain(["proposal", "kept"].map(String::from))
 }
 
 /// Returns the refspec for one folder of the ledger's refs.

@@ -274,7 +274,7 @@ fn drop_gone(
     here: &BTreeMap<String, Oid>,
 ) -> Result<Vec<String>, ExchangeError> {
     let incoming = refs.incoming_prefix(remote);
-    let lanes: Vec<_> = LedgerRefs::lane_folders()
+    let lanes: Vec<_> = LedgerRefs::lane_directories()
         .map(|folder| format!("{incoming}{folder}/"))
         .collect();
     let shown: BTreeSet<_> = remote_refs

@@ -25,13 +25,14 @@ impl LedgerStamps {
         let server = remote.and_then(|remote| directory_of(repo, remote));
         for git_dir in server.iter().map(PathBuf::as_path).chain([repo.git_dir()]) {
             let ledger = git_dir.join(refs.prefix());
-            paths.extend(LedgerRefs::lane_folders().map(|folder| ledger.join(folder)));
+            paths.extend(LedgerRefs::lane_directories().map(|folder| ledger.join(folder)));
             paths.push(git_dir.join("reftable/tables.list"));
         }
         if let Some(remote) = remote {
             let ledger = repo.git_dir().join(refs.prefix());
             paths.extend(
-                LedgerRefs::remote_folders().map(|it| ledger.join(it).join(remote_part(remote))),
+                LedgerRefs::remote_directories()
+                    .map(|it| ledger.join(it).join(remote_part(remote))),
             );
             paths.push(repo.git_dir().join(refs.incoming(remote, "refs/heads")));
         }

@@ -48,7 +48,7 @@ fn fold_once(name: &str) -> String {
     )
 }
 
-/// Removes dots at the end of each part, as Windows does for files and folders.
+/// Removes dots at the end of each part, as Windows does for files and directories.
 fn without_dots(name: &str) -> String {
     let parts: Vec<_> = name
         .split('/')

@@ -5,7 +5,7 @@
 //! - [`consensus`] judges the entries, and computes the decisions and the votes that are due.
 //! - [`lines`] merges a change of a file with the decisions since.
 //!
-//! The folder `ledger-spec/` of the repository has the rules and their reasons.
+//! The directory `ledger-spec/` of the repository has the rules and their reasons.
 
 pub mod charter;
 pub mod consensus;

@@ -39,8 +39,8 @@ pub fn is_mergeable(file: &[u8]) -> bool {
 
 /// Applies the change from `old` to `new` to the last file of `since`.
 ///
-/// `since` has each content that the file had after `old`. Only the place of the last one matters.
-/// Returns all conflicts if there is one.
+/// `since` has each content that the file had after `old`. Only the position of the last one
+/// matters. Returns all conflicts if there is one.
 pub fn merge(old: &[u8], new: &[u8], since: &[&[u8]]) -> Result<Vec<u8>, Vec<Conflict>> {
     merge_as(Merging::SeparateEdits, old, new, since)
 }
@@ -233,10 +233,10 @@ fn anchors<'a>(old: &'a [u8], files: &[&[u8]]) -> Vec<&'a [u8]> {
     for file in files {
         let ranks = lines(file).filter_map(|line| rank_in_old.get(line));
         let mut highest = 0;
-        for (place, (rank, anchor)) in ranks.zip(&mut anchors).enumerate() {
+        for (index, (rank, anchor)) in ranks.zip(&mut anchors).enumerate() {
             highest = highest.max(*rank);
             // The line has moved, or a line that came after it now stands before it.
-            if *rank != place || highest != place {
+            if *rank != index || highest != index {
                 *anchor = None;
             }
         }
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_that_was_taken_back_does_not_return() {
+    fn a_reverted_change_does_not_return() {
         assert!(merged("abc", "aXc", &["aXc", "abc"]).is_err());
     }
 }

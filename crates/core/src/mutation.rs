@@ -39,9 +39,9 @@ pub enum Mutation {
     Freeze,
     /// Rule 6: decisions and prevote quorums under earlier charters bind votes under later ones.
     HandOver,
-    /// Rule 5c: members wait for the guide of a round and follow it.
+    /// Rule 5c: members wait for the leader of a round and follow it.
     Guide,
-    /// Rule 5c: members wait for the guide twice as long as the guide itself waits.
+    /// Rule 5c: members wait for the leader twice as long as the leader itself waits.
     TwoPatiences,
     /// Rule 5e: a member relays a decision that others lack.
     RelayingDecisions,
@@ -49,7 +49,7 @@ pub enum Mutation {
     RelayingVotes,
     /// Section 5, "The last word": a tool votes only for what standing approvals back.
     StandingApprovals,
-    /// Section 5, "The last word": the second taking-back is final.
+    /// Section 5, "The last word": the second retraction is final.
     SecondTakingBack,
     /// Version 2: a change cites an answer where a requirement asks for one.
     CitedAnswer,
@@ -62,11 +62,11 @@ pub enum Mutation {
     /// The author of a renewal is the proposer of its first version. Without this rule, the member
     /// that renews is.
     AuthorOfVersions,
-    /// Only the author's withdrawal takes approvals back.
+    /// Only the author's withdrawal retracts approvals.
     AuthorsWithdrawal,
     /// An override counts only if its member also holds `override` under the vote's charter.
     OverrideUnderBoth,
-    /// An override is taken back like an approval.
+    /// An override is retracted like an approval.
     StandingOverride,
     /// A proposal with an objection is not backed.
     Objections,

@@ -882,7 +882,7 @@ pub(crate) mod tests {
             (
                 "name = \"m0\"",
                 "name = \"M 0\"",
-                "line 14, column 8: \"M 0\" is no name",
+                "line 14, column 8: \"M 0\" is not a valid name",
             ),
             (
                 "domain = \"m0\"",

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use super::domains::{concentrated_domain, most_votes};
 use super::{
-    CharterRules, Condition, Member, MemberName, Policy, PolicyError, RefPattern, Removal,
-    Threshold, Version, Workflow, WorkflowError, limits,
+    CharterRules, Condition, ConditionName, DomainName, Member, MemberName, Policy, PolicyError,
+    RefPattern, Removal, Threshold, Version, Workflow, WorkflowError, limits,
 };
 
 /// The fields of a charter as JSON has them, not checked yet.
@@ -48,7 +48,7 @@ pub enum CharterError {
     #[error("member {0} is listed twice")]
     ListedTwice(MemberName),
     /// A removed member is listed as a member.
-    #[error("{0} was removed, and a name never comes back: choose another name")]
+    #[error("{0} was removed, and names are never reused: choose another name")]
     NameReturns(MemberName),
     /// A key belongs to two members.
     #[error("{0} and {1} have the same key: a key belongs to one member")]
@@ -76,7 +76,7 @@ pub enum CharterError {
     )]
     Concentrated {
         /// The fault domain.
-        domain: MemberName,
+        domain: DomainName,
         /// The number of its votes.
         votes: usize,
         /// The largest allowed number: max(f, 1).
@@ -85,9 +85,9 @@ pub enum CharterError {
     /// A requirement or check contradicts itself.
     #[error(
         "{0} is not a condition: its count must be at least 1, its lists sorted and without \
-         repetition, and one for the charter has neither paths nor refs (and is no check)"
+         repetition, and one for the charter has neither paths nor refs (and is not a check)"
     )]
-    Condition(MemberName),
+    Condition(ConditionName),
     /// Too few members could ever satisfy a requirement or check.
     #[error(
         "{name} asks for {needed} fault domains, and only {possible} can satisfy it whoever the \
@@ -95,15 +95,15 @@ pub enum CharterError {
     )]
     Unsatisfiable {
         /// The name of the requirement or check.
-        name: MemberName,
+        name: ConditionName,
         /// How many fault domains are needed. For changes of the charter this includes domains that
         /// may be silent.
         needed: usize,
         /// How many fault domains can satisfy it, whoever the author is.
         possible: usize,
     },
-    /// The patience is out of bounds.
-    #[error("patience_seconds is {0}: it must lie between 1 and {max}", max = limits::PATIENCE_SECONDS)]
+    /// The round timeout is out of bounds.
+    #[error("the round timeout (patience_seconds) is {0}: it must lie between 1 and {max}", max = limits::PATIENCE_SECONDS)]
     Patience(u64),
     /// The first charter lists removed members.
     #[error("the first charter has no removed members")]
@@ -124,7 +124,7 @@ impl RawCharter {
         self.check_keys()?;
         let threshold = self.check_quorum()?;
         self.check_domains(threshold)?;
-        self.check_patience()?;
+        self.check_round_timeout()?;
         self.check_policy(version)?;
         self.check_conditions(threshold)?;
         self.check_workflow(version, threshold)?;
@@ -236,7 +236,7 @@ impl RawCharter {
         }
     }
 
-    fn check_patience(&self) -> Result<(), CharterError> {
+    fn check_round_timeout(&self) -> Result<(), CharterError> {
         let seconds = self.rules.patience_seconds;
         if (1..=limits::PATIENCE_SECONDS).contains(&seconds) {
             Ok(())

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Member, MemberKind, MemberName, PathPattern, RefName, RefPattern, limits};
+use super::{
+    ConditionName, Member, MemberKind, MemberName, PathPattern, RefName, RefPattern, RoleName,
+    limits,
+};
 
 /// Whose approvals or reports satisfy a condition.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -16,7 +19,7 @@ pub enum Holders {
     /// One member.
     Member(MemberName),
     /// The members with this role.
-    Role(MemberName),
+    Role(RoleName),
 }
 
 /// A condition that some changes must meet in addition to the quorum.
@@ -33,7 +36,7 @@ pub struct Condition {
     /// From how many fault domains approvals or reports must come.
     pub count: usize,
     /// The name of the condition.
-    pub name: MemberName,
+    pub name: ConditionName,
     /// Whether members of the author's fault domain do not count.
     pub not_author: bool,
     /// The paths of which a change must touch one. If the list is empty, every change is meant,

@@ -10,8 +10,8 @@ use super::domains::{concentrated_domain, domain_loads};
 use super::paths::SplitPath;
 use super::pattern_set::covers_any;
 use super::{
-    CharterError, CharterRules, Condition, DomainLoad, FORMAT_VERSION, Member, MemberName, Policy,
-    RefName, RefPattern, Removal, Threshold, Version, Workflow,
+    CharterError, CharterRules, Condition, ConditionName, DomainLoad, FORMAT_VERSION, Member,
+    MemberName, Policy, RefName, RefPattern, Removal, Threshold, Version, Workflow,
 };
 use crate::lines::Merging;
 
@@ -206,7 +206,7 @@ impl Charter {
         &self.members
     }
 
-    /// Returns the voting members, by name. The order matters: it determines the guide of a round.
+    /// Returns the voting members, by name. The order matters: it determines the leader of a round.
     pub fn voters(&self) -> impl Iterator<Item = &Member> {
         self.members.iter().filter(|member| member.vote)
     }
@@ -272,7 +272,7 @@ impl Charter {
         &self,
         name: &RefName,
         paths: impl FnOnce() -> Result<Vec<Vec<u8>>, E>,
-    ) -> Result<Vec<MemberName>, E> {
+    ) -> Result<Vec<ConditionName>, E> {
         let (by_path, always): (Vec<_>, Vec<_>) = self
             .conditions_for(name)
             .partition(|condition| !condition.paths.is_empty());

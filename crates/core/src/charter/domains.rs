@@ -2,20 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::{Member, MemberName, Threshold};
+use super::{DomainName, Member, Threshold};
 
 /// The votes of one fault domain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DomainLoad {
     /// The fault domain.
-    pub domain: MemberName,
+    pub domain: DomainName,
     /// The number of its voting members.
     pub votes: usize,
 }
 
 /// Returns the votes of each fault domain. The domain with most votes is the first one.
 pub(super) fn domain_loads(members: &[Member]) -> Vec<DomainLoad> {
-    let mut votes: BTreeMap<&MemberName, usize> = BTreeMap::new();
+    let mut votes: BTreeMap<&DomainName, usize> = BTreeMap::new();
     for member in members.iter().filter(|member| member.vote) {
         *votes.entry(&member.domain).or_default() += 1;
     }

@@ -33,11 +33,13 @@ pub enum KeyError {
     #[error("not an ed25519 public key in OpenSSH form without a comment (ssh-ed25519 AAAA...)")]
     Form,
     /// The bytes are not the canonical encoding of a point of the curve.
-    #[error("the key is no canonical curve point: make a new one with `git quorum keygen NAME`")]
+    #[error(
+        "the key is not a canonical curve point: create a new one with `git quorum keygen NAME`"
+    )]
     NotCanonical,
     /// The point has a small order, or a part of small order. Anybody could sign for such a key.
     #[error(
-        "the key is weak (small order or torsion): make a new one with `git quorum keygen NAME`"
+        "the key is weak (small order or torsion): create a new one with `git quorum keygen NAME`"
     )]
     Weak,
 }

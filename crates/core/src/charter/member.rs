@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{MemberName, PublicKey};
+use super::{DomainName, MemberName, PublicKey, RoleName};
 use crate::id::EntryId;
 
 /// The kind of a member. The charter declares it, and nothing proves it.
@@ -24,7 +24,7 @@ pub enum MemberKind {
 pub struct Member {
     /// The fault domain: what the member has in common with others and can fail together with, such
     /// as a model family, an operator or a host.
-    pub domain: MemberName,
+    pub domain: DomainName,
     /// The key that signs the member's entries. It never changes.
     pub key: PublicKey,
     /// Whether the member is a person or a program.
@@ -32,7 +32,7 @@ pub struct Member {
     /// The name. It never changes.
     pub name: MemberName,
     /// The roles that requirements and checks can ask for, sorted.
-    pub roles: Vec<MemberName>,
+    pub roles: Vec<RoleName>,
     /// Whether the member's approvals and votes count.
     pub vote: bool,
 }

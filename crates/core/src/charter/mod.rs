@@ -30,7 +30,9 @@ pub use document::{Charter, ProposedCharter};
 pub use domains::DomainLoad;
 pub use key::{KeyError, PublicKey};
 pub use member::{Member, MemberKind, Removal};
-pub use name::{MemberName, NameError};
+pub use name::{
+    CheckName, ConditionName, DomainName, MemberName, NameError, QuestionSlug, RoleName,
+};
 pub use paths::wildcard;
 pub use paths::{PathPattern, PathPatternError};
 pub use policy::{History, Policy, PolicyError};
@@ -68,6 +70,6 @@ pub mod limits {
     pub const PATH_PATTERN_BYTES: usize = 255;
     /// The bytes of the command of a check.
     pub const COMMAND_BYTES: usize = 1000;
-    /// The longest patience, in seconds.
+    /// The longest round timeout, in seconds.
     pub const PATIENCE_SECONDS: u64 = 600;
 }

@@ -1,5 +1,5 @@
-//! The names of members, roles and fault domains. Every such name is safe as a part of a ref name,
-//! as a file name on any system, and on a terminal.
+//! The names of members, roles, fault domains and checks. Every name is safe as a part of a ref
+//! name, as a file name on any system, and on a terminal.
 
 use std::fmt;
 use std::str::FromStr;
@@ -10,17 +10,34 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::limits::NAME_BYTES;
 use super::text::{InternedNames, parsed};
 
-/// The name of a member, a role, a fault domain, a requirement or a check.
+/// The name of a member.
 ///
 /// It matches `[a-z0-9][a-z0-9-]{0,31}`, and is not the name of a Windows device.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberName(Arc<str>);
 
+/// The name of a role. All names have one form and one type: an alias says what a name stands for.
+pub type RoleName = MemberName;
+
+/// The name of a fault domain.
+pub type DomainName = MemberName;
+
+/// The name of a requirement or check.
+pub type ConditionName = MemberName;
+
+/// The name of a check.
+pub type CheckName = MemberName;
+
+/// The short name of a question.
+pub type QuestionSlug = MemberName;
+
 /// The reason why a text is not a name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// The text does not have the form of a name.
-    #[error("{0:?} is no name: use 1 to 32 of a-z, 0-9 and '-', beginning with a letter or digit")]
+    #[error(
+        "{0:?} is not a valid name: use 1 to 32 of a-z, 0-9 and '-', beginning with a letter or digit"
+    )]
     Form(String),
     /// Windows reserves the name for a device.
     #[error("{0:?} is reserved for a device on Windows: choose another name")]

@@ -125,7 +125,7 @@ impl NameMatcher {
         any != 0
     }
 
-    /// Returns whether the pattern at this place matches the name that led to `states`.
+    /// Returns whether the pattern at this index matches the name that led to `states`.
     pub(super) fn matches(&self, pattern: usize, states: &States) -> bool {
         let last = self.last.get(pattern);
         last.is_some_and(|state| states.contains(*state))

@@ -89,8 +89,8 @@ impl PathPattern {
         &self.text
     }
 
-    /// Returns whether the pattern covers the path of a file. A pattern that matches a folder
-    /// covers everything in the folder.
+    /// Returns whether the pattern covers the path of a file. A pattern that matches a directory
+    /// covers everything in the directory.
     pub fn covers(&self, path: &[u8]) -> bool {
         parts_match(&self.parts, &components(path))
     }
@@ -119,7 +119,7 @@ pub(super) fn parts_match(parts: &[Part], components: &[impl AsRef<[u8]>]) -> bo
 }
 
 impl Part {
-    /// Returns the parts that match everything in a folder, and not the folder itself.
+    /// Returns the parts that match everything in a directory, and not the directory itself.
     fn below() -> [Part; 2] {
         [Part::Name(b"*".to_vec()), Part::AnyDepth]
     }
@@ -156,7 +156,7 @@ pub fn wildcard<P, T>(
     matches: impl Fn(&P, &T) -> bool,
 ) -> bool {
     let (mut at, mut next) = (0, 0);
-    // The place after the last wildcard, and the first item of the text that it does not match.
+    // The index after the last wildcard, and the first item of the text that it does not match.
     let mut retry: Option<(usize, usize)> = None;
     while let Some(item) = text.get(next) {
         #[cfg(test)]
@@ -214,7 +214,7 @@ impl FromStr for PathPattern {
             parts.pop();
             parts.extend(Part::below());
         }
-        // A pattern that matches a folder covers everything in it.
+        // A pattern that matches a directory covers everything in it.
         if text.ends_with('/') {
             parts.extend(Part::below());
         } else {

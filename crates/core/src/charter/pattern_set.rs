@@ -47,7 +47,7 @@ enum Wanted {
     AnyDepth,
     /// Any one component. In the automaton, its `*` would keep every name from ending early.
     AnyName,
-    /// A component that matches the pattern at this place of the automaton.
+    /// A component that matches the pattern at this index of the automaton.
     Name(usize),
 }
 
@@ -82,7 +82,7 @@ impl PatternSet {
         let mut before: &[C] = &[];
         let mut read = Vec::new();
         for components in paths {
-            // Paths come sorted, so most have the folders of the path before.
+            // Paths come sorted, so most have the directories of the path before.
             let pairs = before.iter().zip(components);
             read.truncate(pairs.take_while(|(old, new)| old == new).count());
             for name in components.iter().skip(read.len()) {
@@ -103,7 +103,7 @@ impl PatternSet {
             |wanted| *wanted == Wanted::AnyDepth,
             |wanted, states| match wanted {
                 Wanted::AnyDepth | Wanted::AnyName => true,
-                Wanted::Name(place) => self.names.matches(*place, states),
+                Wanted::Name(index) => self.names.matches(*index, states),
             },
         )
     }

@@ -24,7 +24,7 @@ pub struct RefPattern(String);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RefNameError {
     /// Git does not accept the text as a full ref name.
-    #[error("{0:?} is no full ref name that Git accepts (such as refs/heads/main)")]
+    #[error("{0:?} is not a full ref name that Git accepts (such as refs/heads/main)")]
     Form(String),
     /// The name is reserved, so no decision can be about it.
     #[error(
@@ -33,7 +33,7 @@ pub enum RefNameError {
     Reserved(String),
 }
 
-/// The folders of refs that Git and git-quorum use themselves. A file system can take upper and
+/// The directories of refs that Git and git-quorum use themselves. A file system can take upper and
 /// lower case for the same, so names are compared in lower case.
 const RESERVED: [&str; 3] = ["refs/quorum/", "refs/replace/", "refs/namespaces/"];
 
@@ -62,7 +62,10 @@ fn check_ref_name(text: &str) -> Result<(), RefNameError> {
         return Err(bad_form(text));
     }
     let lower = text.to_ascii_lowercase();
-    if RESERVED.iter().any(|folder| lower.starts_with(folder)) {
+    if RESERVED
+        .iter()
+        .any(|directory| lower.starts_with(directory))
+    {
         return Err(RefNameError::Reserved(text.to_owned()));
     }
     Ok(())
@@ -126,10 +129,12 @@ impl FromStr for RefPattern {
             return Err(bad_form(text));
         }
         let lower = text.to_ascii_lowercase();
-        let is_reserved = RESERVED.iter().any(|folder| match lower.strip_suffix('*') {
-            Some(start) => start.starts_with(folder) || folder.starts_with(start),
-            None => lower.starts_with(folder),
-        });
+        let is_reserved = RESERVED
+            .iter()
+            .any(|directory| match lower.strip_suffix('*') {
+                Some(start) => start.starts_with(directory) || directory.starts_with(start),
+                None => lower.starts_with(directory),
+            });
         if is_reserved {
             return Err(RefNameError::Reserved(text.to_owned()));
         }

@@ -16,7 +16,7 @@ pub struct CharterRules {
     pub checks: Vec<Condition>,
     /// Whether approvals from the proposer's own fault domain count.
     pub own_approval_counts: bool,
-    /// The unit of patience: how long tools wait in round 0, in seconds.
+    /// The round timeout: how long tools wait in round 0, in seconds.
     pub patience_seconds: u64,
     /// The number of members that make a quorum.
     pub quorum: usize,
@@ -25,7 +25,7 @@ pub struct CharterRules {
 }
 
 impl CharterRules {
-    /// The unit of patience if a charter file names none, in seconds.
+    /// The round timeout if a charter file names none, in seconds.
     pub const PATIENCE_SECONDS: u64 = 10;
 
     /// Returns rules that ask for this quorum and nothing else.

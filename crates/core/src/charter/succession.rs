@@ -20,7 +20,7 @@ pub enum SuccessionError {
     #[error("{0} is neither a member nor listed as removed")]
     NotListed(MemberName),
     /// The list of removed members names somebody who was no member.
-    #[error("{0} is listed as removed but was no member")]
+    #[error("{0} is listed as removed but was never a member")]
     WasNoMember(MemberName),
     /// The format version goes down, or goes up together with other changes.
     #[error("the format version only goes up by one, in a change of its own")]

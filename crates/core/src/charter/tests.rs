@@ -149,7 +149,7 @@ fn a_member_with_a_new_key_is_told_from_one_that_left() {
     let before = charter_of(four(), vec![], 3).unwrap();
     let after = |gone: &[usize], new: &[Member]| {
         let mut members = four();
-        let gone: Vec<_> = gone.iter().map(|place| members[*place].clone()).collect();
+        let gone: Vec<_> = gone.iter().map(|index| members[*index].clone()).collect();
         members.retain(|member| !gone.contains(member));
         members.extend_from_slice(new);
         members.sort_by(|a, b| a.name.cmp(&b.name));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CharterRules, Condition, Member, MemberName, PathPattern, Threshold, limits};
+use super::{CharterRules, Condition, ConditionName, Member, PathPattern, Threshold, limits};
 
 /// How a team works. The default says nothing, as a charter of format version 1 does.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -14,7 +14,7 @@ pub struct Workflow {
     /// The paths that are merged line by line, sorted.
     pub lines: Vec<PathPattern>,
     /// The steps that come before the reviews of the quorum, sorted.
-    pub review_after: Vec<MemberName>,
+    pub review_after: Vec<ConditionName>,
     /// The requirements and checks about which the workflow says something, by name.
     pub steps: Vec<Step>,
 }
@@ -24,11 +24,11 @@ pub struct Workflow {
 #[serde(deny_unknown_fields)]
 pub struct Step {
     /// The steps that come before this one, sorted.
-    pub after: Vec<MemberName>,
+    pub after: Vec<ConditionName>,
     /// Whether a change that touches this requirement must cite a decided answer.
     pub answer: bool,
     /// The name of the requirement or check.
-    pub name: MemberName,
+    pub name: ConditionName,
     /// The shell command of this check. `None` if its holders choose one.
     pub run: Option<String>,
 }
@@ -49,17 +49,17 @@ pub enum WorkflowError {
     #[error("`lines` has {0} patterns, and the limit is {max}", max = limits::PATTERNS)]
     TooManyLines(usize),
     /// A name is that of no requirement or check.
-    #[error("{0} is no requirement or check of this charter")]
-    UnknownStep(MemberName),
+    #[error("{0} is not a requirement or check of this charter")]
+    UnknownStep(ConditionName),
     /// A step can never open.
     #[error("{0} can never begin, because steps wait for each other: remove an `after`")]
-    Circle(MemberName),
+    Circle(ConditionName),
     /// A check, or a requirement on the charter, asks for an answer.
     #[error("{0} has `answer`, which only a requirement for changes of refs can have")]
-    Answer(MemberName),
+    Answer(ConditionName),
     /// A command is malformed, or belongs to a requirement.
     #[error("the `run` of {0} must belong to a check, and be one line of 1 to {max} bytes", max = limits::COMMAND_BYTES)]
-    Command(MemberName),
+    Command(ConditionName),
     /// No test would look at merged files.
     #[error(
         "`lines` needs `carry_over`, and a check of every ref and path with `not_author`. \
@@ -75,12 +75,12 @@ impl Workflow {
     }
 
     /// Returns what the workflow says about a requirement or check, or `None` if it says nothing.
-    pub fn step(&self, name: &MemberName) -> Option<&Step> {
+    pub fn step(&self, name: &ConditionName) -> Option<&Step> {
         self.steps.iter().find(|step| step.name == *name)
     }
 
     /// Returns the requirements that ask for a cited answer, by name.
-    pub fn asking_for_answer(&self) -> impl Iterator<Item = &MemberName> {
+    pub fn asking_for_answer(&self) -> impl Iterator<Item = &ConditionName> {
         self.steps
             .iter()
             .filter(|step| step.answer)
@@ -160,7 +160,7 @@ fn is_command(text: &str) -> bool {
 }
 
 fn condition_named<'a>(
-    name: &MemberName,
+    name: &ConditionName,
     rules: &'a CharterRules,
 ) -> Result<&'a Condition, WorkflowError> {
     rules
@@ -169,7 +169,7 @@ fn condition_named<'a>(
         .ok_or_else(|| WorkflowError::UnknownStep(name.clone()))
 }
 
-fn check_names(names: &[MemberName], rules: &CharterRules) -> Result<(), WorkflowError> {
+fn check_names(names: &[ConditionName], rules: &CharterRules) -> Result<(), WorkflowError> {
     if !names.is_sorted_by(|a, b| a < b) {
         return Err(WorkflowError::Form);
     }

@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::casts::Casts;
+use super::stances::Support;
 use super::tally::{Proposal, Tally};
 use super::weakened::version_unless_mutated;
-use super::words::Support;
-use crate::charter::{Charter, Condition, Member, MemberName};
+use crate::charter::{Charter, CheckName, Condition, Member, MemberName};
 use crate::id::EntryId;
 use crate::ledger::{CharterNode, Content, Place};
 
@@ -36,7 +36,7 @@ pub(super) struct Conditions<'a> {
     pub(super) proposal: &'a Proposal,
     /// The fault domain of the proposal's author. `None` if its charter does not list the author.
     pub(super) author: Option<&'a MemberName>,
-    /// Whether approvals and passed checks that were taken back are left out, and whether
+    /// Whether retracted approvals and passed checks are left out, and whether
     /// objections count.
     pub(super) must_stand: bool,
 }
@@ -85,7 +85,7 @@ impl Tally {
 }
 
 impl<'a> Conditions<'a> {
-    /// Leaves out approvals and passed checks that were taken back, and respects objections. Tools
+    /// Leaves out approvals and passed checks that were retracted, and respects objections. Tools
     /// do so, rules of validity do not.
     pub fn that_stand(self) -> Self {
         Self {
@@ -94,7 +94,7 @@ impl<'a> Conditions<'a> {
         }
     }
 
-    /// Counts approvals and passed checks even if they were taken back.
+    /// Counts approvals and passed checks even if they were retracted.
     pub(super) fn ever_given(self) -> Self {
         Self {
             must_stand: false,
@@ -250,7 +250,7 @@ impl<'a> Conditions<'a> {
     }
 
     /// Returns whether the charter has a check of this name on which the member may report.
-    pub fn may_report(&self, member: &Member, check: &MemberName) -> bool {
+    pub fn may_report(&self, member: &Member, check: &CheckName) -> bool {
         let mut checks = self.electorate.rules().checks.iter();
         checks.any(|condition| condition.name == *check && condition.accepts(member, self.author))
     }
@@ -376,7 +376,7 @@ impl<'a> Conditions<'a> {
 
     /// Returns the reports that a check has passed on this version of the proposal. Other versions
     /// lead to other files.
-    fn passes(&self, check: &MemberName) -> Vec<CastsFor<'a>> {
+    fn passes(&self, check: &CheckName) -> Vec<CastsFor<'a>> {
         let version = self.proposal.id;
         let passes = self.tally.passes.get(&(self.charter, version));
         match passes.and_then(|passes| passes.get(check)) {

@@ -3,7 +3,7 @@
 
 use super::renewal::is_plain_move;
 use super::tally::{Proposal, Tally};
-use crate::charter::MemberName;
+use crate::charter::DomainName;
 use crate::id::{Digest, EntryId};
 use crate::ledger::Place;
 use crate::mutation::Mutation;
@@ -11,7 +11,7 @@ use crate::mutation::Mutation;
 impl Tally {
     /// Returns the fault domain of the author, as the proposal's own charter has it. If the author
     /// has left before a renewal, the charter of the first version gives the domain.
-    pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&MemberName> {
+    pub(super) fn author_domain(&self, proposal: &Proposal) -> Option<&DomainName> {
         let author = if Mutation::AuthorOfVersions.is_active() {
             &proposal.proposer
         } else {
@@ -25,7 +25,7 @@ impl Tally {
 
     /// Returns whether a fault domain wrote a change: it proposed the change, now or earlier. The
     /// authors of a batch are those of its parts.
-    pub fn is_written_by(&self, id: EntryId, domain: &MemberName) -> bool {
+    pub fn is_written_by(&self, id: EntryId, domain: &DomainName) -> bool {
         let changes = match self.parts(id) {
             [] => std::slice::from_ref(&id),
             parts => parts,
@@ -63,7 +63,7 @@ impl Tally {
     /// fault domain. If `at` is `None`, all proposals are known.
     pub(super) fn is_earlier_author(
         &self,
-        domain: &MemberName,
+        domain: &DomainName,
         proposal: &Proposal,
         at: Option<Place>,
     ) -> bool {

@@ -47,7 +47,7 @@ impl Tally {
     }
 
     /// Returns the proposals that the next batch in this slot can carry, sorted. Approvals that were
-    /// taken back do not count. Does not look at objects.
+    /// retracted do not count. Does not look at objects.
     pub fn candidates_for_batch(&self, slot: &Slot) -> Vec<EntryId> {
         let groups = self.groups(slot, &self.waiting_for(slot));
         let mut all = groups.into_iter().map(|group| group.parts);
@@ -187,7 +187,7 @@ impl Tally {
         };
         let mut voters: Vec<_> = node.charter.voters().map(|voter| &voter.name).collect();
         let count = voters.len();
-        voters.rotate_left(slot.guide_place(Round::FIRST, count).min(count));
+        voters.rotate_left(slot.leader_index(Round::FIRST, count).min(count));
         voters.sort_by_key(|name| !decision.precommits.contains_key(*name));
         voters
     }

@@ -33,8 +33,8 @@ pub(super) struct Casts {
 impl Casts {
     /// Adds a vote or approval, unless it builds on the same one by the same member. Whoever knows
     /// the new one also knows the earlier one. So repeated statements cost nothing.
-    pub(super) fn file(&mut self, dag: &Dag, member: MemberName, proposal: EntryId, place: Place) {
-        if !self.is_raised(dag, &member, place, |other| other == proposal) {
+    pub(super) fn add(&mut self, dag: &Dag, member: MemberName, proposal: EntryId, place: Place) {
+        if !self.knows_cast(dag, &member, place, |other| other == proposal) {
             self.supporters
                 .entry(proposal)
                 .or_default()
@@ -65,7 +65,7 @@ impl Casts {
 
     /// Returns whether the statement at `at` knows a vote or approval of the member for a proposal
     /// that `wanted` accepts.
-    pub(super) fn is_raised(
+    pub(super) fn knows_cast(
         &self,
         dag: &Dag,
         member: &MemberName,
@@ -101,7 +101,7 @@ impl Casts {
     }
 
     /// Returns the proposals that the member supports, by id.
-    pub(super) fn raised_by<'a>(
+    pub(super) fn proposals_of<'a>(
         &'a self,
         member: &'a MemberName,
     ) -> impl Iterator<Item = EntryId> + 'a {
@@ -125,7 +125,7 @@ impl Casts {
         at: Place,
     ) -> impl Iterator<Item = &'a MemberName> {
         self.supporters(proposal)
-            .filter(move |member| self.is_raised(dag, member, at, |other| other == proposal))
+            .filter(move |member| self.knows_cast(dag, member, at, |other| other == proposal))
     }
 
     /// Returns the proposal that `quorum` members support, by votes that are known to the statement

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::acceptance::{ConditionKind, Conditions, Touched};
-use crate::charter::{Member, MemberName};
+use crate::charter::{ConditionName, Member, MemberName};
 
 /// A condition of acceptance, and how far a proposal meets it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -14,13 +14,13 @@ pub struct ConditionReport {
     /// What the condition asks for.
     pub kind: ConditionKind,
     /// The name of the requirement or check. `None` for the quorum.
-    pub name: Option<MemberName>,
+    pub name: Option<ConditionName>,
     /// How many members are needed. For requirements and checks they must be of as many fault
     /// domains.
     pub needed: usize,
     /// The members that approved or reported a pass.
     pub by: BTreeSet<MemberName>,
-    /// The members that could still do so. Leaves out those whose last taking-back is final.
+    /// The members that could still do so. Leaves out those whose last retraction is final.
     pub missing: BTreeSet<MemberName>,
     /// The members that took their approval or passed check back.
     pub taken_back: BTreeSet<MemberName>,
@@ -104,7 +104,7 @@ impl Conditions<'_> {
     }
 
     /// Returns whether enough members are left that can satisfy each condition. A member whose last
-    /// taking-back is final cannot.
+    /// retraction is final cannot.
     pub(super) fn can_still_be_satisfied(&self) -> bool {
         // Few members change their mind twice, and in a large team few say anything.
         let judges = self.judges();
@@ -127,7 +127,7 @@ impl Conditions<'_> {
         })
     }
 
-    /// Returns whether the member has taken back an approval or a passed check for good.
+    /// Returns whether the member has retracted an approval or a passed check for good.
     fn is_over(&self, member: &Member) -> bool {
         let mut touched = self.known_touched().into_iter();
         self.approval_by(member).is_over()

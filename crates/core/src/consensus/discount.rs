@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::charter::{MemberName, SuccessionError};
+use crate::charter::{ConditionName, SuccessionError};
 use crate::id::EntryId;
 use crate::ledger::Round;
 
@@ -56,7 +56,7 @@ discounts! {
     /// The cited answer that is not decided.
     "ANSWER_NOT_DECIDED" AnswerNotDecided(EntryId),
     /// The requirement that asks for an answer.
-    "NO_ANSWER_CITED" NoAnswerCited(MemberName),
+    "NO_ANSWER_CITED" NoAnswerCited(ConditionName),
     "NOT_A_RENEWAL" NotARenewal,
     "NOT_A_BATCH" NotABatch,
     "NOT_A_SUCCESSOR" NotASuccessor(SuccessionError),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::draft::Draft;
 use super::hand_over::Inheritance;
 use super::known_votes::KnownVotes;
-use super::patience::{Patience, Timer, TimerEvent};
+use super::round_timeout::{Patience, Timer, TimerEvent};
 use super::slot::Slot;
 use crate::charter::{MemberName, Threshold};
 use crate::id::EntryId;
@@ -30,7 +30,7 @@ pub struct Waiting {
     pub slot: Slot,
     /// The round.
     pub round: Round,
-    /// The guide whose prevote the member waits for. `None` if it waits for something else.
+    /// The round leader whose prevote the member waits for. `None` if it waits for something else.
     pub guide: Option<MemberName>,
     /// How much longer the member waits.
     pub left: Duration,
@@ -112,7 +112,7 @@ struct SlotDuties<'a> {
     votes: KnownVotes,
     slot: Slot,
     threshold: Threshold,
-    /// The voting members by name. They take turns as guides.
+    /// The voting members by name. They take turns as round leaders.
     voters: &'a [MemberName],
     patience: &'a Patience,
 }
@@ -146,11 +146,11 @@ impl SlotDuties<'_> {
         } else {
             // 5b, preference.
             let preference = self.preference(round, handed_down);
-            // 5c, guide. Round 0 has none.
+            // 5c, round leader. Round 0 has none.
             let choices = if round == Round::FIRST {
                 preference.into_iter().collect()
             } else {
-                self.follow_guide(round, preference, due)
+                self.follow_leader(round, preference, due)
             };
             self.prevote(round, choices)
         };
@@ -221,9 +221,9 @@ impl SlotDuties<'_> {
                 break;
             }
             let waited = self.read_or_start_timer(round, TimerEvent::Voted, due);
-            let patience = self.patience.of(round);
-            if !(self.many_above(round) || self.is_split(round) || waited >= patience) {
-                self.wait(round, None, patience.saturating_sub(waited), due);
+            let timeout = self.patience.of(round);
+            if !(self.many_above(round) || self.is_split(round) || waited >= timeout) {
+                self.wait(round, None, timeout.saturating_sub(waited), due);
                 break;
             }
             round = next;
@@ -295,23 +295,23 @@ impl SlotDuties<'_> {
         tally.is_doubtful(id, member, unsound) || tally.is_refuted(id, mismatched)
     }
 
-    /// Rule 5c: returns the proposals to try, in order: those that the guide prevoted, then the
+    /// Rule 5c: returns the proposals to try, in order: those that the leader prevoted, then the
     /// member's own preference. The list is empty while the member must wait.
-    fn follow_guide(
+    fn follow_leader(
         &self,
         round: Round,
         preference: Option<EntryId>,
         due: &mut Due,
     ) -> Vec<EntryId> {
         let waited = self.read_or_start_timer(round, TimerEvent::Entered, due);
-        let patience = self.patience.of(round);
-        let place = self.slot.guide_place(round, self.voters.len());
-        let Some(guide) = self.voters.get(place) else {
+        let timeout = self.patience.of(round);
+        let index = self.slot.leader_index(round, self.voters.len());
+        let Some(leader) = self.voters.get(index) else {
             return Vec::new();
         };
-        if *guide == self.draft.member || Mutation::Guide.is_active() {
-            if waited < patience {
-                self.wait(round, None, patience.saturating_sub(waited), due);
+        if *leader == self.draft.member || Mutation::Guide.is_active() {
+            if waited < timeout {
+                self.wait(round, None, timeout.saturating_sub(waited), due);
                 return Vec::new();
             }
             return preference.into_iter().collect();
@@ -319,20 +319,20 @@ impl SlotDuties<'_> {
         let mut choices = Vec::new();
         if let Some(seen) = self.votes.rounds.get(&round) {
             for (id, members) in &seen.prevotes {
-                if members.contains(guide) && !self.is_doubtful(*id) {
+                if members.contains(leader) && !self.is_doubtful(*id) {
                     choices.push(*id);
                 }
             }
         }
-        // The guide itself waits for one patience. The others wait for two.
-        let patiences = if Mutation::TwoPatiences.is_active() {
+        // The leader itself waits for one timeout. The others wait for two.
+        let factor = if Mutation::TwoPatiences.is_active() {
             1
         } else {
             2
         };
-        let longer = patience.saturating_mul(patiences);
+        let longer = timeout.saturating_mul(factor);
         if choices.is_empty() && waited < longer {
-            self.wait(round, Some(guide), longer.saturating_sub(waited), due);
+            self.wait(round, Some(leader), longer.saturating_sub(waited), due);
             return Vec::new();
         }
         choices.extend(preference);
@@ -404,11 +404,11 @@ impl SlotDuties<'_> {
         Duration::ZERO
     }
 
-    fn wait(&self, round: Round, guide: Option<&MemberName>, left: Duration, due: &mut Due) {
+    fn wait(&self, round: Round, leader: Option<&MemberName>, left: Duration, due: &mut Due) {
         due.waiting.push(Waiting {
             slot: self.slot.clone(),
             round,
-            guide: guide.cloned(),
+            guide: leader.cloned(),
             left,
         });
     }

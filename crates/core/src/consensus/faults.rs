@@ -332,8 +332,8 @@ impl Tally {
         let decisions = self.decided_in(slot);
 
         let mut partings: BTreeSet<(EntryId, Slot)> = BTreeSet::new();
-        for (place, one) in decisions.iter().enumerate() {
-            for other in decisions.iter().skip(place + 1) {
+        for (index, one) in decisions.iter().enumerate() {
+            for other in decisions.iter().skip(index + 1) {
                 for a in self.deciding_charters(*one) {
                     for b in self.deciding_charters(*other) {
                         partings.extend(self.parting(slot, a, b));

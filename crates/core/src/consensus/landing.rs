@@ -120,14 +120,14 @@ fn runs(chain: &[RefMove], current: Option<Oid>) -> impl Iterator<Item = Range<u
     // The start of the shortest run that ends with the decision before.
     let mut start = None;
     let mut before: Option<&RefMove> = None;
-    for (place, decision) in chain.iter().enumerate().skip(landed) {
+    for (index, decision) in chain.iter().enumerate().skip(landed) {
         if decision.from == current {
-            start = Some(place);
+            start = Some(index);
         } else if before.is_some_and(|before| before.to != decision.from) {
             start = None;
         }
         if let Some(start) = start {
-            runs.push(start..place + 1);
+            runs.push(start..index + 1);
         }
         before = Some(decision);
     }

@@ -1,29 +1,29 @@
-//! The last word counts: a member can take back an approval, and a check that passed can fail
+//! The last word counts: a member can retract an approval, and a check that passed can fail
 //! later. Rules of validity count both for ever. Tools do not (`ledger-spec/duties.md`,
 //! "The last word").
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::admission::Admission;
+use super::stances::{Rank, Stance, Stances, Support};
 use super::tally::{Proposal, Tally};
-use super::words::{Rank, Support, Word, Words};
-use crate::charter::MemberName;
+use crate::charter::{CheckName, MemberName};
 use crate::id::EntryId;
 use crate::ledger::{Place, Verdict};
 use crate::mutation::Mutation;
 
-/// If a member's words lie on forks of its lane, this many words of support count as the second
-/// taking-back. The order of forks need not show that anything was taken back.
+/// If a member's stances lie on forks of its lane, this many stances of support count as the second
+/// retraction. The order of forks need not show that anything was retracted.
 const SUPPORTS_ON_FORKS: usize = 5;
 
 impl Tally {
-    /// Returns whether a member took back its approval of a proposal for good, or its report that
+    /// Returns whether a member retracted its approval of a proposal for good, or its report that
     /// `check` has passed.
     pub fn is_taken_back_for_good(
         &self,
         id: EntryId,
         member: &MemberName,
-        check: Option<&MemberName>,
+        check: Option<&CheckName>,
     ) -> bool {
         match check {
             Some(check) => self.pass_by(member, check, id).is_over(),
@@ -53,9 +53,11 @@ impl Tally {
 
     /// Returns whether a member still approves a proposal, in whatever version.
     pub(super) fn approval_by(&self, member: &MemberName, proposal: EntryId) -> Support {
-        let words = self.supporting_words(member, proposal);
-        let mut support = self.support_after(&words);
-        let last = words.last_key_value().and_then(|(rank, _)| self.at(*rank));
+        let stances = self.supporting_stances(member, proposal);
+        let mut support = self.support_after(&stances);
+        let last = stances
+            .last_key_value()
+            .and_then(|(rank, _)| self.at(*rank));
         if support.has_last_word && last.is_some_and(|last| self.is_given_up(proposal, last)) {
             support.has_last_word = false;
         }
@@ -63,7 +65,7 @@ impl Tally {
     }
 
     /// Returns whether one of these overrides or overrulings by a member stands: its approval
-    /// stands, and was not taken back in between.
+    /// stands, and was not retracted in between.
     pub(super) fn has_standing_amendment(
         &self,
         member: &MemberName,
@@ -73,7 +75,7 @@ impl Tally {
         if places.is_empty() || !self.approval_by(member, proposal).stands() {
             return false;
         }
-        let mut against = self.supporting_words(member, proposal);
+        let mut against = self.supporting_stances(member, proposal);
         against.retain(|_, supports| !*supports);
         places
             .iter()
@@ -85,16 +87,16 @@ impl Tally {
         &self,
         member: &MemberName,
         proposal: EntryId,
-    ) -> impl Iterator<Item = &Word<Verdict>> {
+    ) -> impl Iterator<Item = &Stance<Verdict>> {
         self.versions(proposal)
             .filter_map(move |version| self.reviews.get(&version)?.get(member))
-            .flat_map(Words::iter)
+            .flat_map(Stances::iter)
     }
 
-    fn supporting_words(&self, member: &MemberName, proposal: EntryId) -> BTreeMap<Rank, bool> {
+    fn supporting_stances(&self, member: &MemberName, proposal: EntryId) -> BTreeMap<Rank, bool> {
         let reviews = self.reviews_by(member, proposal);
         reviews
-            .map(|word| (word.rank, word.said == Verdict::Approve))
+            .map(|stance| (stance.rank, stance.value == Verdict::Approve))
             .collect()
     }
 
@@ -103,7 +105,7 @@ impl Tally {
     pub(super) fn pass_by(
         &self,
         member: &MemberName,
-        check: &MemberName,
+        check: &CheckName,
         proposal: EntryId,
     ) -> Support {
         let mut support = self.support_after(&self.reports_by(member, check, proposal));
@@ -111,8 +113,8 @@ impl Tally {
         let slot = self.proposal(proposal).map(|proposal| &proposal.slot);
         for other in self.versions(proposal) {
             if other != proposal && self.proposal(other).map(|other| &other.slot) == slot {
-                let words = self.reports_by(member, check, other);
-                support.times_taken_back += self.support_after(&words).times_taken_back;
+                let stances = self.reports_by(member, check, other);
+                support.retractions += self.support_after(&stances).retractions;
             }
         }
         support
@@ -121,55 +123,58 @@ impl Tally {
     fn reports_by(
         &self,
         member: &MemberName,
-        check: &MemberName,
+        check: &CheckName,
         version: EntryId,
     ) -> BTreeMap<Rank, bool> {
         if let Some(reports) = self.checks.get(&version)
-            && let Some(words) = reports.get(&(check.clone(), member.clone()))
+            && let Some(stances) = reports.get(&(check.clone(), member.clone()))
         {
-            return words.iter().map(|word| (word.rank, word.said)).collect();
+            return stances
+                .iter()
+                .map(|stance| (stance.rank, stance.value))
+                .collect();
         }
         BTreeMap::new()
     }
 
-    /// Follows what a member said, from the first word to the last. `true` supports the proposal.
-    fn support_after(&self, words: &BTreeMap<Rank, bool>) -> Support {
+    /// Follows what a member said, from the first stance to the last. `true` supports the proposal.
+    fn support_after(&self, stances: &BTreeMap<Rank, bool>) -> Support {
         let mut support = Support::default();
         let mut supported = false;
-        for supports in words.values() {
+        for supports in stances.values() {
             if supported && !supports {
-                support.times_taken_back += 1;
+                support.retractions += 1;
             }
             supported = *supports;
         }
-        if self.wavers_on_forks(words) {
-            support.times_taken_back = support.times_taken_back.max(2);
+        if self.wavers_on_forks(stances) {
+            support.retractions = support.retractions.max(2);
         }
-        let last = words.iter().rfind(|(_, supports)| **supports);
+        let last = stances.iter().rfind(|(_, supports)| **supports);
         let Some(last) = last.and_then(|(rank, _)| self.at(*rank)) else {
             return support;
         };
         // A member that works on two machines may approve on one and reject on the other. Then the
         // approval does not know the rejection, and does not answer it.
-        support.has_last_word = self.answers_all(words, last);
+        support.has_last_word = self.answers_all(stances, last);
         support
     }
 
-    fn wavers_on_forks(&self, words: &BTreeMap<Rank, bool>) -> bool {
-        let supports = words.values().filter(|supports| **supports).count();
-        if supports < SUPPORTS_ON_FORKS || supports == words.len() {
+    fn wavers_on_forks(&self, stances: &BTreeMap<Rank, bool>) -> bool {
+        let supports = stances.values().filter(|supports| **supports).count();
+        if supports < SUPPORTS_ON_FORKS || supports == stances.len() {
             return false;
         }
-        let places = words.keys().filter_map(|rank| self.at(*rank));
+        let places = stances.keys().filter_map(|rank| self.at(*rank));
         !places.is_sorted_by(|earlier, later| self.dag.precedes(*earlier, *later))
     }
 
-    /// Returns whether the statement at `at` knows each of these words that does not support.
-    fn answers_all(&self, words: &BTreeMap<Rank, bool>, at: Place) -> bool {
-        let mut against = words.iter().rev().filter(|(_, supports)| !**supports);
+    /// Returns whether the statement at `at` knows each of these stances that does not support.
+    fn answers_all(&self, stances: &BTreeMap<Rank, bool>, at: Place) -> bool {
+        let mut against = stances.iter().rev().filter(|(_, supports)| !**supports);
         against.all(|(rank, _)| {
             self.at(*rank)
-                .is_some_and(|word| self.dag.precedes(word, at))
+                .is_some_and(|stance| self.dag.precedes(stance, at))
         })
     }
 

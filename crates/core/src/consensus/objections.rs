@@ -90,7 +90,7 @@ impl Tally {
         objection: &Objection,
     ) -> bool {
         self.reviews_by(member, id)
-            .filter_map(|word| self.at(word.rank))
+            .filter_map(|stance| self.at(stance.rank))
             .any(|review| self.dag.precedes(objection.place, review))
     }
 
@@ -151,11 +151,14 @@ impl Tally {
         for source in sources {
             let is_own = self.is_same_change(source, first) && author(source) == author(first);
             let reviews = self.versions(source).filter_map(|id| self.reviews.get(&id));
-            for (member, words) in reviews.flatten() {
-                for word in words.iter().filter(|word| word.said == Verdict::Reject) {
+            for (member, stances) in reviews.flatten() {
+                for stance in stances
+                    .iter()
+                    .filter(|stance| stance.value == Verdict::Reject)
+                {
                     let Rejections { own, passed } = by_member.entry(member).or_default();
                     let list = if is_own { own } else { passed };
-                    list.extend(self.at(word.rank).map(|place| (source, place)));
+                    list.extend(self.at(stance.rank).map(|place| (source, place)));
                 }
             }
         }
@@ -204,7 +207,7 @@ impl Tally {
             open.max_by_key(|(_, place)| self.rank(*place)).copied()
         };
         let own = latest_open(&rejections.own, &BTreeSet::from([first]));
-        // A review is the member's word on this proposal, whatever it said about others.
+        // A review is the member's stance on this proposal, whatever it said about others.
         if own.is_some() || self.reviews_by(member, first).next().is_some() {
             return own;
         }
@@ -214,8 +217,8 @@ impl Tally {
     /// Returns whether the member of a rejection has approved or abstained on a proposal after it.
     fn is_answered_on(&self, rejection: Place, proposal: EntryId) -> bool {
         self.reviews_by(&self.dag.entry(rejection.entry).member, proposal)
-            .filter(|word| word.said != Verdict::Reject)
-            .filter_map(|word| self.at(word.rank))
+            .filter(|stance| stance.value != Verdict::Reject)
+            .filter_map(|stance| self.at(stance.rank))
             .any(|answer| self.dag.precedes(rejection, answer))
     }
 }

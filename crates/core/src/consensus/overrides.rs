@@ -12,7 +12,7 @@ use crate::mutation::Mutation;
 
 impl Tally {
     /// Returns the members whose override of a proposal counts under a charter, each with its entry.
-    /// Leaves out overrides that were taken back, unless the proposal is decided.
+    /// Leaves out overrides that were retracted, unless the proposal is decided.
     pub fn overriders(&self, charter: EntryId, id: EntryId) -> BTreeMap<&MemberName, EntryId> {
         let Some(mut conditions) = self
             .proposal(id)

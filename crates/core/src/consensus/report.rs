@@ -10,8 +10,8 @@ use super::casts::Casts;
 use super::condition_report::ConditionReport;
 use super::objections::Objection;
 use super::slot::Slot;
+use super::stances::Stance;
 use super::tally::{CheckResult, Tally};
-use super::words::Word;
 use crate::charter::MemberName;
 use crate::id::EntryId;
 use crate::ledger::{Round, Verdict};
@@ -116,7 +116,7 @@ pub struct ProposalReport {
     pub charter: EntryId,
     /// The threshold q of this charter.
     pub quorum: usize,
-    /// The voting members whose approvals count. Leaves out approvals that were taken back before
+    /// The voting members whose approvals count. Leaves out approvals that were retracted before
     /// the decision.
     pub approvals: BTreeSet<MemberName>,
     /// The conditions of acceptance: the quorum, then the requirements and checks that the change
@@ -139,20 +139,20 @@ impl Tally {
     /// sequence number. Returns `None` if the member has not reviewed the proposal.
     pub fn opinion(&self, member: &MemberName, proposal: EntryId) -> Option<Verdict> {
         let latest = self.latest_reviews(proposal);
-        latest.get(member).map(|review| review.said)
+        latest.get(member).map(|review| review.value)
     }
 
     /// Returns the last review of each member, on whatever version of a proposal.
-    fn latest_reviews(&self, proposal: EntryId) -> BTreeMap<&MemberName, &Word<Verdict>> {
-        let mut latest: BTreeMap<&MemberName, &Word<Verdict>> = BTreeMap::new();
+    fn latest_reviews(&self, proposal: EntryId) -> BTreeMap<&MemberName, &Stance<Verdict>> {
+        let mut latest: BTreeMap<&MemberName, &Stance<Verdict>> = BTreeMap::new();
         for version in self.versions(proposal) {
-            for (member, words) in self.reviews.get(&version).into_iter().flatten() {
-                let Some(word) = words.last() else {
+            for (member, stances) in self.reviews.get(&version).into_iter().flatten() {
+                let Some(stance) = stances.last() else {
                     continue;
                 };
-                let known = latest.entry(member).or_insert(word);
-                if known.rank < word.rank {
-                    *known = word;
+                let known = latest.entry(member).or_insert(stance);
+                if known.rank < stance.rank {
+                    *known = stance;
                 }
             }
         }
@@ -165,7 +165,7 @@ impl Tally {
         for (member, review) in self.latest_reviews(proposal) {
             opinions.push(Opinion {
                 member: member.clone(),
-                verdict: review.said,
+                verdict: review.value,
                 entry: review.rank.1,
             });
         }
@@ -180,7 +180,7 @@ impl Tally {
         };
         let mut against = 0;
         for (member, review) in self.latest_reviews(proposal) {
-            let rejects = review.said == Verdict::Reject;
+            let rejects = review.value == Verdict::Reject;
             if node.charter.votes(member)
                 && (rejects || self.approval_by(member, proposal).is_over())
             {
@@ -199,13 +199,13 @@ impl Tally {
     }
 
     /// Returns whether the member that renewed the change of another one has withdrawn this renewal.
-    /// That takes no approval back. It only frees the member from publishing the commit.
+    /// That retracts no approval. It only frees the member from publishing the commit.
     pub fn is_abandoned(&self, renewal: EntryId) -> bool {
         self.abandoned.contains_key(&renewal)
     }
 
     /// Returns whether rules of validity permit to decide a proposal under the charter in force.
-    /// Approvals count here even if they were taken back.
+    /// Approvals count here even if they were retracted.
     pub fn is_accepted(&self, id: EntryId) -> bool {
         let proposal = self.proposal(id);
         let conditions =

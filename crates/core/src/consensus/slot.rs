@@ -77,9 +77,9 @@ impl Slot {
         Digest::of(format!("git-quorum slot v1\n{}\n{}\n", self.subject, self.base).as_bytes())
     }
 
-    /// Returns the place of a round's guide among `n` voting members (rule 5c). The place is the
+    /// Returns the index of a round's leader among `n` voting members (rule 5c). The index is the
     /// round plus the first eight bytes of the slot id, as a big-endian number, modulo n.
-    pub(super) fn guide_place(&self, round: Round, n: usize) -> usize {
+    pub(super) fn leader_index(&self, round: Round, n: usize) -> usize {
         let id = self.id();
         let number = id
             .bytes()

@@ -9,7 +9,7 @@ use super::condition_report::ConditionReport;
 use super::report::{Opinion, ProposalReport, State};
 use super::slot::Slot;
 use super::tally::Tally;
-use crate::charter::{Charter, MemberName, Workflow};
+use crate::charter::{Charter, CheckName, ConditionName, MemberName, Workflow};
 use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;
 
@@ -18,7 +18,7 @@ use crate::ledger::Verdict;
 #[non_exhaustive]
 pub struct DueCheck {
     /// The name of the check.
-    pub name: MemberName,
+    pub name: CheckName,
     /// The holders that have not reported, in the order of their turns.
     pub holders: Vec<MemberName>,
     /// How many passes are missing.
@@ -48,10 +48,10 @@ impl DueCheck {
 /// are those that the change touches.
 pub fn is_step_open(
     workflow: &Workflow,
-    step: Option<&MemberName>,
+    step: Option<&ConditionName>,
     conditions: &[ConditionReport],
 ) -> bool {
-    let before: &[MemberName] = match step {
+    let before: &[ConditionName] = match step {
         Some(name) => workflow.step(name).map_or(&[], |step| &step.after),
         None => &workflow.review_after,
     };
@@ -206,7 +206,7 @@ impl Tally {
         &self,
         charter: &Charter,
         id: EntryId,
-        check: &MemberName,
+        check: &CheckName,
         mut holders: Vec<MemberName>,
     ) -> Vec<MemberName> {
         let base = self.proposal(id).map(|proposal| proposal.slot.base);
@@ -236,7 +236,7 @@ impl Tally {
         &self,
         charter: &Charter,
         batch: EntryId,
-        check: &MemberName,
+        check: &CheckName,
         holder: &MemberName,
     ) -> bool {
         let wrote = |id, name: &MemberName| {
@@ -295,8 +295,8 @@ impl Tally {
         &self,
         candidates: &[ProposalReport],
         member: &MemberName,
-        mut turns_passed: impl FnMut(EntryId, &MemberName) -> Option<usize>,
-    ) -> Option<(EntryId, MemberName)> {
+        mut turns_passed: impl FnMut(EntryId, &CheckName) -> Option<usize>,
+    ) -> Option<(EntryId, CheckName)> {
         for report in candidates {
             let mut awaits_others = false;
             for due in self

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::patience::{Patience, Timer};
+use super::round_timeout::{Patience, Timer};
 use super::tally::Tally;
 use crate::charter::Charter;
 use crate::id::EntryId;
@@ -17,8 +17,8 @@ pub struct Timers {
 }
 
 impl Timers {
-    /// Restores timers from their start times, in milliseconds since 1970. `unit` is the unit of
-    /// patience, in milliseconds. `None` means the unit of the charter in force.
+    /// Restores timers from their start times, in milliseconds since 1970. `unit` is the round
+    /// timeout, in milliseconds. `None` means the timeout of the charter in force.
     pub fn new(unit: Option<u64>, started: BTreeMap<Timer, i64>) -> Self {
         Self { unit, started }
     }
@@ -28,7 +28,7 @@ impl Timers {
         &self.started
     }
 
-    /// How long each timer has run at this moment, with the unit of patience under this charter.
+    /// How long each timer has run at this moment, with the round timeout under this charter.
     pub fn patience(&self, charter: &Charter, now: i64) -> Patience {
         let of_charter = Duration::from_secs(charter.rules().patience_seconds);
         Patience {

@@ -2,10 +2,10 @@
 //! and its ancestors. So later entries change no verdict.
 
 use super::agreement::{agreement_statement, pre_authentication_encoding};
-use super::case::Case;
 use super::discount::Discount;
 use super::hand_over::Inheritance;
 use super::tally::{Proposal, Tally};
+use super::vote_context::VoteContext;
 use super::weakened::{lock_unless_mutated, unless_mutated};
 use crate::id::EntryId;
 use crate::ledger::{Phase, Place, Precommit, Prevote, Round, VoteStatement};
@@ -67,7 +67,7 @@ impl Tally {
 
     /// Checks conditions 1 to 5, which do not depend on the round, and collects what the further
     /// conditions read.
-    fn open_case(&self, vote: VoteStatement, at: Place) -> Result<Case<'_>, Discount> {
+    fn open_case(&self, vote: VoteStatement, at: Place) -> Result<VoteContext<'_>, Discount> {
         let entry = self.dag.entry(at.entry);
         let (member, charter) = (&entry.member, entry.charter);
         let electorate = self.electorate(charter, at)?;
@@ -88,7 +88,7 @@ impl Tally {
             return Err(Discount::SlotDecided);
         }
         let ballots = self.ballots.get(slot);
-        Ok(Case {
+        Ok(VoteContext {
             tally: self,
             member,
             charter,
@@ -124,7 +124,7 @@ impl Tally {
 
 /// Rule 4: the member has not voted in a later round, nor for another proposal in this round and
 /// phase.
-fn check_order(case: &Case<'_>) -> Result<(), Discount> {
+fn check_order(case: &VoteContext<'_>) -> Result<(), Discount> {
     for (voted, votes) in case.ballot.into_iter().flatten() {
         if *voted > case.round && votes.has_voted(&case.tally.dag, case.member, case.at) {
             let (voted, round) = (*voted, case.round);
@@ -142,7 +142,7 @@ fn check_order(case: &Case<'_>) -> Result<(), Discount> {
 }
 
 /// Rule 5a: q members have voted in the round before.
-fn check_entered(case: &Case<'_>) -> Result<(), Discount> {
+fn check_entered(case: &VoteContext<'_>) -> Result<(), Discount> {
     let Some(before) = case.round.previous() else {
         return Ok(());
     };
@@ -155,7 +155,7 @@ fn check_entered(case: &Case<'_>) -> Result<(), Discount> {
 }
 
 /// Rule 1: the proposal is accepted, or something else supports the prevote.
-fn check_support(case: &Case<'_>) -> Result<(), Discount> {
+fn check_support(case: &VoteContext<'_>) -> Result<(), Discount> {
     let id = case.proposal.id;
     let Some(conditions) = case.tally.conditions(case.charter, case.proposal) else {
         return Err(Discount::CharterNotDecided);
@@ -179,7 +179,7 @@ fn check_support(case: &Case<'_>) -> Result<(), Discount> {
 
 /// Rule 4: q prevotes for the proposal, all of one round above the lock's and below the vote's,
 /// release each lock on another proposal.
-fn check_lock(case: &Case<'_>) -> Result<(), Discount> {
+fn check_lock(case: &VoteContext<'_>) -> Result<(), Discount> {
     let Some((locked_in, locked)) = case.own_lock() else {
         return Ok(());
     };
@@ -197,7 +197,7 @@ fn check_lock(case: &Case<'_>) -> Result<(), Discount> {
 }
 
 /// Rule 6: a handed-down proposal binds like a lock below round 0.
-fn check_hand_over(case: &Case<'_>) -> Result<(), Discount> {
+fn check_hand_over(case: &VoteContext<'_>) -> Result<(), Discount> {
     match case.inheritance {
         Inheritance::Bound(other)
             if other != case.proposal.id && !case.has_quorum_within(Round::FIRST..case.round) =>
@@ -209,7 +209,7 @@ fn check_hand_over(case: &Case<'_>) -> Result<(), Discount> {
 }
 
 /// Rule 2: q members have prevoted the proposal in this round.
-fn check_prevote_quorum(case: &Case<'_>) -> Result<(), Discount> {
+fn check_prevote_quorum(case: &VoteContext<'_>) -> Result<(), Discount> {
     if case.has_prevote_quorum(case.round) {
         Ok(())
     } else {

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use super::case::Case;
 use super::discount::Discount;
 use super::hand_over::Inheritance;
 use super::slot::Slot;
 use super::tally::Tally;
+use super::vote_context::VoteContext;
 use crate::charter::{Charter, Version};
 use crate::id::EntryId;
 use crate::ledger::{Place, Round};
@@ -44,7 +44,7 @@ pub(super) fn version_unless_mutated(charter: &Charter) -> Version {
 
 /// Returns the verdict on a lock, unless a test lets fewer or other prevotes release it.
 pub(super) fn lock_unless_mutated(
-    case: &Case<'_>,
+    case: &VoteContext<'_>,
     verdict: Result<(), Discount>,
 ) -> Result<(), Discount> {
     match verdict {
@@ -53,7 +53,7 @@ pub(super) fn lock_unless_mutated(
     }
 }
 
-fn has_weak_release(case: &Case<'_>, locked_in: Round) -> bool {
+fn has_weak_release(case: &VoteContext<'_>, locked_in: Round) -> bool {
     let by_later = Mutation::UnlockByLater.is_active();
     let by_fewer = Mutation::UnlockByQuorum.is_active();
     let by_several_rounds = Mutation::UnlockByOneRound.is_active();

@@ -281,13 +281,13 @@ fn tables_in_one_piece_are_refused_when_anything_differs() {
     (0..20).for_each(|key| map.insert(key, key.to_string()));
     let bytes = whole_map(&map);
     assert!(read_whole(bytes.clone()).is_some());
-    for place in 0..bytes.len() {
+    for index in 0..bytes.len() {
         let mut flipped = bytes.clone();
-        flipped[place] ^= 1 << (place % 8);
-        assert!(read_whole(flipped).is_none(), "a bit of byte {place}");
+        flipped[index] ^= 1 << (index % 8);
+        assert!(read_whole(flipped).is_none(), "a bit of byte {index}");
         assert!(
-            read_whole(bytes[..place].to_vec()).is_none(),
-            "cut to {place}"
+            read_whole(bytes[..index].to_vec()).is_none(),
+            "cut to {index}"
         );
     }
     assert!(read_whole([bytes.as_slice(), b"x"].concat()).is_none());

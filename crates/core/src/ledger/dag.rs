@@ -328,7 +328,7 @@ impl Dag {
         self.tips.keys()
     }
 
-    /// Returns what the tables of ancestors have cost since the ledger was founded or read from
+    /// Returns what the tables of ancestors have cost since the ledger was created or read from
     /// bytes. The cost is their memory in bytes, plus a charge in bytes for computing time. For
     /// most entries the cost is less than the size of the entry.
     pub fn ancestry_cost(&self) -> usize {

@@ -222,7 +222,7 @@ pub(super) fn check_formats(
     let Some(other) = ids.find(|id| id.format() != format) else {
         return Ok(());
     };
-    let found = format!("{other} is no {format} id, and the entry is in the {format} format");
+    let found = format!("{other} is not a {format} id, and the entry is in the {format} format");
     Err(RejectReason::WrongObjectFormat.because(found))
 }
 
@@ -289,8 +289,9 @@ fn check_genesis(
     }
     let author = &genesis.member;
     if genesis.charter.member(author).is_none() {
-        return Err(RejectReason::BadGenesis
-            .because(format!("its author {author} is no member of its charter")));
+        return Err(RejectReason::BadGenesis.because(format!(
+            "its author {author} is not a member of its charter"
+        )));
     }
     let Some(succession) = &genesis.succeeds else {
         return Ok(());

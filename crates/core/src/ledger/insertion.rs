@@ -11,15 +11,15 @@ use crate::charter::MemberName;
 use crate::id::Oid;
 
 impl Dag {
-    /// Founds a ledger: checks a genesis and its signature, and returns a ledger that contains only
-    /// this entry.
+    /// Creates a ledger: checks a genesis and its signature, and returns a ledger that contains
+    /// only this entry.
     pub fn found(genesis: ParsedEntry, oid: Oid) -> Result<Self, Reject> {
         let Body::Genesis(payload) = &genesis.body else {
-            let why = "an ordinary entry founds no ledger";
+            let why = "only a genesis entry can create a ledger";
             return Err(RejectReason::BadGenesis.because(why));
         };
         genesis.check_format(oid.format())?;
-        check_founder(payload, &genesis)?;
+        check_genesis_signer(payload, &genesis)?;
         check_signature(&genesis)?;
         let charters = CharterTree::with_first(genesis.id, payload.charter.clone())?;
         let genesis = Genesis {
@@ -92,7 +92,7 @@ impl Dag {
         if parsed.id != self.ledger() {
             return Err(another_genesis());
         }
-        check_founder(genesis, parsed)
+        check_genesis_signer(genesis, parsed)
     }
 
     /// Checks that each parent commit holds the entry that the payload names, and returns the
@@ -198,7 +198,7 @@ fn another_genesis() -> Reject {
 }
 
 /// Checks that the charter in a genesis lists the author with the key that signed.
-fn check_founder(genesis: &GenesisPayload, parsed: &ParsedEntry) -> Result<(), Reject> {
+fn check_genesis_signer(genesis: &GenesisPayload, parsed: &ParsedEntry) -> Result<(), Reject> {
     let author = genesis.charter.member(&genesis.member);
     if author.is_some_and(|author| author.key == parsed.key) {
         return Ok(());

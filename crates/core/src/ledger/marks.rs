@@ -38,10 +38,10 @@ impl<T> Default for Marks<T> {
 impl<T> Marks<T> {
     pub(super) fn add(&mut self, mark: Mark<T>) {
         // Later segments have higher numbers, so most marks go to the end.
-        let place = self
+        let index = self
             .marks
             .partition_point(|other| other.rank() <= mark.rank());
-        self.marks.insert(place, mark);
+        self.marks.insert(index, mark);
     }
 
     /// Returns all marks, sorted by position.

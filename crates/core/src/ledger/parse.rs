@@ -241,12 +241,12 @@ fn split_header(header: &str) -> Result<Header, Reject> {
         if let Some(continuation) = line.strip_prefix(' ') {
             let armour = armour
                 .as_mut()
-                .ok_or_else(|| bad_template("a continued header that is no signature"))?;
+                .ok_or_else(|| bad_template("a continued header that is not a signature"))?;
             armour.push_str(continuation);
             armour.push('\n');
         } else if let Some(parent) = line.strip_prefix("parent ") {
             let parent = parent.parse();
-            parents.push(parent.map_err(|_| bad_template("a parent is no object id"))?);
+            parents.push(parent.map_err(|_| bad_template("a parent is not an object id"))?);
         } else if line.starts_with("author ") {
             time = time_of(line);
         } else if let Some(first_line) = line.strip_prefix(&signature) {

@@ -29,19 +29,20 @@ pub struct FetchedRef {
     pub name: String,
 }
 
-/// The folder of unchecked refs. It has a folder for each remote.
+/// The directory of unchecked refs. It has a directory for each remote.
 const INCOMING: &str = "incoming";
 
-/// The folder of lanes. After an upgrade its name is followed by a format version.
+/// The directory of lanes. After an upgrade its name is followed by a format version.
 const LANE: &str = "lane";
 
-/// The folder of checked lanes. It has a folder for each remote, and a version as [`LANE`] has.
+/// The directory of checked lanes. It has a directory for each remote, and a version as [`LANE`]
+/// has.
 const REMOTE: &str = "remote";
 
-/// The folder below a remote's incoming refs for refs that do not belong to the ledger.
+/// The directory below a remote's incoming refs for refs that do not belong to the ledger.
 const OTHERS: &str = "ref/";
 
-/// The folder below a remote's incoming refs for values that the remote has set back.
+/// The directory below a remote's incoming refs for values that the remote has set back.
 const LANDED: &str = "landed/";
 
 /// The refs of one ledger.
@@ -53,7 +54,7 @@ pub struct LedgerRefs {
 /// The parts of a ref that belongs to a remote.
 struct RemoteRef<'a> {
     /// [`INCOMING`], or [`REMOTE`] with or without a version.
-    folder: &'a str,
+    directory: &'a str,
     /// The remote, as [`remote_part`] writes it.
     remote: &'a str,
     /// The rest of the name.
@@ -95,13 +96,14 @@ impl LedgerRefs {
         format!("{}{LANE}{}/{member}", self.prefix, version.number)
     }
 
-    /// Returns the names of all folders that can hold lanes: `lane`, `lane2` and so on.
-    pub fn lane_folders() -> impl Iterator<Item = String> {
+    /// Returns the names of all directories that can hold lanes: `lane`, `lane2` and so on.
+    pub fn lane_directories() -> impl Iterator<Item = String> {
         Self::suffixes().map(|suffix| format!("{LANE}{suffix}"))
     }
 
-    /// Returns the names of all folders that can hold checked lanes: `remote`, `remote2` and so on.
-    pub fn remote_folders() -> impl Iterator<Item = String> {
+    /// Returns the names of all directories that can hold checked lanes: `remote`, `remote2` and so
+    /// on.
+    pub fn remote_directories() -> impl Iterator<Item = String> {
         Self::suffixes().map(|suffix| format!("{REMOTE}{suffix}"))
     }
 
@@ -115,11 +117,11 @@ impl LedgerRefs {
         !self.suffix_of(name).is_empty()
     }
 
-    /// Returns the version in the folder of a lane or checked lane. It is empty for other names.
+    /// Returns the version in the directory of a lane or checked lane. It is empty for other names.
     fn suffix_of<'a>(&self, name: &'a str) -> &'a str {
         let rest = name.strip_prefix(&self.prefix).unwrap_or_default();
-        let (folder, _) = rest.split_once('/').unwrap_or_default();
-        let found = suffix(folder, LANE).or_else(|| suffix(folder, REMOTE));
+        let (directory, _) = rest.split_once('/').unwrap_or_default();
+        let found = suffix(directory, LANE).or_else(|| suffix(directory, REMOTE));
         found.unwrap_or_default()
     }
 
@@ -157,15 +159,15 @@ impl LedgerRefs {
     /// Returns the name of the ref to which a fetch copies the ref `name` of a remote, before
     /// anything is checked.
     ///
-    /// Refs that do not belong to the ledger get a folder of their own. So none of them can pass
+    /// Refs that do not belong to the ledger get a directory of their own. So none of them can pass
     /// for a lane.
     pub fn incoming(&self, remote: &str, name: &str) -> String {
-        let folder = self.incoming_prefix(remote);
+        let directory = self.incoming_prefix(remote);
         match name.strip_prefix(&self.prefix) {
-            Some(own) => format!("{folder}{own}"),
+            Some(own) => format!("{directory}{own}"),
             None => {
                 let other = name.strip_prefix("refs/").unwrap_or(name);
-                format!("{folder}{OTHERS}{other}")
+                format!("{directory}{OTHERS}{other}")
             }
         }
     }
@@ -200,12 +202,12 @@ impl LedgerRefs {
         let parts: Vec<_> = rest.split('/').collect();
         match parts.as_slice() {
             ["genesis"] => Some(LaneRef::Genesis),
-            [folder, member] if suffix(folder, LANE).is_some() => {
+            [directory, member] if suffix(directory, LANE).is_some() => {
                 Some(LaneRef::Lane(member.parse().ok()?))
             }
             ["kept", member] => Some(LaneRef::Kept(member.parse().ok()?)),
             ["proposal", id] => Some(LaneRef::Proposal(id.parse().ok()?)),
-            [folder, remote, member] if suffix(folder, REMOTE).is_some() => {
+            [directory, remote, member] if suffix(directory, REMOTE).is_some() => {
                 Some(LaneRef::Remote((*remote).to_owned(), member.parse().ok()?))
             }
             ["fork", member, id] => Some(LaneRef::Fork(member.parse().ok()?, id.parse().ok()?)),
@@ -238,8 +240,8 @@ impl LedgerRefs {
     /// `None` for all other names.
     pub fn read_incoming_lane(&self, name: &str) -> Option<MemberName> {
         let incoming = self.split_incoming(name)?;
-        let (folder, member) = incoming.rest.split_once('/')?;
-        suffix(folder, LANE)?;
+        let (directory, member) = incoming.rest.split_once('/')?;
+        suffix(directory, LANE)?;
         member.parse().ok()
     }
 
@@ -259,35 +261,37 @@ impl LedgerRefs {
     /// Returns the name that a ref gets if its remote is renamed to `remote`. Returns `None` if the
     /// ref belongs to no remote.
     pub fn under_remote(&self, name: &str, remote: &str) -> Option<String> {
-        let RemoteRef { folder, rest, .. } = self.split_at_remote(name)?;
+        let RemoteRef {
+            directory, rest, ..
+        } = self.split_at_remote(name)?;
         let (prefix, remote) = (&self.prefix, remote_part(remote));
-        Some(format!("{prefix}{folder}/{remote}/{rest}"))
+        Some(format!("{prefix}{directory}/{remote}/{rest}"))
     }
 
     fn split_incoming<'a>(&self, name: &'a str) -> Option<RemoteRef<'a>> {
         let parts = self.split_at_remote(name)?;
-        (parts.folder == INCOMING).then_some(parts)
+        (parts.directory == INCOMING).then_some(parts)
     }
 
     fn split_at_remote<'a>(&self, name: &'a str) -> Option<RemoteRef<'a>> {
         let name = name.strip_prefix(&self.prefix)?;
-        let (folder, below) = name.split_once('/')?;
-        if folder != INCOMING && suffix(folder, REMOTE).is_none() {
+        let (directory, below) = name.split_once('/')?;
+        if directory != INCOMING && suffix(directory, REMOTE).is_none() {
             return None;
         }
         let (remote, rest) = below.split_once('/')?;
         Some(RemoteRef {
-            folder,
+            directory,
             remote,
             rest,
         })
     }
 }
 
-/// Returns what follows `stem` in the name of a folder: nothing, or a version to which an upgrade
-/// leads. Returns `None` for all other folders.
-fn suffix<'a>(folder: &'a str, stem: &str) -> Option<&'a str> {
-    let rest = folder.strip_prefix(stem)?;
+/// Returns what follows `stem` in the name of a directory: nothing, or a version to which an
+/// upgrade leads. Returns `None` for all other directories.
+fn suffix<'a>(directory: &'a str, stem: &str) -> Option<&'a str> {
+    let rest = directory.strip_prefix(stem)?;
     LedgerRefs::suffixes()
         .any(|known| known == rest)
         .then_some(rest)

@@ -35,27 +35,27 @@ macro_rules! reasons {
 }
 
 reasons! {
-    NotACommit "NOT_A_COMMIT" "the object is no commit, or is missing";
+    NotACommit "NOT_A_COMMIT" "the object is not a commit, or is missing";
     TooLarge "TOO_LARGE" "the object is larger than an entry may be";
     BadTemplate "BAD_TEMPLATE" "the commit does not have the exact form of an entry";
     NoSignature "NO_SIGNATURE" "the commit is not signed";
     BadArmour "BAD_ARMOUR" "the signature is not in the exact form that ssh-keygen writes";
-    BadJson "BAD_JSON" "the payload is no JSON of the known shape";
+    BadJson "BAD_JSON" "the payload is not JSON of the known shape";
     UnknownVersion "UNKNOWN_VERSION" "the format version is not known to this program";
     NotCanonical "NOT_CANONICAL" "the payload is not in its canonical form";
     LimitExceeded "LIMIT_EXCEEDED" "a count or number is over its limit";
     BadText "BAD_TEXT" "a text is empty, too long or holds control characters";
-    BadStatement "BAD_STATEMENT" "a statement stands where it may not, or contradicts itself";
+    BadStatement "BAD_STATEMENT" "a statement is in a position that is not allowed, or contradicts itself";
     BadSubjectLine "BAD_SUBJECT_LINE" "the subject line is not the one that the payload determines";
     WrongObjectFormat "WRONG_OBJECT_FORMAT"
         "the entry, or an id in it, is in another object format than its repository";
-    BadGenesis "BAD_GENESIS" "the genesis entry does not found a ledger";
+    BadGenesis "BAD_GENESIS" "the genesis entry cannot create a ledger";
     WrongLedger "WRONG_LEDGER" "the entry belongs to another ledger";
-    BadParent "BAD_PARENT" "a parent is missing or no well-formed entry";
+    BadParent "BAD_PARENT" "a parent is missing or not a well-formed entry";
     ParentMismatch "PARENT_MISMATCH" "a parent commit is not the entry that the payload names";
     BadLane "BAD_LANE" "the first parent is neither the member's own entry nor the genesis";
     BadSequence "BAD_SEQUENCE" "the sequence number does not follow";
-    UnknownCharter "UNKNOWN_CHARTER" "the named charter is no charter among the entry's ancestors";
+    UnknownCharter "UNKNOWN_CHARTER" "the named charter is not among the entry's ancestors";
     CharterWentBack "CHARTER_WENT_BACK" "an earlier entry of the member names a later charter";
     NotAMember "NOT_A_MEMBER" "the named charter has no such member";
     BadSignature "BAD_SIGNATURE" "the signature is not the member's over these bytes";

@@ -1,4 +1,4 @@
-//! Signed entries for unit tests of several rooms.
+//! Signed entries for unit tests of several modules.
 
 use ed25519_dalek::{Signer as _, SigningKey};
 

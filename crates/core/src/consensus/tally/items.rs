@@ -82,7 +82,7 @@ impl RoundVotes {
     ) -> bool {
         [&self.prevotes, &self.precommits]
             .iter()
-            .any(|casts| casts.is_raised(dag, member, at, |_| true))
+            .any(|casts| casts.knows_cast(dag, member, at, |_| true))
     }
 
     /// Returns how many members have a vote, of either phase, that is known to the statement at

@@ -13,8 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::casts::Casts;
 use super::slot::{Slot, Subject};
-use super::words::Words;
-use crate::charter::{MemberName, RefName};
+use super::stances::Stances;
+use crate::charter::{CheckName, MemberName, RefName};
 use crate::id::{Digest, EntryId, Oid};
 use crate::lazy_table::{
     LazyList, LazyMap, Stored, TableReader, TableWriter, read_whole, write_whole,
@@ -88,9 +88,9 @@ tally! {
     /// The reports that a check has passed, by charter and proposal, and by the name of the check.
     pub(super) passes: LazyMap<(EntryId, EntryId), BTreeMap<MemberName, Casts>>,
     /// The reports of each member on each check of each proposal, by the name of the check.
-    pub(super) checks: LazyMap<EntryId, BTreeMap<(MemberName, MemberName), Words<bool>>>,
+    pub(super) checks: LazyMap<EntryId, BTreeMap<(CheckName, MemberName), Stances<bool>>>,
     /// The reviews of each member on each proposal.
-    pub(super) reviews: LazyMap<EntryId, BTreeMap<MemberName, Words<Verdict>>>,
+    pub(super) reviews: LazyMap<EntryId, BTreeMap<MemberName, Stances<Verdict>>>,
     /// The first versions that a member has rejected, by their change and ref.
     pub(super) rejected: LazyMap<(Digest, RefName), BTreeSet<EntryId>>,
     /// The valid overrides of each proposal, by its first version, in the order of insertion.

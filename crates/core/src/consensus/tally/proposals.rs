@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::Tally;
 use super::items::Proposal;
-use crate::charter::{MemberName, RefName};
+use crate::charter::{CheckName, MemberName, RefName};
 use crate::consensus::slot::{Slot, Subject};
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Comment, Content, Entry, EntryIndex, RefProposal, Statement};
@@ -16,7 +16,7 @@ use crate::ledger::{CharterProposal, Comment, Content, Entry, EntryIndex, RefPro
 #[cfg_attr(feature = "schemars", derive(schemars::JsonSchema))]
 pub struct CheckResult {
     /// The name of the check.
-    pub check: MemberName,
+    pub check: CheckName,
     /// The member that reported.
     pub member: MemberName,
     /// Whether the check passed.
@@ -141,7 +141,7 @@ impl Tally {
                 results.push(CheckResult {
                     check: check.clone(),
                     member: member.clone(),
-                    passed: last.said,
+                    passed: last.value,
                     entry: last.rank.1,
                 });
             }

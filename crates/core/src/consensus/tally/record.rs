@@ -8,7 +8,7 @@ use super::items::{Discounted, Vote};
 use crate::charter::MemberName;
 use crate::consensus::discount::Discount;
 use crate::consensus::slot::{Slot, Subject};
-use crate::consensus::words::{Rank, Word};
+use crate::consensus::stances::{Rank, Stance};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{
     CheckReport, Dag, EntryIndex, ParsedEntry, Payload, Phase, Place, Precommit, Reject, Review,
@@ -192,7 +192,7 @@ impl Tally {
     fn record_review(&mut self, review: &Review, place: Place) -> Result<(), Discount> {
         let proposal = review.proposal;
         self.judge_review(proposal, place)?;
-        self.record_word(review, place);
+        self.record_stance(review, place);
         if review.verdict == Verdict::Reject
             && let Some(change) = self.key_of_change(proposal)
         {
@@ -205,7 +205,7 @@ impl Tally {
             let (member, charter) = (entry.member.clone(), entry.charter);
             self.approvals
                 .or_default((charter, proposal))
-                .file(&self.dag, member, proposal, place);
+                .add(&self.dag, member, proposal, place);
         }
         Ok(())
     }
@@ -221,17 +221,17 @@ impl Tally {
         self.judge_check(report, place)?;
         let entry = self.dag.entry(place.entry);
         let (member, charter) = (entry.member.clone(), entry.charter);
-        let word = Word {
+        let stance = Stance {
             rank: self.rank(place),
-            said: report.passed,
+            value: report.passed,
         };
         let reports = self.checks.or_default(report.proposal);
-        let words = reports.entry((report.name.clone(), member.clone()));
-        words.or_default().add(word);
+        let stances = reports.entry((report.name.clone(), member.clone()));
+        stances.or_default().add(stance);
         if report.passed {
             let passes = self.passes.or_default((charter, report.proposal));
             let casts = passes.entry(report.name.clone()).or_default();
-            casts.file(&self.dag, member, report.proposal, place);
+            casts.add(&self.dag, member, report.proposal, place);
         }
         Ok(())
     }
@@ -242,14 +242,14 @@ impl Tally {
         (entry.seq, entry.id, place.statement)
     }
 
-    fn record_word(&mut self, review: &Review, place: Place) {
-        let word = Word {
+    fn record_stance(&mut self, review: &Review, place: Place) {
+        let stance = Stance {
             rank: self.rank(place),
-            said: review.verdict,
+            value: review.verdict,
         };
         let member = self.dag.entry(place.entry).member.clone();
         let reviews = self.reviews.or_default(review.proposal);
-        reviews.entry(member).or_default().add(word);
+        reviews.entry(member).or_default().add(stance);
     }
 
     /// Judges a precommit, together with its agreement signature unless that was checked before.
@@ -299,9 +299,9 @@ impl Tally {
             .or_default();
         let votes = ballot.entry(round).or_default();
         match phase {
-            Phase::Prevote => votes.prevotes.file(&self.dag, member, proposal, place),
+            Phase::Prevote => votes.prevotes.add(&self.dag, member, proposal, place),
             Phase::Precommit => {
-                votes.precommits.file(&self.dag, member, proposal, place);
+                votes.precommits.add(&self.dag, member, proposal, place);
                 let all = precommits_of(ballot, round).flat_map(|casts| casts.supporters(proposal));
                 let precommitted = all.collect::<BTreeSet<_>>().len();
                 if precommitted >= self.quorum(charter) {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::form::Form;
 use super::text::{check_count, check_line, check_text, check_title};
-use crate::charter::MemberName;
+use crate::charter::QuestionSlug;
 use crate::ledger::limits;
 use crate::ledger::reject::Reject;
 
@@ -18,7 +18,7 @@ pub struct Ask {
     /// anything.
     pub reading: Option<String>,
     /// A short name for people. Several questions may have the same.
-    pub slug: MemberName,
+    pub slug: QuestionSlug,
     /// A description.
     pub text: String,
     /// The question in one line.

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::form::Form;
 use super::text::{check_evidence, check_text};
-use crate::charter::MemberName;
+use crate::charter::CheckName;
 use crate::id::{Digest, EntryId};
 use crate::ledger::reject::Reject;
 
@@ -17,7 +17,7 @@ pub struct CheckReport {
     /// The SHA-256 of the log. `None` if there is none.
     pub log: Option<Digest>,
     /// The name of the check in the charter.
-    pub name: MemberName,
+    pub name: CheckName,
     /// Whether the check passed.
     pub passed: bool,
     /// The proposal.

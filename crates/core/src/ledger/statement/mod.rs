@@ -1,5 +1,5 @@
 //! Statements: what an entry can say. Each kind of statement has a file of its own, with its
-//! fields, its limits and its words. This room knows the form of statements only. `consensus`
+//! fields, its limits and its words. This module knows the form of statements only. `consensus`
 //! judges whether a statement counts.
 
 mod ask;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::form::Form;
 use super::text::{check_count, check_text, check_title};
-use crate::charter::{MemberName, RefName, limits};
+use crate::charter::{ConditionName, RefName, limits};
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::limits as ledger_limits;
 use crate::ledger::reject::{Reject, RejectReason};
@@ -45,7 +45,7 @@ pub struct RefProposal {
     /// The commit or tag that becomes the ref's value. `None` to delete the ref.
     pub to: Option<Oid>,
     /// The names of the charter's requirements and checks that the change touches, sorted.
-    pub touches: Vec<MemberName>,
+    pub touches: Vec<ConditionName>,
 }
 
 /// Reads the parts of a batch. In JSON an empty list must be left out, so that a proposal has one
@@ -162,7 +162,7 @@ impl RefProposal {
         if parts == 0 || is_batch {
             return Ok(());
         }
-        let why = "a batch has two or more parts, sorted, and no words or reasons of its own";
+        let why = "a batch has two or more parts, sorted, and no text or reasons of its own";
         Err(RejectReason::BadStatement.because(why))
     }
 
@@ -188,7 +188,9 @@ impl RefProposal {
             );
         }
         if self.rewrite && (self.from.is_none() || self.to.is_none()) {
-            return Err(RejectReason::BadStatement.because("a creation or deletion is no rewrite"));
+            return Err(
+                RejectReason::BadStatement.because("a creation or deletion is not a rewrite")
+            );
         }
         Ok(())
     }

@@ -1,4 +1,4 @@
-//! Timers and patience: how long a member waits in a round (`ledger-spec/duties.md`).
+//! Timers and the round timeout: how long a member waits in a round (`ledger-spec/duties.md`).
 //! Elapsed time is an input. The caller keeps the clock.
 
 use std::collections::BTreeMap;
@@ -34,10 +34,10 @@ pub struct Timer {
     pub event: TimerEvent,
 }
 
-/// The patience of a member, and how long its timers have run.
+/// The round timeout of a member, and how long its timers have run.
 #[derive(Debug, Clone, Default)]
 pub struct Patience {
-    /// The unit of patience: how long the member waits in round 0.
+    /// The unit of the round timeout: how long the member waits in round 0.
     pub unit: Duration,
     /// How long each started timer has run.
     pub elapsed: BTreeMap<Timer, Duration>,
@@ -46,8 +46,8 @@ pub struct Patience {
 impl Patience {
     /// Returns how long the member waits in round r: 1 + r (r + 1) / 2 units.
     ///
-    /// Round r gets r units more than the round before. A guide waits for members that are still in
-    /// the round before, and for their messages (`ledger-spec/deciding.md`, section 8).
+    /// Round r gets r units more than the round before. A leader waits for members that are still
+    /// in the round before, and for their messages (`ledger-spec/deciding.md`, section 8).
     pub fn of(&self, round: Round) -> Duration {
         let round = u64::from(round.number());
         times(self.unit, 1 + round * (round + 1) / 2)
@@ -71,7 +71,7 @@ mod tests {
     use super::Patience;
     use crate::ledger::Round;
 
-    fn patience_of(unit: Duration, round: u32) -> Duration {
+    fn timeout_of(unit: Duration, round: u32) -> Duration {
         let patience = Patience {
             unit,
             ..Patience::default()
@@ -80,16 +80,16 @@ mod tests {
     }
 
     #[test]
-    fn patience_grows_by_more_in_each_round() {
-        let rounds = [0, 1, 2, 3, 4].map(|round| patience_of(Duration::from_millis(10), round));
+    fn the_timeout_grows_by_more_in_each_round() {
+        let rounds = [0, 1, 2, 3, 4].map(|round| timeout_of(Duration::from_millis(10), round));
         assert_eq!(rounds, [10, 20, 40, 70, 110].map(Duration::from_millis));
     }
 
     #[test]
-    fn the_last_round_has_a_patience_too() {
+    fn the_last_round_has_a_timeout_too() {
         let factor = 1 + (u64::from(u32::MAX) << 31);
-        let of_seconds = patience_of(Duration::from_secs(1), u32::MAX);
+        let of_seconds = timeout_of(Duration::from_secs(1), u32::MAX);
         assert_eq!(of_seconds, Duration::from_secs(factor));
-        assert_eq!(patience_of(Duration::MAX, u32::MAX), Duration::MAX);
+        assert_eq!(timeout_of(Duration::MAX, u32::MAX), Duration::MAX);
     }
 }

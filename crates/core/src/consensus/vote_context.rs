@@ -11,7 +11,7 @@ use crate::id::EntryId;
 use crate::ledger::{Phase, Place, Round};
 
 /// A vote with the data that its rules read.
-pub(super) struct Case<'a> {
+pub(super) struct VoteContext<'a> {
     pub(super) tally: &'a Tally,
     pub(super) member: &'a MemberName,
     pub(super) charter: EntryId,
@@ -26,7 +26,7 @@ pub(super) struct Case<'a> {
     pub(super) at: Place,
 }
 
-impl<'a> Case<'a> {
+impl<'a> VoteContext<'a> {
     pub(super) fn quorum(&self) -> usize {
         self.electorate.threshold().q
     }
@@ -66,7 +66,7 @@ impl<'a> Case<'a> {
     pub(super) fn own_lock(&self) -> Option<(Round, BTreeSet<EntryId>)> {
         for (round, votes) in self.ballot?.iter().rev() {
             let mut locked = BTreeSet::new();
-            for id in votes.precommits.raised_by(self.member) {
+            for id in votes.precommits.proposals_of(self.member) {
                 if self.has_voted_for(&votes.precommits, |other| other == id) {
                     locked.insert(id);
                 }
@@ -81,6 +81,6 @@ impl<'a> Case<'a> {
     /// Returns whether the ancestors contain a vote of the member for a proposal that `wanted`
     /// accepts.
     pub(super) fn has_voted_for(&self, casts: &Casts, wanted: impl Fn(EntryId) -> bool) -> bool {
-        casts.is_raised(&self.tally.dag, self.member, self.at, wanted)
+        casts.knows_cast(&self.tally.dag, self.member, self.at, wanted)
     }
 }

@@ -1,4 +1,4 @@
-//! What one member said about one thing, in order, and whether its last word still supports it.
+//! The stances that one member took on one thing, in order, and whether it still supports it.
 //! Knows neither proposals nor entries.
 
 use serde::{Deserialize, Serialize};
@@ -10,38 +10,38 @@ use crate::mutation::Mutation;
 /// id, and the statement's number in the entry.
 pub(super) type Rank = (u64, EntryId, usize);
 
-/// A member's answer, and its position in the member's lane.
+/// A member's verdict or check result, and its position in the member's lane.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Word<V> {
+pub(super) struct Stance<V> {
     pub(super) rank: Rank,
-    pub(super) said: V,
+    pub(super) value: V,
 }
 
 /// What one member said about one proposal, or about one check of a proposal, in the order of the
 /// member's lane.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) struct Words<V>(Vec<Word<V>>);
+pub(super) struct Stances<V>(Vec<Stance<V>>);
 
-impl<V> Default for Words<V> {
+impl<V> Default for Stances<V> {
     fn default() -> Self {
         Self(Vec::new())
     }
 }
 
-impl<V> Words<V> {
-    pub(super) fn add(&mut self, word: Word<V>) {
-        let place = self.0.partition_point(|known| known.rank < word.rank);
+impl<V> Stances<V> {
+    pub(super) fn add(&mut self, stance: Stance<V>) {
+        let index = self.0.partition_point(|known| known.rank < stance.rank);
         // Most members say one thing.
         self.0.reserve_exact(1);
-        self.0.insert(place, word);
+        self.0.insert(index, stance);
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Word<V>> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Stance<V>> {
         self.0.iter()
     }
 
-    /// Returns the last word. Returns `None` if the member said nothing.
-    pub(super) fn last(&self) -> Option<&Word<V>> {
+    /// Returns the latest stance. Returns `None` if the member said nothing.
+    pub(super) fn last(&self) -> Option<&Stance<V>> {
         self.0.last()
     }
 }
@@ -49,15 +49,15 @@ impl<V> Words<V> {
 /// Whether a member still supports what it once supported.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Support {
-    /// Whether the member's last word of support answers everything that it said against.
+    /// Whether the member's last supporting stance knows all its stances against.
     pub(super) has_last_word: bool,
-    pub(super) times_taken_back: usize,
+    pub(super) retractions: usize,
 }
 
 impl Support {
-    /// Returns whether the second taking-back has ended the support for good.
+    /// Returns whether the second retraction has ended the support for good.
     pub(super) fn is_over(self) -> bool {
-        self.times_taken_back >= 2 && !Mutation::SecondTakingBack.is_active()
+        self.retractions >= 2 && !Mutation::SecondTakingBack.is_active()
     }
 
     pub(super) fn stands(self) -> bool {

@@ -1,4 +1,5 @@
-//! Remembers which decision gave a ref a value, so that nobody has to search all decisions since.
+//! An index from commits to the decisions that brought them into a ref. It saves a search of all
+//! decisions.
 
 use super::slot::{Slot, Subject};
 use super::tally::{Proposal, Tally};
@@ -6,8 +7,8 @@ use crate::charter::RefName;
 use crate::id::{EntryId, Oid};
 
 impl Tally {
-    /// Notes the values of the decisions that have joined the chain of this root. The chain ended at
-    /// `before`, and ends at `now`.
+    /// Indexes the values of the decisions that have joined the chain of this root. The chain ended
+    /// at `before`, and ends at `now`.
     pub(super) fn record_values(&mut self, root: EntryId, before: &Slot, now: &Slot) {
         let new: Vec<_> = self
             .behind(now.clone())
@@ -22,7 +23,7 @@ impl Tally {
         }
     }
 
-    /// Notes the value of a decision, and the values that it takes over from other proposals.
+    /// Indexes the value of a decision, and the values that it takes over from other proposals.
     fn record_values_of(&mut self, id: EntryId) {
         let parts = self.parts(id).iter().copied();
         let brought: Vec<_> = parts.chain([id]).collect();
