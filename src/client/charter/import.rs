@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::file::{CharterFile, condition_table, in_version, protect_line, to_toml_protecting};
+use super::file::{CharterFile, condition_toml, in_version, protect_toml, to_toml_protecting};
 use super::warnings::spelling_warning;
 use crate::charter::{Charter, RefPattern, Version};
 use crate::client::answer::Answer;
@@ -374,7 +374,7 @@ fn write(draft: &Draft, in_force: Option<(EntryId, &Charter)>) -> String {
         None => {
             let member = "[[members]]\nname = \"alice\"\nkey_file = \"alice.pub\"\nroles = []";
             let lines = ["List the members here, such as:", member].join("\n");
-            format!("{}\n{}", protect_line(&draft.protect), comment(&lines))
+            format!("{}\n{}", protect_toml(&draft.protect), comment(&lines))
         }
     };
     let lists = [
@@ -383,7 +383,7 @@ fn write(draft: &Draft, in_force: Option<(EntryId, &Charter)>) -> String {
     ];
     for (list, tables) in lists {
         for DraftCondition { condition, origin } in tables {
-            let table = condition_table(list, condition);
+            let table = condition_toml(list, condition);
             text.push_str(&format!("\n{}{table}", comment(&line(origin))));
         }
     }

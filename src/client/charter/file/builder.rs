@@ -1,0 +1,185 @@
+//! Builds a charter from its parts: sorts lists, fills in defaults, and explains broken rules.
+
+use crate::charter::{
+    Charter, CharterError, CharterRules, Condition, Member, Policy, PolicyError, RefNameError,
+    RefPattern, Removal, Threshold, Version, Workflow, WorkflowError,
+};
+use crate::client::charter::policy::sorted_policy;
+use crate::client::charter::workflow::normalized;
+use crate::client::code::Code;
+use crate::client::error::{Error, Result};
+use crate::client::next_step::NextStep;
+
+/// The rules of a charter, before defaults are filled in.
+#[derive(Debug, Clone)]
+pub struct RulesInput {
+    /// The quorum. `None` means the smallest one.
+    pub quorum: Option<usize>,
+    /// Whether a proposer's own approval counts.
+    pub own_approval_counts: bool,
+    /// Whether one fault domain may hold more votes than may fail together.
+    pub allow_concentrated_domains: bool,
+    /// Whether approvals of a proposal count for the same change on a later decision.
+    pub carry_over: bool,
+    /// The round timeout, in seconds.
+    pub patience_seconds: u64,
+    /// Approvals that are required in addition to the quorum.
+    pub requirements: Vec<Condition>,
+    /// Checks that must have passed.
+    pub checks: Vec<Condition>,
+}
+
+impl Default for RulesInput {
+    fn default() -> Self {
+        Self {
+            quorum: None,
+            own_approval_counts: true,
+            allow_concentrated_domains: false,
+            carry_over: true,
+            patience_seconds: CharterRules::PATIENCE_SECONDS,
+            requirements: Vec::new(),
+            checks: Vec::new(),
+        }
+    }
+}
+
+/// Builds a charter: sorts its lists, and fills in the smallest quorum.
+pub fn assemble(
+    members: Vec<Member>,
+    protect: Vec<RefPattern>,
+    removed: Vec<Removal>,
+    rules: RulesInput,
+) -> Result<Charter> {
+    let rules = (rules, Workflow::default(), Policy::default());
+    assemble_in(Version::ONE, (members, protect, removed), rules)
+        .map_err(|error| broken_rule(&error))
+}
+
+/// The same as [`assemble`], in any format version. Some rules are valid only with their policy.
+pub(crate) fn assemble_in(
+    version: Version,
+    (mut members, mut protect, mut removed): (Vec<Member>, Vec<RefPattern>, Vec<Removal>),
+    (rules, workflow, policy): (RulesInput, Workflow, Policy),
+) -> std::result::Result<Charter, CharterError> {
+    for member in &mut members {
+        member.roles.sort();
+        member.roles.dedup();
+    }
+    members.sort_by(|a, b| a.name.cmp(&b.name));
+    protect.sort();
+    protect.dedup();
+    removed.sort_by(|a, b| a.name.cmp(&b.name));
+    let n = members.iter().filter(|member| member.vote).count();
+    let RulesInput {
+        mut requirements,
+        mut checks,
+        ..
+    } = rules;
+    for list in [&mut requirements, &mut checks] {
+        list.sort_by(|a, b| a.name.cmp(&b.name));
+    }
+    let rules = CharterRules {
+        allow_concentrated_domains: rules.allow_concentrated_domains,
+        carry_over: rules.carry_over,
+        checks,
+        own_approval_counts: rules.own_approval_counts,
+        patience_seconds: rules.patience_seconds,
+        quorum: rules.quorum.unwrap_or(Threshold::of(n).q),
+        requirements,
+    };
+    Charter::in_version(
+        version,
+        (members, protect, removed),
+        (rules, normalized(workflow), sorted_policy(policy)),
+    )
+}
+
+/// Returns the charter in this format version and with this workflow.
+pub fn with_workflow(charter: Charter, version: Version, workflow: Workflow) -> Result<Charter> {
+    charter
+        .with_workflow(version, workflow)
+        .map_err(|error| broken_rule(&error))
+}
+
+/// Returns the same charter in this format version. Fails if the version cannot hold its workflow.
+pub fn in_version(charter: Charter, version: Version) -> Result<Charter> {
+    let workflow = charter.workflow().clone();
+    with_workflow(charter, version, workflow)
+}
+
+pub(crate) fn broken_rule(error: &CharterError) -> Error {
+    let message = format!("The charter breaks a rule: {error}.");
+    let failure = Error::new(Code::BadCharter, message);
+    if matches!(error, CharterError::Concentrated { .. }) {
+        failure.next(NextStep::SpreadDomains)
+    } else {
+        failure.remedied(remedy(error))
+    }
+}
+
+/// What to change in a charter that breaks a rule. `None` if the error says all there is to say.
+fn remedy(error: &CharterError) -> Option<String> {
+    let remedy = match error {
+        CharterError::ListedTwice(name) => {
+            format!("list {name} once, or choose another name for the second member")
+        }
+        CharterError::SharedKey(..) => {
+            "make a key for each member: git quorum keygen NAME".to_owned()
+        }
+        CharterError::NoVoter => "let at least one member vote".to_owned(),
+        CharterError::NothingProtected => "protect a ref, such as main".to_owned(),
+        CharterError::Quorum { least, n, .. } => {
+            format!("name a quorum from {least} to {n}, or none: the smallest one is {least}")
+        }
+        CharterError::Limit { what, .. } => format!("list fewer {what}"),
+        CharterError::Workflow(WorkflowError::NoMergeCheck(_)) => {
+            "leave out `lines`, or keep `carry_over` on and list such a check".to_owned()
+        }
+        CharterError::Policy(PolicyError::NeedsUpgrade) => {
+            "upgrade the ledger first: git quorum charter upgrade --format 3".to_owned()
+        }
+        CharterError::Policy(PolicyError::NoOverrider) => {
+            "give `override` to a member, or to a role or kind that a member has".to_owned()
+        }
+        CharterError::Policy(PolicyError::TooManyPatterns(..)) => {
+            "list fewer patterns: one pattern can cover a whole directory".to_owned()
+        }
+        CharterError::NameReturns(_)
+        | CharterError::Version(_)
+        | CharterError::Order(_)
+        | CharterError::Concentrated { .. }
+        | CharterError::RemovedAtGenesis
+        | CharterError::Condition(_)
+        | CharterError::Unsatisfiable { .. }
+        | CharterError::Workflow(_)
+        | CharterError::Policy(_)
+        | CharterError::Patience(_) => return None,
+    };
+    Some(remedy)
+}
+
+/// Parses a pattern of protected refs. `main` means `refs/heads/main`.
+///
+/// Refuses short names that mean another ref to Git. A branch of that name would be protected, and
+/// the ref that the user means would not.
+pub fn parse_pattern(text: &str) -> Result<RefPattern> {
+    let full = if text.starts_with("refs/") {
+        text.to_owned()
+    } else if text == "@" || text == "HEAD" || text.ends_with("_HEAD") {
+        let message = format!("{text} is no branch: it stands for a commit that changes.");
+        let remedy =
+            "name the branch, as main; the one that is checked out: git branch --show-current";
+        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
+    } else if ["heads/", "tags/", "remotes/"]
+        .iter()
+        .any(|prefix| text.starts_with(prefix))
+    {
+        let message = format!("{text} can mean refs/{text} and refs/heads/{text}.");
+        let remedy = format!("write the name in full, as refs/{text}");
+        return Err(Error::new(Code::BadRef, message).remedied(Some(remedy)));
+    } else {
+        format!("refs/heads/{text}")
+    };
+    full.parse()
+        .map_err(|error: RefNameError| Error::new(Code::BadRef, error.to_string()))
+}
