@@ -16,31 +16,24 @@ pub type Row = (&'static str, &'static str);
 pub const EXAMPLES: Examples = &[
     (
         "git quorum demo",
-        "See the whole story on real repositories in a temporary folder.",
-    ),
-    (
-        "git quorum join --as bob --key ../keys/bob",
-        "Take part in the ledger of the remote `origin`.",
-    ),
-    (
-        "git quorum next",
-        "See what waits for you, with the command for each.",
+        "Watch a team decide, on real repositories in a temporary directory.",
     ),
     (
         "git quorum propose -m 'Say hello'",
-        "Propose HEAD as the next value of the protected branch.",
+        "Propose HEAD for the protected branch.",
     ),
     (
-        "git quorum review 1f3a --approve -m 'It says hello.'",
-        "Approve a proposal; votes follow by themselves.",
+        "git quorum next",
+        "See what is waiting on you, with the command for each task.",
     ),
     (
-        "git quorum sync",
-        "Fetch, cast the votes that are due, push. Run it first and last.",
+        "git quorum approve 1f3a -m 'It says hello.'",
+        "Approve a proposal. Votes follow automatically.",
     ),
+    ("git quorum why src/main.rs:12", "See who approved a line."),
     (
-        "git quorum land",
-        "Move protected refs to what was decided.",
+        "git quorum join --as bob --key ../keys/bob",
+        "Join a team's ledger on the remote `origin`.",
     ),
     (
         "git quorum verify",
@@ -166,36 +159,66 @@ pub fn complete(root: Command, table: Table) -> Command {
         ),
         section("Environment", ENVIRONMENT),
     );
+    // `before-help` is the only part of a template above the options that differs between `-h` and
+    // `--help`.
     let template = format!(
-        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{}{}\n{{options}}{{after-help}}",
-        grouped_commands(&root, table),
+        "{{about-with-newline}}\n{{usage-heading}} {{usage}}\n\n{{before-help}}{}\n{{options}}{{after-help}}",
         heading("Options of every command"),
     );
+    let groups = grouped_commands(&root, table);
     with_examples(root, "", table)
         .help_template(template)
+        .before_help(short_list(&groups))
+        .before_long_help(long_list(&groups))
         .after_long_help(more)
 }
 
-/// Lists the commands under the headings of their groups.
-fn grouped_commands(root: &Command, table: Table) -> String {
-    let mut groups: BTreeMap<Group, Vec<Command>> = BTreeMap::new();
+type Groups = BTreeMap<Group, Vec<Command>>;
+
+fn grouped_commands(root: &Command, table: Table) -> Groups {
+    let mut groups = Groups::new();
     for row in table {
         if let (Some(group), Some(command)) = (row.group, root.find_subcommand(row.name)) {
             groups.entry(group).or_default().push(command.clone());
         }
     }
-    let mut text = String::new();
+    groups
+}
+
+/// Describes every command, under the heading of its group.
+fn long_list(groups: &Groups) -> String {
+    let sections: Vec<_> = groups
+        .iter()
+        .map(|(group, commands)| command_section(group.heading(), commands))
+        .collect();
+    sections.join("\n\n")
+}
+
+/// Describes the commands that one person needs, and only names the others.
+fn short_list(groups: &Groups) -> String {
+    let mut sections = Vec::new();
+    let mut other_groups = Vec::new();
     for (group, commands) in groups {
-        // clap has no groups of commands, so it lays out each group as a program of its own.
-        let list = Command::new("group")
-            .styles(style::HELP)
-            .subcommands(commands)
-            .disable_help_subcommand(group != Group::Tools)
-            .help_template(heading(group.heading()) + "\n{subcommands}")
-            .render_help();
-        text.push_str(&format!("{}\n", list.ansi()));
+        if *group == Group::Start {
+            sections.push(command_section(group.heading(), commands));
+        } else {
+            let names: Vec<_> = commands.iter().map(Command::get_name).collect();
+            other_groups.push(Command::new(group.heading()).about(names.join(", ")));
+        }
     }
-    text
+    sections.push(command_section("More commands", &other_groups));
+    sections.join("\n\n")
+}
+
+/// clap has no groups of commands, so it lays out each section as a program of its own.
+fn command_section(title: &str, commands: &[Command]) -> String {
+    let section = Command::new("section")
+        .styles(style::HELP)
+        .subcommands(commands)
+        .disable_help_subcommand(title != Group::Tools.heading())
+        .help_template(heading(title) + "\n{subcommands}")
+        .render_help();
+    section.ansi().to_string().trim_end().to_owned()
 }
 
 fn heading(title: &str) -> String {

@@ -35,6 +35,7 @@ impl CommandRow {
 /// A section in the list of commands. The help shows the sections in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Group {
+    /// What one person needs. `-h` describes these commands, and only names the others.
     Start,
     Work,
     Look,
@@ -50,10 +51,10 @@ impl Group {
         match self {
             Self::Start => "Start here",
             Self::Work => "Work on proposals",
-            Self::Look => "Look at the ledger",
+            Self::Look => "Read the ledger",
             Self::Questions => "Settle questions",
-            Self::Trust => "Verify before you trust",
-            Self::Evidence => "Give evidence to outsiders",
+            Self::Trust => "Verify the ledger",
+            Self::Evidence => "Produce evidence",
             Self::SetUp => "Set up",
             Self::Tools => "Tools",
         }
@@ -75,7 +76,7 @@ impl Data {
         Self::Schema(SchemaGenerator::subschema_for::<T>)
     }
 
-    /// The data of a command that answers in one of two ways.
+    /// The data of a command with two kinds of output.
     pub const fn either<A: JsonSchema, B: JsonSchema>() -> Self {
         Self::Schema(|generator| {
             let first = generator.subschema_for::<A>();

@@ -5,10 +5,14 @@ use std::process::Command;
 use insta::assert_snapshot;
 
 fn help(path: &[&str]) -> String {
+    help_in_columns(path, "--help", 100)
+}
+
+fn help_in_columns(path: &[&str], flag: &str, columns: usize) -> String {
     let output = Command::new(env!("CARGO_BIN_EXE_git-quorum"))
         .args(path)
-        .arg("--help")
-        .env("COLUMNS", "100")
+        .arg(flag)
+        .env("COLUMNS", columns.to_string())
         .env_remove("GIT_QUORUM_MEMBER")
         .env_remove("GIT_QUORUM_KEY")
         .output()
@@ -46,4 +50,30 @@ fn every_command_explains_itself() {
         count += 1;
     }
     assert!(count > 20, "{count}");
+}
+
+#[test]
+fn the_summary_fits_a_terminal_of_40_lines_and_80_columns() {
+    let summary = help_in_columns(&[], "-h", 80);
+    // The prompt needs the last line.
+    assert!(summary.lines().count() < 40, "{summary}");
+    for line in summary.lines() {
+        assert!(line.chars().count() <= 80, "{line}");
+    }
+}
+
+#[test]
+fn the_summary_begins_with_what_one_person_needs_and_names_every_command() {
+    let summary = help_in_columns(&[], "-h", 80);
+    let first = ["propose", "next", "approve", "why"];
+    let described = commands(&summary);
+    let order: Vec<_> = described
+        .iter()
+        .filter(|name| first.contains(&name.as_str()))
+        .collect();
+    assert_eq!(order, first, "{summary}");
+    let words: Vec<_> = summary.split([' ', ',', '\n']).collect();
+    for name in commands(&help(&[])) {
+        assert!(words.contains(&name.as_str()), "{name}: {summary}");
+    }
 }

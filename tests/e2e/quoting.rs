@@ -272,7 +272,7 @@ fn no_folder_of_a_team_begins_a_line_of_an_answer() {
 #[test]
 fn every_command_has_a_row() {
     let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_git-quorum"));
-    let help = String::from_utf8(program.arg("-h").output().unwrap().stdout).unwrap();
+    let help = String::from_utf8(program.arg("--help").output().unwrap().stdout).unwrap();
     let list = help.split("Usage:").nth(1).unwrap_or_default();
     let lines = list.lines().take_while(|line| !line.starts_with("Options"));
     let lines = lines.filter(|line| line.starts_with("  ") && !line.starts_with("   "));

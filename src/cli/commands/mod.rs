@@ -70,18 +70,19 @@ pub use hook::HookArgs;
 command_table! {
     pub enum Command;
 
-    Sync(sync::SyncArgs) "sync" in Start;
-    Next(next::NextArgs) "next" in Start;
     Propose(propose::ProposeArgs) "propose" in Start;
+    Next(next::NextArgs) "next" in Start;
     Approve(approve::ApproveArgs) "approve" in Start;
-    Land(land::LandArgs) "land" in Start;
+    Why(why::WhyArgs) "why" in Start;
 
+    Sync(sync::SyncArgs) "sync" in Work;
     Review(review::ReviewArgs) "review" in Work;
     Reject(reject::RejectArgs) "reject" in Work;
     Try(trial::TryArgs) "try" in Work;
     Comment(comment::CommentArgs) "comment" in Work;
     Check(check::CheckArgs) "check" in Work;
     Withdraw(withdraw::WithdrawArgs) "withdraw" in Work;
+    Land(land::LandArgs) "land" in Work;
     Wait(wait::WaitArgs) "wait" in Work;
     Watch(watch::WatchArgs) "watch" in Work;
     Serve(serve::ServeArgs) "serve" in Work;
@@ -95,7 +96,6 @@ command_table! {
     Diff(diff::DiffArgs) "diff" in Look;
     Checkout(checkout::CheckoutArgs) "checkout" in Look;
     Log(log::LogArgs) "log" in Look;
-    Why(why::WhyArgs) "why" in Look;
     Flow(flow::FlowArgs) "flow" in Look;
 
     Ask(ask::AskArgs) "ask" in Questions;
@@ -137,12 +137,12 @@ command_table! {
     Hook(hook::HookArgs) "hook";
 }
 
-/// Byzantine-fault-tolerant agreement on what goes into a protected Git ref, kept inside Git.
-#[derive(Debug, Parser)]
+/// Let a change into a protected branch only when reviewers and tests agree.
 ///
-/// Members append signed proposals, reviews and votes to lanes of their own, on refs under
-/// refs/quorum/. Anyone can compute from a clone, offline, what a quorum decided. A gate on the
+/// Members sign proposals, reviews and votes into a ledger, on refs under refs/quorum/. They
+/// reach Byzantine-fault-tolerant agreement, and anyone with a clone can verify it offline. A gate on the
 /// server refuses every update of a protected ref that no decision backs.
+#[derive(Debug, Parser)]
 #[command(name = "git-quorum", bin_name = "git quorum", version, propagate_version = true, styles = style::HELP)]
 pub struct Cli {
     #[command(flatten)]
@@ -163,7 +163,7 @@ pub struct Global {
     /// Run as if started in this folder.
     #[arg(short = 'C', global = true, value_name = "DIR", help_heading = HEADING)]
     pub directory: Option<PathBuf>,
-    /// When to colour: auto, always or never. JSON never is.
+    /// When to use colours: auto, always or never.
     #[arg(
         long,
         global = true,

@@ -15,7 +15,7 @@ use crate::client::charter::workflow::{parse_names, parse_paths};
 ///
 /// --history linear, --lines-except, --lists, --objections and --override need format version 3.
 #[derive(Debug, clap::Args)]
-#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "patience", "quorum", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
+#[group(id = "rules", required = true, multiple = true, args = ["own_approval", "carry_over", "concentrated_domains", "round_timeout", "quorum", "lines", "review_after", "history", "lines_except", "lists", "objections", "overriders", "no_override"])]
 pub struct SetArgs {
     /// Whether approvals from the author's own fault domain count.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
@@ -26,9 +26,9 @@ pub struct SetArgs {
     /// Whether one fault domain may hold more votes than may fail together.
     #[arg(long, value_name = "true|false", hide_possible_values = true)]
     concentrated_domains: Option<bool>,
-    /// How long tools wait for others in the first round of votes, in seconds.
-    #[arg(long, value_name = "S")]
-    patience: Option<u64>,
+    /// How long members wait for each other in the first round of votes, in seconds.
+    #[arg(long, visible_alias = "patience", value_name = "S")]
+    round_timeout: Option<u64>,
     /// All paths whose changes keep their approvals when lines are merged, as in .gitignore.
     /// Without a pattern: none.
     #[arg(long, value_name = "PATTERN", num_args = 0..)]
@@ -61,7 +61,7 @@ pub struct SetArgs {
 
 pub const EXAMPLES: Examples = &[
     (
-        "git quorum charter set --own-approval false --patience 30",
+        "git quorum charter set --own-approval false --round-timeout 30",
         "Change two rules at once.",
     ),
     (
@@ -77,7 +77,7 @@ pub fn run(args: SetArgs) -> CommandResult {
         own_approval_counts: args.own_approval,
         carry_over: args.carry_over,
         allow_concentrated_domains: args.concentrated_domains,
-        patience_seconds: args.patience,
+        patience_seconds: args.round_timeout,
     }];
     if let Some(patterns) = &args.lines {
         edits.push(CharterEdit::Lines(parse_paths(patterns)?));
