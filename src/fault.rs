@@ -130,7 +130,7 @@ mod armed {
         fs::write(&tmp, std::process::id().to_string())?;
         fs::rename(tmp, here)?;
         let end = Instant::now() + MAX_WAIT;
-        // A failed test removes the folder, and nobody waits for the process then.
+        // A failed test removes the directory, and nobody waits for the process then.
         while !file.exists() && Instant::now() < end && file.parent().is_some_and(Path::exists) {
             std::thread::sleep(Duration::from_millis(2));
         }

@@ -24,10 +24,10 @@ pub enum ReadError {
         /// The system's error.
         source: io::Error,
     },
-    /// It is a folder.
-    #[error("{name} is a folder, and a file is needed here")]
-    Folder {
-        /// The folder.
+    /// It is a directory.
+    #[error("{name} is a directory, and a file is needed here")]
+    Directory {
+        /// The directory.
         name: String,
     },
     /// It is larger than anything that is useful here.
@@ -72,7 +72,7 @@ impl ReadError {
     pub fn remedy(&self) -> Option<String> {
         match self {
             Self::Io { .. } => None,
-            Self::Folder { .. } => Some("name a file".to_owned()),
+            Self::Directory { .. } => Some("name a file".to_owned()),
             Self::TooLarge { .. } => {
                 Some("check that this is the right file, or shorten it".to_owned())
             }
@@ -82,7 +82,7 @@ impl ReadError {
 
     /// Whether there is no file that the system lets us read.
     pub fn is_io(&self) -> bool {
-        matches!(self, Self::Io { .. } | Self::Folder { .. })
+        matches!(self, Self::Io { .. } | Self::Directory { .. })
     }
 
     /// Whether there is no such file.
@@ -99,7 +99,7 @@ pub fn read_bytes(path: &Path, most: usize) -> Result<Vec<u8>, ReadError> {
         Err(source) => return Err(ReadError::Io { name, source }),
     };
     if metadata.is_dir() {
-        return Err(ReadError::Folder { name });
+        return Err(ReadError::Directory { name });
     }
     if metadata.is_file() && metadata.len() > most as u64 {
         return Err(ReadError::TooLarge { name, most });
@@ -304,11 +304,11 @@ mod tests {
 
     #[test]
     fn an_input_is_refused_at_its_limit() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("file");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("file");
         std::fs::write(&path, "12345").unwrap();
         assert_eq!(read_bytes(&path, 5).unwrap(), b"12345");
-        // A gigabyte that takes no room on the disk.
+        // A gigabyte that takes no space on the disk.
         File::options()
             .write(true)
             .open(&path)
@@ -332,11 +332,11 @@ mod tests {
             "standard input is larger than 5 bytes, and no more is read"
         );
         assert!(matches!(
-            read_text(folder.path(), 5),
-            Err(ReadError::Folder { .. })
+            read_text(directory.path(), 5),
+            Err(ReadError::Directory { .. })
         ));
         assert!(
-            read_text(&folder.path().join("none"), 5)
+            read_text(&directory.path().join("none"), 5)
                 .unwrap_err()
                 .is_missing()
         );

@@ -1,7 +1,7 @@
 //! The duties of an honest member's tool (`ledger-spec/duties.md`), each in a small
 //! ledger.
 //!
-//! `tests/model/going_on.rs` searches for ledgers in which these duties are not enough.
+//! `tests/model/liveness.rs` searches for ledgers in which these duties are not enough.
 
 use std::time::Duration;
 

@@ -34,7 +34,7 @@ pub enum Backing {
 pub enum Place {
     /// The ref of this repository.
     Here,
-    /// The ref of a remote, as the last exchange of lanes showed it. Holds the remote's name.
+    /// The ref of a remote, as the last sync showed it. Holds the remote's name.
     Remote(String),
     /// A remote-tracking ref of Git. Holds its full name.
     Tracking(String),

@@ -69,7 +69,7 @@ pub struct Agreed {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CertificateError {
     /// The file does not have the form of a certificate.
-    #[error("this is no certificate: {0}")]
+    #[error("this is not a certificate: {0}")]
     Form(String),
     /// The charter in the file is not the one that was agreed under.
     #[error("the charter in the file is not the one that the signed statement names")]

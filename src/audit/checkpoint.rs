@@ -70,7 +70,7 @@ pub struct RefSetBack {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CheckpointError {
     /// The file does not have the form of a checkpoint.
-    #[error("this is no checkpoint: {0}")]
+    #[error("this is not a checkpoint: {0}")]
     Form(String),
     /// It is about another ledger.
     #[error("the checkpoint is about ledger {0}")]

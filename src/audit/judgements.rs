@@ -1,4 +1,4 @@
-//! What members said about a proposal, votes aside: in which order, and what they took back.
+//! What members said about a proposal, votes aside: in which order, and what they retracted.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -13,6 +13,7 @@ mod decisions;
 pub mod dsse;
 pub(crate) mod grounds;
 pub(crate) mod judgements;
+mod known_values;
 pub(crate) mod left_out;
 pub mod proof;
 pub(crate) mod provenance;
@@ -20,7 +21,6 @@ pub(crate) mod review_records;
 pub(crate) mod sample;
 mod set_back;
 pub mod uri;
-mod values;
 mod verification;
 pub(crate) mod weakening;
 
@@ -28,6 +28,6 @@ pub use arrivals::{Arrival, Arrivals, History, arrivals, commits_let_in, decisio
 pub use backing::{Backing, Place, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
 pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
+pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};
-pub use values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use verification::{Policy, Verification, Violation, verify};

@@ -29,7 +29,7 @@ pub const CHECK_MEMORY: usize = 1 << 29;
 #[derive(Debug, thiserror::Error)]
 pub enum ProofError {
     /// The file is not a bundle in the form of a proof.
-    #[error("this is no proof: {0}")]
+    #[error("this is not a proof: {0}")]
     Bundle(#[from] BundleError),
     /// The proof exceeds the size limit.
     #[error("a proof has at most {PROOF_BYTES} bytes")]
@@ -40,13 +40,15 @@ pub enum ProofError {
     )]
     TooMuchMemory(usize),
     /// The bundle does not have exactly the refs of a proof.
-    #[error("this is no proof: its refs are not {GENESIS} and {PREFIX}1, or these and {PREFIX}2")]
+    #[error(
+        "this is not a proof: its refs are not {GENESIS} and {PREFIX}1, or these and {PREFIX}2"
+    )]
     Refs,
     /// A ref leads to an object that the bundle does not hold.
-    #[error("this is no proof: it does not hold {0}")]
+    #[error("this is not a proof: it does not hold {0}")]
     Missing(String),
     /// The bundle holds a commit that is not an entry of its ledger.
-    #[error("this is no proof: commit {oid} is no entry of the ledger: {reject}")]
+    #[error("this is not a proof: commit {oid} is not an entry of the ledger: {reject}")]
     NoEntry {
         /// The commit.
         oid: Oid,
@@ -54,7 +56,7 @@ pub enum ProofError {
         reject: Reject,
     },
     /// The bundle holds a commit that is neither an entry that convicts nor an ancestor.
-    #[error("this is no proof: none of its entries needs commit {0}")]
+    #[error("this is not a proof: none of its entries needs commit {0}")]
     Extra(Oid),
     /// The ledger decided to use a format version that this program does not know.
     #[error(

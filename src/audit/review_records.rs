@@ -44,7 +44,7 @@ struct History<'a> {
     objects: &'a Objects,
     /// The entries in which authors gave up changes, by change id.
     withdrawals: HashMap<EntryId, Vec<EntryIndex>>,
-    /// The change ids of decided changes that a later decision took back.
+    /// The change ids of decided changes that a later decision reverted.
     reverted: HashSet<EntryId>,
 }
 
@@ -182,7 +182,7 @@ fn withdrawals(tally: &Tally) -> HashMap<EntryId, Vec<EntryIndex>> {
     found
 }
 
-/// Finds the decided changes that a later one takes back. The later change is the exact inverse, or
+/// Finds the decided changes that a later one reverts. The later change is the exact inverse, or
 /// its last commit says `This reverts commit` about the last commit of the earlier one.
 fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
     let mut reverted = HashSet::new();

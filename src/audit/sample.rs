@@ -10,7 +10,7 @@ use crate::id::{Digest, EntryId};
 pub(crate) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryId> {
     let mut numbers: Vec<_> = decisions
         .iter()
-        .map(|id| (lot_number(seed, *id), *id))
+        .map(|id| (random_rank(seed, *id), *id))
         .collect();
     numbers.sort_unstable();
     numbers.truncate(size);
@@ -23,11 +23,11 @@ pub(crate) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryI
 
 /// Returns whether the number of a decision is among the lowest `percent` of all possible numbers.
 pub(crate) fn is_drawn(decision: EntryId, percent: u8, seed: &str) -> bool {
-    let [first, second, ..] = *lot_number(seed, decision).bytes();
+    let [first, second, ..] = *random_rank(seed, decision).bytes();
     u32::from(u16::from_be_bytes([first, second])) * 100 < u32::from(percent) << 16
 }
 
-fn lot_number(seed: &str, id: EntryId) -> Digest {
+fn random_rank(seed: &str, id: EntryId) -> Digest {
     Digest::of(format!("git-quorum sample v1\n{seed}\n{id}\n").as_bytes())
 }
 

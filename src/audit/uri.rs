@@ -24,14 +24,17 @@ pub fn repository_uri(address: &str) -> Option<String> {
         return normal_uri(&format!("git+file://{}", escaped_path(address)));
     }
     let (host, path) = split_ssh(address)?;
-    // ssh reads such a path from the home folder of the user. An address with a scheme says so by
-    // a tilde.
-    let folder = match path.chars().next()? {
+    // ssh reads such a path from the home directory of the user. An address with a scheme says so
+    // by a tilde.
+    let directory = match path.chars().next()? {
         '/' => "",
         '~' => "/",
         _ => "/~/",
     };
-    normal_uri(&format!("git+ssh://{host}{folder}{}", escaped_path(path)))
+    normal_uri(&format!(
+        "git+ssh://{host}{directory}{}",
+        escaped_path(path)
+    ))
 }
 
 /// Returns a URI in normal form: the scheme and the host have lower-case letters, and other
@@ -127,7 +130,7 @@ mod tests {
             ("ssh://Bob@HOST:22/x", "git+ssh://Bob@host:22/x"),
             ("git+ssh://host/x", "git+ssh://host/x"),
             ("file:///srv/x y.git", "git+file:///srv/x%20y.git"),
-            // ssh reads such a path from the home folder.
+            // ssh reads such a path from the home directory.
             ("git@Host:team/x.git", "git+ssh://git@host/~/team/x.git"),
             ("git@host:/srv/x.git", "git+ssh://git@host/srv/x.git"),
             ("host:~bob/x", "git+ssh://host/~bob/x"),

@@ -56,7 +56,7 @@ pub fn assert_accepted(line: &str) {
             let whole = super::Cli::try_parse_from(&args).unwrap();
             assert_eq!(format!("{cli:?}"), format!("{whole:?}"), "{line}");
         }
-        // `-h` is a request that clap answers itself.
+        // `-h` is a request that clap handles itself.
         Err(error) if !error.use_stderr() => {}
         Err(error) => panic!("{line}\n{error}"),
     }
@@ -127,8 +127,8 @@ fn filled(text: &str) -> String {
     filled
 }
 
-fn sources(folder: &Path, found: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(folder).unwrap() {
+fn sources(directory: &Path, found: &mut Vec<PathBuf>) {
+    for entry in std::fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             sources(&path, found);

@@ -45,11 +45,11 @@ pub const EXAMPLES: Examples = &[
 pub const ENVIRONMENT: &[Row] = &[
     (
         "GIT_QUORUM_MEMBER",
-        "The member to write as; --as goes before it.",
+        "The member to write as. --as overrides it.",
     ),
     (
         "GIT_QUORUM_KEY",
-        "The member's key file; --key goes before it.",
+        "The member's key file. --key overrides it.",
     ),
     (
         "GIT_QUORUM_PASSPHRASE",
@@ -61,14 +61,14 @@ pub const ENVIRONMENT: &[Row] = &[
     ),
     (
         "GIT_QUORUM_STATE",
-        "The folder of the sign state, in place of $XDG_STATE_HOME/git-quorum.",
+        "The directory of the sign state. Default: $XDG_STATE_HOME/git-quorum.",
     ),
     (
         "GIT_QUORUM_LOG",
-        "What to log: info (as -v), debug (as -vv), or a list such as info,repo=debug.",
+        "What to log: info (-v), debug (-vv), or a list like info,repo=debug.",
     ),
     ("SSH_AUTH_SOCK", "The ssh-agent that signs with --agent."),
-    ("NO_COLOR", "Not empty: no colours. --color goes before it."),
+    ("NO_COLOR", "Not empty: no colours. --color overrides it."),
     (
         "CLICOLOR_FORCE",
         "Other than 0: colours even where there is no terminal.",
@@ -76,7 +76,7 @@ pub const ENVIRONMENT: &[Row] = &[
     ("CLICOLOR", "0: no colours."),
     (
         "GIT_PROGRESS_DELAY",
-        "Seconds before progress is shown on a terminal, in place of half a second.",
+        "Seconds before progress is shown on a terminal. Default: 0.5.",
     ),
 ];
 
@@ -97,7 +97,7 @@ pub const SETTINGS: &[Row] = &[
     ("quorum.agent", "Whether the ssh-agent signs."),
     (
         "quorum.remote",
-        "The remote to exchange lanes with, in place of origin or the only one.",
+        "The remote to sync with. By default origin, or the only one.",
     ),
     (
         "quorum.runner",
@@ -109,7 +109,7 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.patience",
-        "How long a member waits for others before it goes on to another round, in seconds, or as 500ms. By default as long as the charter says (patience_seconds, 10 if not set). Best the same for all members.",
+        "The round timeout: how long a member waits for others before it starts another round, in seconds, or as 500ms. By default the charter's patience_seconds, which is 10 if not set. All members should use the same value.",
     ),
     (
         "quorum.syncTimeout",
@@ -117,11 +117,11 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.spotChecks, quorum.spotSeed",
-        "The percentage of decided changes that `next` offers for a spot check, and the seed of that lot.",
+        "The percentage of decided changes that `next` offers for a spot check, and the seed of that sample.",
     ),
     (
         "quorum.team.keys, quorum.team.NAME.folder",
-        "Where `team new` put the keys, and the folder of a member.",
+        "Where `team new` put the keys, and the directory of a member.",
     ),
     (
         "color.quorum, color.ui",
@@ -141,7 +141,7 @@ pub const FILES: &[Row] = &[
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",
-        "The sign state (~/.local/state by default): what the member's key has signed. Keep it, it is what keeps the member from voting twice.",
+        "The sign state (~/.local/state by default): what the member's key has signed. Do not delete it: it keeps the member from voting twice.",
     ),
 ];
 
@@ -241,7 +241,7 @@ fn with_examples(mut command: Command, path: &str, table: Table) -> Command {
 }
 
 /// The options `-h` and `--help`. The summary names `git quorum help` for more, because Git itself
-/// answers `git quorum --help`, with a man page that may not be installed.
+/// handles `git quorum --help`, with a man page that may not be installed.
 fn help_flag(path: &str) -> Arg {
     let more = ["git quorum help", path].join(" ");
     Arg::new("help")

@@ -1,5 +1,5 @@
 //! The command line: one file for each command. Arguments become requests to the client, and its
-//! answers become text or JSON. Does not know the rules of deciding.
+//! responses become text or JSON. Does not know the rules of deciding.
 
 mod clean;
 #[cfg(test)]
@@ -112,11 +112,11 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
             let answer = match moved {
                 Ok(()) => run(cli.command, &args),
                 Err(error) => {
-                    let message = format!("cannot work in the folder of -C: {error}");
+                    let message = format!("cannot work in the directory of -C: {error}");
                     Err(Failure::of_code(Code::NoFolder, message))
                 }
             };
-            // After a signal, exit without the answer: an error of interrupted work would confuse.
+            // After a signal, exit without output: an error of interrupted work would confuse.
             interrupt::end_if_asked();
             output::render(name, answer, json)
         }

@@ -32,11 +32,11 @@ fn sentences(note: &Note) -> String {
                 .to_owned()
         }
         Note::SettingsSetAside { names } => format!(
-            "`git -c` and GIT_CONFIG_* cannot change {} for git quorum. Your other git commands may heed it.",
+            "`git -c` and GIT_CONFIG_* cannot change {} for git quorum. Your other git commands may respect it.",
             names.join(", ")
         ),
         Note::NoRemote => {
-            "This repository has no remote, so nothing was exchanged. Add one: git remote add origin URL"
+            "This repository has no remote, so nothing was synced. Add one: git remote add origin URL"
                 .to_owned()
         }
         Note::NoRemoteForLanes => {
@@ -132,7 +132,7 @@ fn sentences(note: &Note) -> String {
                 None => format!("approval of {}", proposal.short()),
             };
             format!(
-                "You have taken back your {what} for the second time, and that is final. Only a new \
+                "You have retracted your {what} for the second time, and that is final. Only a new \
                  version of the change (its author runs `git quorum propose --replaces {}`) can get \
                  your support.",
                 proposal.short()
@@ -198,10 +198,10 @@ fn sentences(note: &Note) -> String {
              --format {version}"
         ),
         Note::PinnedOnFirstUse(ledger) => format!(
-            "The ledger id was pinned on first use. Compare {ledger} with what its founder says."
+            "The ledger id was pinned on first use. Compare {ledger} with the id that its creator gives you."
         ),
         Note::PinnedByPrefix(ledger) => format!(
-            "The ledger id was given in short form. Compare {ledger} with what its founder says."
+            "The ledger id was given in short form. Compare {ledger} with the id that its creator gives you."
         ),
         Note::Continues(ledger) => format!(
             "This ledger continues another one. To ask that one: git -c quorum.ledger={ledger} quorum …"
@@ -261,7 +261,7 @@ fn sentences(note: &Note) -> String {
         }
         Note::DecidedBefore(id) => format!(
             "The proposal has the commits of {}. That change or its revision was decided before. \
-             If somebody took it back, it would come in again.",
+             If somebody reverted it, it would come in again.",
             id.short()
         ),
         Note::BuiltOn(id) => format!(

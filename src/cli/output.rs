@@ -181,7 +181,7 @@ impl Failure {
 /// The result of a command, ready to print.
 pub type CommandResult = Result<Reply, Failure>;
 
-/// Prints an answer and returns the exit status.
+/// Prints a result and returns the exit status.
 pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
     let code = match &answer {
         Ok(_) => ExitCode::SUCCESS,

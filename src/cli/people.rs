@@ -16,7 +16,7 @@ pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
         return BTreeSet::new();
     }
     let names: Vec<_> = members.iter().map(MemberName::as_str).collect();
-    eprintln!("Which members are people, and no programs? The audit tells them apart.");
+    eprintln!("Which members are people, not programs? The audit tells them apart.");
     loop {
         eprint!("Names of {}, or \"all\", or nothing: ", names.join(", "));
         let mut answer = String::new();

@@ -1,6 +1,6 @@
 //! Shows the progress of long work on the last line of the terminal at standard error. The line
 //! appears only on a terminal, only after half a second, and never in a hook. It is removed before
-//! anything else is printed. It works with `--json` too, because the answer goes to standard
+//! anything else is printed. It works with `--json` too, because the output goes to standard
 //! output.
 //!
 //! A process has one terminal, so there is one such line. It is drawn without escape sequences, so

@@ -1,4 +1,4 @@
-//! Turns answers of the client into what the process prints: text and JSON from the same view.
+//! Turns responses of the client into what the process prints: text and JSON from the same view.
 
 use serde::Serialize;
 
@@ -8,8 +8,8 @@ use crate::client::{Answer, Code, Error, Outcome};
 use crate::repo::{RefError, RepoError};
 use crate::signer::SignerError;
 
-/// Prints an answer of the client. `text` is the view for people. `refusal` says why the answer is
-/// no, in a sentence or in a line for each reason. Both quote what others wrote.
+/// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
+/// negative, in a sentence or in a line for each reason. Both quote what others wrote.
 pub fn reply<V: Serialize>(
     answer: Answer<V>,
     text: impl FnOnce(&V) -> Text,
@@ -36,9 +36,9 @@ pub fn never<V>(_: &V) -> String {
     String::new()
 }
 
-/// The `refusal` argument for commands whose outcome is `No` only after an incomplete exchange.
+/// The `refusal` argument for commands whose outcome is `No` only after an incomplete sync.
 pub fn incomplete<V>(_: &V) -> String {
-    "Some of it could not be exchanged with the remote. Everything else was done.".to_owned()
+    "Some entries or refs could not be synced with the remote. Everything else was done.".to_owned()
 }
 
 /// Converts errors of lower layers through the client's [`Error`], which gives code and message.

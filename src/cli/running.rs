@@ -59,10 +59,10 @@ fn environment(asked: &[OsString]) -> Vec<(OsString, OsString)> {
         .collect();
     // The toolchains of rustup are in the home, which the command does not get.
     let toolchains = std::env::home_dir().map(|home| home.join(".rustup"));
-    if let Some(folder) = toolchains.filter(|folder| folder.is_dir())
+    if let Some(directory) = toolchains.filter(|directory| directory.is_dir())
         && std::env::var_os("RUSTUP_HOME").is_none()
     {
-        variables.push(("RUSTUP_HOME".into(), folder.into()));
+        variables.push(("RUSTUP_HOME".into(), directory.into()));
     }
     for text in asked {
         match text.to_str().and_then(|text| text.split_once('=')) {
@@ -79,7 +79,7 @@ fn inherited(name: &OsStr) -> Option<(OsString, OsString)> {
 }
 
 /// Prints the output of a command to standard error, behind bars. Proposed code writes that output,
-/// so it must not pass for a line of the answer.
+/// so it must not pass for a line of our output.
 #[derive(Default)]
 pub struct QuotedOutput {
     line: Vec<u8>,
@@ -97,7 +97,7 @@ impl QuotedOutput {
 
     fn end_line(&mut self) {
         let text = quote::line(String::from_utf8_lossy(&self.line).trim_end());
-        // A closed standard error must not prevent the answer.
+        // A closed standard error must not prevent the output.
         let _ = writeln!(std::io::stderr(), "    | {text}");
         self.line.clear();
     }

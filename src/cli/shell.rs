@@ -28,7 +28,7 @@ pub struct WriteArgs {
     /// Sign with the ssh-agent at SSH_AUTH_SOCK.
     #[arg(long, help_heading = HEADING)]
     pub agent: bool,
-    /// The remote to exchange entries with [default: quorum.remote, or origin, or the only one].
+    /// The remote to sync with [default: quorum.remote, or origin, or the only one].
     #[arg(long, value_name = "NAME", conflicts_with = "local", help_heading = HEADING)]
     pub remote: Option<String>,
     /// Use no network: neither fetch nor push. Votes are cast by the next command that reaches the
@@ -106,7 +106,7 @@ pub fn is_json() -> bool {
 pub fn open_repo() -> Result<Repo, Failure> {
     let repo =
         Repo::of_user(Path::new("."), Environment::of_process())?.watched(progress::watcher());
-    style::heed_settings(&repo)?;
+    style::apply_settings(&repo)?;
     Ok(repo)
 }
 
@@ -121,15 +121,15 @@ pub fn open_session_to_read(context: &Context) -> Result<ManuallyDrop<Session>, 
     open_session(context).map(ManuallyDrop::new)
 }
 
-/// The working directory, from the top folder of the working tree. Empty for the top folder, and
-/// outside of the working tree.
-pub fn folder_in_tree(repo: &Repo) -> String {
+/// The working directory, from the top directory of the working tree. Empty for the top directory,
+/// and outside of the working tree.
+pub fn directory_in_tree(repo: &Repo) -> String {
     let here = std::env::current_dir().and_then(|path| path.canonicalize());
     let (Ok(here), Ok(top)) = (here, repo.work_dir().canonicalize()) else {
         return String::new();
     };
-    let folder = here.strip_prefix(top).unwrap_or(Path::new(""));
-    folder.to_string_lossy().into_owned()
+    let directory = here.strip_prefix(top).unwrap_or(Path::new(""));
+    directory.to_string_lossy().into_owned()
 }
 
 /// A path made absolute with the working directory.

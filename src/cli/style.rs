@@ -201,7 +201,7 @@ pub fn asked_for(args: &[OsString]) -> When {
 }
 
 /// Applies Git's colour settings where neither an option nor the environment has decided.
-pub fn heed_settings(repo: &Repo) -> Result<(), RepoError> {
+pub fn apply_settings(repo: &Repo) -> Result<(), RepoError> {
     if ColorChoice::global() != ColorChoice::Auto
         || environment_decides(|name| std::env::var_os(name))
     {

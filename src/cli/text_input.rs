@@ -10,7 +10,7 @@ use crate::client::{Code, Error};
 use crate::ledger::limits::TEXT_BYTES;
 use crate::reader::{ReadError, read_stdin, read_text};
 
-/// The largest input for a text of an entry, in bytes. Colours and UTF-16 take more room in a file
+/// The largest input for a text of an entry, in bytes. Colours and UTF-16 take more space in a file
 /// than in an entry.
 const INPUT_BYTES: usize = 1 << 20;
 

@@ -14,7 +14,7 @@ pub fn print(error: clap::Error) -> std::io::Result<()> {
 }
 
 /// Returns the text of an error, which ends with how to get help. `git quorum --help` needs a man
-/// page, because git answers it. `git quorum -h` always works.
+/// page, because git handles it. `git quorum -h` always works.
 pub fn with_short_help(text: &str) -> String {
     let more = "For more information, try ";
     match text.rsplit_once(more) {

@@ -1,4 +1,4 @@
-//! What an action answers: a view, whether the answer is yes or no, notes, and the next step.
+//! What an action returns: a view, a positive or negative outcome, notes, and the next step.
 
 use super::code::{Code, Exit};
 use super::next_step::NextStep;
@@ -9,20 +9,20 @@ use super::note::Note;
 pub struct Answer<V> {
     /// The result, as plain data.
     pub view: V,
-    /// Whether the answer is yes.
+    /// Whether the result is positive.
     pub outcome: Outcome,
     /// What is left to do. `None` if nothing is.
     pub next: Option<NextStep>,
-    /// What the caller should know beside the answer.
+    /// What the caller should know beside the result.
     pub notes: Vec<Note>,
 }
 
-/// Whether an action did what was asked, or answers no.
+/// Whether an action did what was asked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Outcome {
     /// The action did what was asked.
     Yes,
-    /// The answer is no, for this reason. The view says what was found.
+    /// The result is negative, for this reason. The view says what was found.
     No(Code),
 }
 
@@ -37,7 +37,7 @@ impl Outcome {
 }
 
 impl<V> Answer<V> {
-    /// A positive answer that leaves nothing to do.
+    /// A positive result that leaves nothing to do.
     pub fn yes(view: V) -> Self {
         Self {
             view,
@@ -47,7 +47,7 @@ impl<V> Answer<V> {
         }
     }
 
-    /// A negative answer.
+    /// A negative result.
     pub fn no(code: Code, view: V) -> Self {
         Self {
             outcome: Outcome::No(code),
@@ -55,7 +55,7 @@ impl<V> Answer<V> {
         }
     }
 
-    /// The same answer with a next step.
+    /// The same result with a next step.
     pub fn next(self, next: impl Into<Option<NextStep>>) -> Self {
         Self {
             next: next.into(),
@@ -63,7 +63,7 @@ impl<V> Answer<V> {
         }
     }
 
-    /// The same answer with more notes.
+    /// The same result with more notes.
     pub fn notes(mut self, notes: impl IntoIterator<Item = Note>) -> Self {
         self.notes.extend(notes);
         self

@@ -1,4 +1,4 @@
-//! Every answer code, with its exit status, whether a retry can help, and its meaning.
+//! Every result code, with its exit status, whether a retry can help, and its meaning.
 //!
 //! The codes are stable: programs match on them. `docs/reference/json.md` prints this list, and a test keeps
 //! the two equal. Refusals of the gate and of a clone's hooks have codes of their own
@@ -17,7 +17,7 @@ pub enum Exit {
     NotFound = 3,
     /// Something else changed at the same time.
     Conflict = 4,
-    /// The answer is no: refused, or no quorum.
+    /// A negative result: refused, or no quorum.
     No = 6,
     /// Verification failed, faults were found, or the ledger id is not pinned.
     Unverified = 7,
@@ -48,7 +48,7 @@ impl Exit {
             Exit::Usage => "wrong or missing arguments",
             Exit::NotFound => "not found",
             Exit::Conflict => "conflict: something else changed, try again",
-            Exit::No => "the answer is no: refused, or no quorum",
+            Exit::No => "negative result: refused, or no quorum",
             Exit::Unverified => {
                 "verification failed, faults were found, or the ledger id is UNPINNED"
             }
@@ -59,7 +59,7 @@ impl Exit {
 /// Whether the same request can succeed later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Retry {
-    /// The same request gives the same answer until somebody changes something.
+    /// The same request gives the same result until somebody changes something.
     Never,
     /// The same request can succeed at once. Somebody else was faster this time.
     Now,
@@ -80,7 +80,7 @@ impl Retry {
 
 macro_rules! codes {
     ($($variant:ident $name:literal $exit:ident $retry:ident $meaning:literal;)*) => {
-        /// Why an answer is not a plain success.
+        /// Why a result is not a plain success.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Code {
             $(#[doc = $meaning] $variant,)*
@@ -95,7 +95,7 @@ macro_rules! codes {
                 match self { $(Code::$variant => $name,)* }
             }
 
-            /// The exit status of a command that answers with this code.
+            /// The exit status of a command that ends with this code.
             pub fn exit(self) -> Exit {
                 match self { $(Code::$variant => Exit::$exit,)* }
             }
@@ -133,23 +133,23 @@ codes! {
     BadProof "BAD_PROOF" Unverified Never "The file is not a proof, or a check in it failed.";
     BadRef "BAD_REF" Usage Never "The text is not a ref name or a pattern of ref names.";
     Busy "BUSY" Conflict Now "The remote did not accept the push, even after several attempts.";
-    CannotLand "CANNOT_LAND" No Never "The decision starts from another value than the one that the ref has.";
+    CannotLand "CANNOT_LAND" No Never "The decision starts from a value that the ref does not have.";
     CannotWrite "CANNOT_WRITE" Failed Never "The disk is full, or the permissions do not allow the write.";
     CheckedOut "CHECKED_OUT" No Never "The ref is the branch that this clone has checked out.";
     CheckFailed "CHECK_FAILED" No Never "The command of the check failed. The failure was reported in the ledger.";
     CommandFailed "COMMAND_FAILED" No Never "The command failed on the proposed files. No verdict was signed.";
     DemoFailed "DEMO_FAILED" Failed Never "A step of the demonstration gave an unexpected result.";
-    ExchangeIncomplete "EXCHANGE_INCOMPLETE" Failed Later "Some entries or refs could not be exchanged with the remote. Everything else was done.";
+    ExchangeIncomplete "EXCHANGE_INCOMPLETE" Failed Later "Some entries or refs could not be synced with the remote. Everything else was done.";
     FalseProposal "FALSE_PROPOSAL" Unverified Never "The proposal does not match its commits.";
     Faults "FAULTS" Unverified Never "Members broke the rules, or a lane or a remote has a problem.";
     FilesMissing "FILES_MISSING" Failed Never "This clone lacks submodules or Git LFS files of the proposal, so the check was not run.";
     FileExists "FILE_EXISTS" Conflict Never "The output file exists already. It was not overwritten.";
     ForcedMove "FORCED_MOVE" No Never "Nobody decided the present value of the ref. A proposal on top of it would accept that value.";
-    ForeignHook "FOREIGN_HOOK" Conflict Never "Another program's hook has the place that a hook of git-quorum needs.";
+    ForeignHook "FOREIGN_HOOK" Conflict Never "Another program's hook is at the path that a hook of git-quorum needs.";
     GateUnavailable "GATE_UNAVAILABLE" Failed Now "The gate could not read the input from Git, so it refused the push.";
     Git "GIT" Failed Never "A git command failed.";
     HooksNotRun "HOOKS_NOT_RUN" Conflict Never "A setting would keep Git from running the hooks, so they were not installed.";
-    HooksPath "HOOKS_PATH" Conflict Never "`core.hooksPath` points to a folder outside this repository.";
+    HooksPath "HOOKS_PATH" Conflict Never "`core.hooksPath` points to a directory outside this repository.";
     Incomplete "INCOMPLETE" Conflict Later "This repository lacks commits that the command needs.";
     IncompleteClone "INCOMPLETE_CLONE" Unverified Never "The clone is shallow or partial, or entries are missing from it.";
     Internal "INTERNAL" Failed Never "git-quorum has a bug.";
@@ -158,7 +158,7 @@ codes! {
     KeyExists "KEY_EXISTS" Conflict Never "A key file of this name exists already. It was not overwritten.";
     LedgerExists "LEDGER_EXISTS" Conflict Never "This repository or the remote has a ledger already.";
     LevelNotMet "LEVEL_NOT_MET" No Never "The decisions about the ref do not meet the requested SLSA source level.";
-    LinkedHooks "LINKED_HOOKS" Conflict Never "The hooks folder is a link to a folder outside this repository.";
+    LinkedHooks "LINKED_HOOKS" Conflict Never "The hooks directory is a link to a directory outside this repository.";
     Locked "LOCKED" Conflict Now "Another process holds a lock, or it ended without removing its lock file.";
     MemberRemoved "MEMBER_REMOVED" No Never "The charter in force lists the member as removed.";
     MergeConflict "MERGE_CONFLICT" Conflict Never "The two commits cannot be merged without a conflict.";
@@ -178,13 +178,13 @@ codes! {
     NotFound "NOT_FOUND" NotFound Never "This repository has nothing with the given id or name.";
     NotLanded "NOT_LANDED" Unverified Never "A ref does not have its decided value yet.";
     NotProtected "NOT_PROTECTED" NotFound Never "The charter in force does not protect the ref.";
-    NotSeen "NOT_SEEN" No Never "You must look at a charter change before you approve it. The answer lists what it changes.";
+    NotSeen "NOT_SEEN" No Never "You must look at a charter change before you approve it. The output lists what it changes.";
     NotSound "NOT_SOUND" Unverified Never "The doctor found that a required protection is missing, or could not test it.";
     NotText "NOT_TEXT" Usage Never "The file is binary or very large, so it has no lines to explain.";
     NoCommand "NO_COMMAND" Failed Never "The command of the check could not be started, so nothing was reported.";
     NoDecision "NO_DECISION" No Later "No decision covers a line, commit or proposal that the command asks about.";
     NoEditor "NO_EDITOR" Failed Never "There is no terminal for an editor, or the editor failed.";
-    NoFolder "NO_FOLDER" NotFound Never "The folder given with `-C` does not exist.";
+    NoFolder "NO_FOLDER" NotFound Never "The directory given with `-C` does not exist.";
     NoGit "NO_GIT" Failed Never "The program `git` could not be started.";
     NoKey "NO_KEY" Usage Never "No key file is configured for the member, or the file does not exist.";
     NoLedger "NO_LEDGER" NotFound Never "This repository has no ledger.";
@@ -193,16 +193,16 @@ codes! {
     NoRandomness "NO_RANDOMNESS" Failed Later "The operating system gave no random bytes for a new ledger.";
     NoRemote "NO_REMOTE" NotFound Never "The given remote does not exist, or there are several remotes and none is chosen.";
     NoRemoteRepository "NO_REMOTE_REPOSITORY" NotFound Never "The remote's address leads to no repository, or this user has no access to it.";
-    NoRepository "NO_REPOSITORY" NotFound Never "The folder is not in a Git repository.";
+    NoRepository "NO_REPOSITORY" NotFound Never "The directory is not in a Git repository.";
     NoResult "NO_RESULT" Failed Never "The reviewer program gave no well-formed answer, or may not judge the proposal. Nothing was signed.";
     NoSuchMember "NO_SUCH_MEMBER" NotFound Never "No charter of this ledger lists the member.";
     NoWorkTree "NO_WORK_TREE" Usage Never "The repository is bare, so it is not a clone to work in.";
     Objected "OBJECTED" No Never "A member objects to the proposal, so it was not approved. The output shows the objection.";
     ObjectFormat "OBJECT_FORMAT" Failed Never "The repository uses an object format that git-quorum cannot read.";
-    OtherFormat "OTHER_FORMAT" Failed Never "The remote has another object format (SHA-1, SHA-256) than this repository.";
-    OtherLedger "OTHER_LEDGER" Unverified Never "The repository or the file has another ledger than the expected one.";
+    OtherFormat "OTHER_FORMAT" Failed Never "The remote and this repository have different object formats (SHA-1, SHA-256).";
+    OtherLedger "OTHER_LEDGER" Unverified Never "The ledger of the repository or file is not the expected one.";
     Passphrase "PASSPHRASE" Failed Never "The passphrase of the key is missing or wrong.";
-    PushedElsewhere "PUSHED_ELSEWHERE" Failed Later "Git pushes to another repository than it fetches from, so others do not get what was pushed.";
+    PushedElsewhere "PUSHED_ELSEWHERE" Failed Later "Git pushes to one repository and fetches from another, so others do not get what was pushed.";
     QuorumRemains "QUORUM_REMAINS" No Never "Enough members are left for a quorum, so they can change the charter instead.";
     RateLimited "RATE_LIMITED" Conflict Later "The remote limits the rate of requests (HTTP 429), and refuses more for now.";
     Refused "REFUSED" No Never "The remote refused the push.";
@@ -216,11 +216,11 @@ codes! {
     SplitView "SPLIT_VIEW" Unverified Never "Another copy of the ledger contradicts this one, or both copies together convict a member.";
     Stale "STALE" No Never "The decision is no longer on the chain of its ref.";
     Superseded "SUPERSEDED" No Never "Another proposal was decided for the same slot.";
-    TakenBack "TAKEN_BACK" No Never "The member has taken back its approval or its passed check twice, which is final, so nothing was signed.";
+    TakenBack "TAKEN_BACK" No Never "The member has retracted its approval or its passed check twice, which is final, so nothing was signed.";
     Timeout "TIMEOUT" No Later "The time given with `--timeout` passed before the proposal was settled.";
     TooLarge "TOO_LARGE" Failed Never "A change or an object is larger than git-quorum can handle.";
-    Transport "TRANSPORT" Failed Later "Git could not exchange refs with the remote.";
-    TwoHooks "TWO_HOOKS" Conflict Never "There are two hooks of other programs for one place: the present one and an earlier, saved one.";
+    Transport "TRANSPORT" Failed Later "Git could not fetch from the remote, or push to it.";
+    TwoHooks "TWO_HOOKS" Conflict Never "There are two hooks of other programs for one path: the present one and an earlier, saved one.";
     UnknownForm "UNKNOWN_FORM" Failed Never "Git called a hook with arguments that this program does not know.";
     UnknownHook "UNKNOWN_HOOK" Failed Never "git-quorum has no hook of this name.";
     Unpinned "UNPINNED" Unverified Never "Everything is consistent, but the expected ledger id is not configured. So this may be another ledger.";

@@ -15,9 +15,9 @@ use crate::signer::PassphraseSource;
 pub struct Context {
     /// The clock.
     pub clock: Arc<dyn Clock>,
-    /// The folder that holds what each key has signed on this machine. All clones of one user must
-    /// share it, since it keeps a key from contradicting itself. An error says why there is no
-    /// such folder; then nothing can be signed.
+    /// The directory that holds what each key has signed on this machine. All clones of one user
+    /// must share it, since it keeps a key from contradicting itself. An error says why there is no
+    /// such directory; then nothing can be signed.
     pub sign_state: std::result::Result<PathBuf, String>,
     /// How to unlock an encrypted key file.
     pub passphrase: Arc<PassphraseSource>,
@@ -41,13 +41,13 @@ impl Context {
 
     pub(crate) fn sign_state_root(&self) -> Result<&Path, Error> {
         self.sign_state.as_deref().map_err(|why| {
-            let message = format!("There is no folder for the sign state: {why}.");
+            let message = format!("There is no directory for the sign state: {why}.");
             Error::new(Code::SignState, message)
         })
     }
 }
 
-/// The member that writes, its key, and the remote to exchange entries with.
+/// The member that writes, its key, and the remote to sync with.
 #[derive(Debug, Clone, Default)]
 pub struct WriteOptions {
     /// The member. `None` means the setting `quorum.member` of the clone.

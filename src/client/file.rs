@@ -54,7 +54,7 @@ pub(super) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
 fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut builder = tempfile::Builder::new();
     make_readable(&mut builder);
-    let mut file = builder.tempfile_in(folder_of(path))?;
+    let mut file = builder.tempfile_in(directory_of(path))?;
     file.write_all(bytes)?;
     file.as_file().sync_all()?;
     file.persist_noclobber(path)?;
@@ -64,7 +64,7 @@ fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 /// Writes a file that only the user may read, whole or not at all. It may exist.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     let failed = |error| Error::file(path, error);
-    let mut file = tempfile::NamedTempFile::new_in(folder_of(path)).map_err(failed)?;
+    let mut file = tempfile::NamedTempFile::new_in(directory_of(path)).map_err(failed)?;
     file.write_all(bytes).map_err(failed)?;
     file.persist(path).map_err(|it| failed(it.error))?;
     Ok(())
@@ -89,10 +89,10 @@ pub(super) fn create_private_directory(path: &Path) -> Result<()> {
     created.map_err(|error| Error::file(path, error))
 }
 
-/// Returns the folder that holds `path`, or `.` for a bare name.
-pub(super) fn folder_of(path: &Path) -> &Path {
+/// Returns the directory that holds `path`, or `.` for a bare name.
+pub(super) fn directory_of(path: &Path) -> &Path {
     match path.parent() {
-        Some(folder) if !folder.as_os_str().is_empty() => folder,
+        Some(directory) if !directory.as_os_str().is_empty() => directory,
         _ => Path::new("."),
     }
 }

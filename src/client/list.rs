@@ -1,8 +1,8 @@
-//! Lists with a bound: anybody may make a thousand proposals, and an answer must stay readable.
+//! Lists with a bound: anybody may make a thousand proposals, and the output must stay readable.
 
 use serde::Serialize;
 
-/// How many items of each kind an answer lists, unless the caller asks for all.
+/// How many items of each kind a response lists, unless the caller asks for all.
 pub const SHOWN: usize = 50;
 
 /// The first items of a list, and how many more there are.

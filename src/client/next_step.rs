@@ -10,16 +10,16 @@ use crate::id::{Digest, EntryId, ObjectFormat, Oid};
 use crate::ledger::RefProposal;
 use crate::store::BoundField;
 
-/// The next step after an answer.
+/// The next step after an action.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NextStep {
-    /// Exchange entries with the remote, and cast the votes that are due.
+    /// Sync with the remote, and cast the votes that are due.
     Sync,
-    /// Exchange entries with a remote or clone that has the missing entry.
+    /// Sync with a remote or clone that has the missing entry.
     SyncWithAnother,
-    /// Exchange entries, then fetch the commits with git.
+    /// Sync, then fetch the commits with git.
     SyncAndFetch,
-    /// Exchange entries with this remote or address, and list faults.
+    /// Sync with this remote or address, and list faults.
     FetchFrom(String),
     /// Fetch with git.
     Fetch,
@@ -31,7 +31,7 @@ pub enum NextStep {
     CloneAgain,
     /// Look for damage in the repository.
     Fsck,
-    /// Fetch with git, exchange entries, and verify again.
+    /// Fetch with git, sync, and verify again.
     FetchAndVerify,
     /// Show the state of one proposal.
     Status(EntryId),
@@ -88,7 +88,7 @@ pub enum NextStep {
         /// The proposal that the member has reviewed.
         since: EntryId,
     },
-    /// Wait for new tasks. The token from an earlier answer identifies the tasks already shown.
+    /// Wait for new tasks. The token from an earlier response identifies the tasks already shown.
     AwaitTasks(Option<String>),
     /// List questions and their answers.
     ListQuestions,
@@ -119,12 +119,12 @@ pub enum NextStep {
         /// The field that is false.
         field: BoundField,
     },
-    /// Other members have to exchange entries, so that their votes arrive. Whoever asks waits for
+    /// Other members have to sync, so that their votes arrive. Whoever asks waits for
     /// the proposal.
     OthersSync(EntryId),
     /// Update protected refs to their decisions.
     Land(Option<EntryId>),
-    /// Propose something in place of a proposal that lost.
+    /// Propose something in place of a rejected, stale or superseded proposal.
     Repeat(Repeat),
     /// Give up an own proposal.
     Withdraw(EntryId),
@@ -200,7 +200,7 @@ pub enum NextStep {
     },
     /// Verify the ledger; the report names the members that broke agreement.
     Verify,
-    /// Compare the ledger id with the founder's, and verify with it.
+    /// Compare the ledger id with the creator's, and verify with it.
     VerifyGenesis(EntryId),
     /// Find out who moved the ref past the gate.
     FindWhoMovedIt,
@@ -222,7 +222,7 @@ pub enum NextStep {
     /// Name the place where this member's key file is now. If the key is lost, another member
     /// proposes a new one.
     FindKey(MemberName),
-    /// Read what an agent must know, in the folder of a member.
+    /// Read what an agent must know, in the directory of a member.
     Prime(PathBuf),
     /// Wait for the decision to remove a member, and then delete what the member leaves behind.
     FinishRemoval {
@@ -235,7 +235,7 @@ pub enum NextStep {
     SaveWork(PathBuf),
     /// Join or found a ledger.
     JoinOrInit,
-    /// The founder tells the other members the ledger id, and each joins.
+    /// The creator tells the other members the ledger id, and each joins.
     TellMembers(EntryId),
     /// See what it means to go on with another ledger, or accept it.
     Succeed {
@@ -244,13 +244,13 @@ pub enum NextStep {
         /// Whether to accept it.
         accept: bool,
     },
-    /// Ask the founder for the id, and whether the remote is right.
+    /// Ask the creator for the id, and whether the remote is right.
     AskFounder,
     /// Remove the pin of the ledger.
     Unpin,
-    /// Give up the ledger that was founded here, and take part in the remote's.
+    /// Give up the ledger that was created here, and take part in the remote's.
     GiveUpOwnLedger {
-        /// The genesis ref of the ledger founded here.
+        /// The genesis ref of the ledger created here.
         genesis: String,
     },
     /// Delete a ref of a remote.
@@ -273,12 +273,12 @@ pub enum NextStep {
     PushWhereFetched(String),
     /// Choose this remote, or another one.
     ChooseRemote(String),
-    /// Configure the remote again that this clone exchanged entries with, or work without one.
+    /// Configure the remote again that this clone synced with, or work without one.
     RestoreRemote {
         /// The address that the remote had. `None` if it is not known.
         address: Option<String>,
     },
-    /// List the founder among the members of the first charter.
+    /// List the creator among the members of the first charter.
     AddMember,
     /// Choose a ledger: join one in a clone, or name one on a server.
     ChooseLedger,
@@ -304,7 +304,7 @@ pub enum NextStep {
     ListRemotes,
     /// Type more digits of the id.
     MoreDigits,
-    /// Set the patience to a number of seconds.
+    /// Set the round timeout to a number of seconds.
     SetPatience,
     /// Allow one fault domain to hold many votes, or spread the votes.
     SpreadDomains,
@@ -333,9 +333,9 @@ pub enum NextStep {
     },
     /// Compare a clone with this checkpoint, at a later time.
     CompareWith(PathBuf),
-    /// Check an evidence folder with its own script.
+    /// Check an evidence directory with its own script.
     CheckEvidence {
-        /// The folder.
+        /// The directory.
         folder: PathBuf,
         /// The ledger that it is about.
         ledger: EntryId,
@@ -396,16 +396,16 @@ pub enum Ruling {
     Reject,
 }
 
-/// How to propose something in place of a proposal that lost.
+/// How to propose something in place of a rejected, stale or superseded proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Repeat {
-    /// The proposal that lost.
+    /// The proposal to replace.
     pub proposal: EntryId,
     /// What to propose in its place.
     pub with: Replacement,
 }
 
-/// What to propose in place of a proposal that lost.
+/// What to propose in place of a rejected, stale or superseded proposal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Replacement {
     /// The same commit, merged with the present value of the ref.

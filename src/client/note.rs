@@ -1,4 +1,4 @@
-//! What a caller should know beside the answer, as data.
+//! What a caller should know beside the result, as data.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::signer::state::Repair;
 use crate::store::{KeptRemote, LaneEvent, RefusedProposal, Resettled, Untracked};
 use git_quorum_owners::Remark;
 
-/// Something to know beside the answer.
+/// Something to know beside the result.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Note {
     /// A ref of the ledger in this clone does not lead to an entry of its owner.
@@ -29,16 +29,16 @@ pub enum Note {
         /// Why.
         why: String,
     },
-    /// Other git commands show replaced objects in this clone. The answer is about the real ones.
+    /// Other git commands show replaced objects in this clone. The result is about the real ones.
     ReplaceRefs,
-    /// Other git commands show a grafted history in this clone. The answer is about the real one.
+    /// Other git commands show a grafted history in this clone. The result is about the real one.
     Grafts,
     /// Settings that were made for this command have no effect on it.
     SettingsSetAside {
         /// Their names.
         names: Vec<String>,
     },
-    /// No remote is known, so nothing was exchanged.
+    /// No remote is known, so nothing was synced.
     NoRemote,
     /// No remote with a name is chosen, so `git fetch` brings no lanes.
     NoRemoteForLanes,
@@ -69,7 +69,7 @@ pub enum Note {
     FormerRemote {
         /// The former remote.
         remote: KeptRemote,
-        /// The remote whose next exchange clears that away. `None` if there is no remote.
+        /// The remote whose next sync clears that away. `None` if there is no remote.
         ask: Option<String>,
     },
     /// This subject has two decisions for one slot.
@@ -109,7 +109,7 @@ pub enum Note {
     NotTracked(Untracked),
     /// The end of the sign state was repaired.
     Repaired(Repair),
-    /// The member took back its approval of a proposal for the second time, or its report that a
+    /// The member retracted its approval of a proposal for the second time, or its report that a
     /// check has passed. That is final.
     TakenBackForGood {
         /// The proposal.
@@ -180,7 +180,7 @@ pub enum Note {
     PinnedOnFirstUse(EntryId),
     /// The ledger id was given by its first digits only.
     PinnedByPrefix(EntryId),
-    /// The ledger continues this one, whose decisions the answer does not have.
+    /// The ledger continues this one, whose decisions the result leaves out.
     Continues(EntryId),
     /// Something that everyone should know about the members and rules of a charter.
     Charter(CharterWarning),

@@ -15,7 +15,7 @@ impl JsonSchema for Code {
         json_schema!({
             "type": "string",
             "enum": names,
-            "description": "Why an answer is not a plain success.",
+            "description": "Why a result is not a plain success.",
         })
     }
 }

@@ -176,7 +176,7 @@ impl Findings {
     /// Adds an attempt that ended before the protection was reached.
     fn ended_early(&mut self, attempt: &Attempt<'_>, why: &str) {
         let found = format!("an attempt {} ended early: {why}", attempt.what);
-        let mend = mend_of(why).unwrap_or(attempt.mend);
+        let mend = fix_for(why).unwrap_or(attempt.mend);
         self.not_tested(attempt.check, &found, mend);
     }
 
@@ -221,7 +221,7 @@ const FOLLOW_MESSAGE: &str = "do what the message says, then run again: git quor
 
 /// Returns what helps against an obstacle that has nothing to do with our hooks. `None` if the
 /// message names no such obstacle.
-fn mend_of(why: &str) -> Option<&'static str> {
+fn fix_for(why: &str) -> Option<&'static str> {
     let known = [
         (
             "does not support atomic pushes",
@@ -238,7 +238,7 @@ fn mend_of(why: &str) -> Option<&'static str> {
         ("could not be locked", FOLLOW_MESSAGE),
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
-        ("No space left on device", "make room on the disk"),
+        ("No space left on device", "free some disk space"),
         (
             // Matches both "Permission" and "permission".
             "ermission denied",

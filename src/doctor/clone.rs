@@ -21,7 +21,7 @@ use crate::store::{Loaded, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
 
-/// Examines a clone that exchanges its ledger with this remote. `None` means that it has no remote.
+/// Examines a clone that syncs with this remote. `None` means that it has no remote.
 pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, RepoError> {
     let mut findings = Findings::default();
     // The hooks work in a shallow clone too. Only certifying needs the whole history.

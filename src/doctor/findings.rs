@@ -41,7 +41,7 @@ pub struct Finding {
     pub weight: Weight,
     /// What was tested or read, and with what result.
     pub found: String,
-    /// The command or the step that mends it, or that makes the test possible. Empty if the
+    /// The command or the step that fixes it, or that makes the test possible. Empty if the
     /// protection is proven.
     pub mend: String,
 }

@@ -19,7 +19,7 @@ const LONGER_THAN_A_PUSH: Duration = Duration::from_secs(3600);
 /// The age at which no push uses our own files any more.
 const ABANDONED: Duration = Duration::from_secs(60);
 
-/// A file or folder that was left, and how old it is.
+/// A file or directory that was left, and how old it is.
 struct Leftover {
     path: PathBuf,
     age: Duration,
@@ -41,7 +41,7 @@ pub(super) fn examine_stray_files(repo: &Repo, findings: &mut Findings) {
 }
 
 /// Examines what killed pushes have left on a server: locks, which hold up pushes, and other files,
-/// which only take room.
+/// which only take space.
 pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     let git_dir = repo.git_dir();
     let mut locks = Vec::new();
@@ -88,7 +88,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     );
 }
 
-/// Whether this folder is where Git keeps the objects of a push until it accepts the push.
+/// Whether this directory is where Git keeps the objects of a push until it accepts the push.
 fn is_quarantine(name: &str) -> bool {
     name.starts_with("tmp_objdir-")
 }
@@ -150,7 +150,7 @@ fn report(
     findings.expect_none(check, weight, &named, wording, &mend);
 }
 
-/// The command that removes these files and folders.
+/// The command that removes these files and directories.
 fn removal(paths: &[PathBuf]) -> String {
     let words: Vec<_> = paths.iter().map(|path| shell_path(path)).collect();
     format!("rm -r {}", words.join(" "))
@@ -165,18 +165,18 @@ fn in_words(age: Duration) -> String {
     }
 }
 
-fn add_locks_below(folder: &Path, found: &mut Vec<Leftover>) {
-    add_matching(folder, |name| name.ends_with(".lock"), found);
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+fn add_locks_below(directory: &Path, found: &mut Vec<Leftover>) {
+    add_matching(directory, |name| name.ends_with(".lock"), found);
+    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             add_locks_below(&entry.path(), found);
         }
     }
 }
 
-/// Adds what a folder holds under names that `is_wanted` accepts.
-fn add_matching(folder: &Path, is_wanted: impl Fn(&str) -> bool, found: &mut Vec<Leftover>) {
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+/// Adds what a directory holds under names that `is_wanted` accepts.
+fn add_matching(directory: &Path, is_wanted: impl Fn(&str) -> bool, found: &mut Vec<Leftover>) {
+    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
         if !is_wanted(&entry.file_name().to_string_lossy()) {
             continue;
         }
@@ -191,7 +191,7 @@ fn add_matching(folder: &Path, is_wanted: impl Fn(&str) -> bool, found: &mut Vec
 
 /// Returns the git processes that work in a git directory, without those that run this examination.
 ///
-/// Git goes to that folder when it receives a push. Processes of other users are not seen, and
+/// Git goes to that directory when it receives a push. Processes of other users are not seen, and
 /// whoever examines a server does it as the user that receives pushes. Returns `None` if the system
 /// does not show processes as files.
 fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
@@ -206,9 +206,9 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
             continue;
         };
         let command = fs::read_to_string(entry.path().join("comm")).unwrap_or_default();
-        let folder = fs::read_link(entry.path().join("cwd"));
+        let directory = fs::read_link(entry.path().join("cwd"));
         let is_git = command.starts_with("git");
-        if is_git && folder.is_ok_and(|folder| folder.starts_with(&git_dir)) {
+        if is_git && directory.is_ok_and(|directory| directory.starts_with(&git_dir)) {
             found.push(process);
         }
     }

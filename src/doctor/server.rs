@@ -164,7 +164,7 @@ fn examine_ledger(
     let loaded = match load(repo, ledger, Trust::Cache) {
         Ok(loaded) => loaded,
         Err(error) => {
-            let mend = "push the genesis from the founder's clone: git quorum sync";
+            let mend = "push the genesis from the clone that created it: git quorum sync";
             findings.add(
                 "ledger",
                 Weight::Needed,
@@ -190,7 +190,7 @@ fn examine_ledger(
         Weight::Needed,
         damaged.is_empty(),
         Wording {
-            holds: "the ledger is whole",
+            holds: "the ledger is intact",
             missing: &found,
         },
         mend,
@@ -375,14 +375,14 @@ impl ServerTests<'_> {
         held.retain(|name, _| is_protected(self.charter, name));
         let named: Vec<_> = held
             .iter()
-            .map(|(name, folder)| format!("{name} in {}", folder.display()))
+            .map(|(name, directory)| format!("{name} in {}", directory.display()))
             .collect();
         let wording = Wording {
             holds: "no working tree of this server holds a protected branch",
             missing: "working trees hold protected branches, so nothing lands there",
         };
-        let folder = held.values().next();
-        let mend = folder.map(|folder| freeing_command(folder));
+        let directory = held.values().next();
+        let mend = directory.map(|directory| freeing_command(directory));
         findings.expect_none(
             "held-branches",
             Weight::Needed,
@@ -413,10 +413,10 @@ impl ServerTests<'_> {
 
     /// Tries a name that differs from a protected name in case only.
     fn try_folded(&self, target: &str, findings: &mut Findings) {
-        let Some((folder, last)) = target.rsplit_once('/') else {
+        let Some((directory, last)) = target.rsplit_once('/') else {
             return;
         };
-        let folded = format!("{folder}/{}", last.to_uppercase());
+        let folded = format!("{directory}/{}", last.to_uppercase());
         if folded == target || is_protected(self.charter, &folded) {
             return;
         }
@@ -492,7 +492,7 @@ impl ServerTests<'_> {
         let hook = self.repo.git_dir().join("hooks").join("proc-receive");
         let Some(lone) = LoneHook::copy(&hook, "proc-receive") else {
             let why = "proc-receive could not be copied, so it was not tested alone";
-            let mend = "run git quorum install --server; the folder that TMPDIR names must be \
+            let mend = "run git quorum install --server; the directory that TMPDIR names must be \
                         writable, and its path must be plain text";
             return findings.not_tested(check, why, mend);
         };

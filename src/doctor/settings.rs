@@ -239,7 +239,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_value_hides_the_ledger_if_it_names_its_refs_or_a_folder_above() {
+    fn a_value_hides_the_ledger_if_it_names_its_refs_or_a_directory_above() {
         for value in ["refs", "refs/quorum", "refs/quorum/ab", "^refs/quorum"] {
             assert!(hides_ledger(value), "{value}");
         }

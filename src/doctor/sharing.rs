@@ -10,7 +10,7 @@ use crate::repo::{Repo, RepoError, Sharing};
 /// How many paths a finding names.
 const MAX_NAMED: usize = 3;
 
-/// A file or folder that every user of a shared repository needs.
+/// A file or directory that every user of a shared repository needs.
 struct NeededPath {
     path: PathBuf,
     /// Whether reading and running it is enough, as for a hook.
@@ -58,16 +58,16 @@ pub(super) fn examine_sharing(repo: &Repo, findings: &mut Findings) -> Result<()
     Ok(())
 }
 
-/// Returns what git and the gate must write or run: the folders of objects and refs, our own files,
-/// and the hooks.
+/// Returns what git and the gate must write or run: the directories of objects and refs, our own
+/// files, and the hooks.
 fn needed_paths(git_dir: &Path) -> Vec<NeededPath> {
     let written = |path| NeededPath {
         path,
         read_only: false,
     };
     let mut found = vec![written(git_dir.to_owned())];
-    for folder in ["objects", "refs", "logs"] {
-        let below = paths_below(&git_dir.join(folder)).into_iter();
+    for directory in ["objects", "refs", "logs"] {
+        let below = paths_below(&git_dir.join(directory)).into_iter();
         found.extend(below.filter(|path| path.is_dir()).map(written));
     }
     let ours = paths_below(&git_dir.join("quorum")).into_iter();
@@ -84,10 +84,11 @@ fn needed_paths(git_dir: &Path) -> Vec<NeededPath> {
     found
 }
 
-/// Returns a folder and everything below it. Follows no links. Empty if there is no such folder.
-fn paths_below(folder: &Path) -> Vec<PathBuf> {
+/// Returns a directory and everything below it. Follows no links. Empty if there is no such
+/// directory.
+fn paths_below(directory: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
-    let mut open = vec![folder.to_owned()];
+    let mut open = vec![directory.to_owned()];
     while let Some(path) = open.pop() {
         if path.is_symlink() || !path.exists() {
             continue;
@@ -118,8 +119,8 @@ fn mend(git_dir: &Path, group: Option<u32>, sharing: Sharing) -> String {
     )
 }
 
-/// Returns the letters of `chmod` for the lowest three bits of a mode. Whoever may read a folder or
-/// a script may also enter or run it.
+/// Returns the letters of `chmod` for the lowest three bits of a mode. Whoever may read a directory
+/// or a script may also enter or run it.
 fn letters(mode: u32) -> &'static str {
     let (may_read, may_write) = (mode & 4 != 0, mode & 2 != 0);
     match (may_read, may_write) {
@@ -148,7 +149,7 @@ impl NeededPath {
         } else {
             mode
         };
-        // 0o2000 is the setgid bit: new files in a folder inherit the folder's group.
+        // 0o2000 is the setgid bit: new files in a directory inherit the directory's group.
         let files_get_another_group = !self.read_only && wanted & 0o2000 & !mode != 0;
         lacks(wanted >> 3, given_to_group) || lacks(wanted, mode) || files_get_another_group
     }

@@ -21,15 +21,15 @@ pub const TRIAL_PUSH: &str = "git push origin HEAD:refs/quorum/trial";
 /// How many lines of the shadow log are shown.
 const SHOWN: usize = 10;
 
-/// A folder of hooks with a copy of one hook.
+/// A directory of hooks with a copy of one hook.
 pub(super) struct LoneHook(TempDir);
 
 impl LoneHook {
     /// Returns `None` if the hook cannot be copied.
     pub(super) fn copy(hook: &Path, event: &str) -> Option<Self> {
-        let folder = tempfile::tempdir().ok()?;
-        std::fs::copy(hook, folder.path().join(event)).ok()?;
-        Some(Self(folder))
+        let directory = tempfile::tempdir().ok()?;
+        std::fs::copy(hook, directory.path().join(event)).ok()?;
+        Some(Self(directory))
     }
 
     /// Returns the command that receives a push with no other hook.
@@ -53,7 +53,7 @@ pub(super) fn lone_script(
         findings.not_tested(
             "pre-receive",
             "the script could not be copied, so it was not tested",
-            "let TMPDIR name a writable folder",
+            "let TMPDIR name a writable directory",
         );
     }
     lone

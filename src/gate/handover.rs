@@ -61,12 +61,12 @@ pub(super) struct Moves {
 impl HandOver {
     /// Writes the file for the push that this process receives. Ignores failures.
     pub fn save(&self, repo: &Repo, receiver: u32, push: &Push) {
-        let folder = folder(repo.git_dir());
-        remove_abandoned(&folder);
+        let directory = directory(repo.git_dir());
+        remove_abandoned(&directory);
         if let Some(bytes) = self.to_bytes(push) {
             let _ = write(
                 repo,
-                &folder.join(format!("{FILE_PREFIX}{receiver}")),
+                &directory.join(format!("{FILE_PREFIX}{receiver}")),
                 &bytes,
             );
         }
@@ -75,7 +75,7 @@ impl HandOver {
     /// Reads and deletes the file about this push. Returns `None` if there is no such file, or if
     /// it is about another push.
     pub fn take(git_dir: &Path, receiver: u32, push: &Push) -> Option<Self> {
-        let path = folder(git_dir).join(format!("{FILE_PREFIX}{receiver}"));
+        let path = directory(git_dir).join(format!("{FILE_PREFIX}{receiver}"));
         let is_young = age(&path).is_some_and(|age| age < ABANDONED);
         let bytes = fs::read(&path).ok()?;
         // If the file stayed, a later push could take it for its own.
@@ -103,7 +103,7 @@ impl HandOver {
     }
 }
 
-fn folder(git_dir: &Path) -> PathBuf {
+fn directory(git_dir: &Path) -> PathBuf {
     git_dir.join("quorum")
 }
 
@@ -131,8 +131,8 @@ fn write(repo: &Repo, path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 }
 
 /// Removes files of pushes that ended between the two hooks. Ignores errors.
-fn remove_abandoned(folder: &Path) {
-    for file in fs::read_dir(folder).into_iter().flatten().flatten() {
+fn remove_abandoned(directory: &Path) {
+    for file in fs::read_dir(directory).into_iter().flatten().flatten() {
         let is_ours = file.file_name().to_string_lossy().starts_with(FILE_PREFIX);
         if is_ours && age(&file.path()).is_some_and(|age| age >= ABANDONED) {
             let _ = fs::remove_file(file.path());

@@ -1,4 +1,5 @@
-//! The gate's rules: a pure function from a scene to a ruling on each pushed ref.
+//! The gate's rules: a pure function from the context of a push, a `Scene`, to a ruling on each
+//! pushed ref.
 //!
 //! Knows nothing of repositories, locks and hooks.
 
@@ -197,7 +198,7 @@ fn contradiction(scene: &Scene<'_>) -> Option<Refusal> {
         short_ids.join(" and ")
     );
     let help = format!(
-        "{}; the gate takes no entries that contradict the entries it holds",
+        "{}; the gate accepts no entries that contradict the entries it holds",
         scene.culprits(&slot)
     );
     Some(Refusal::new(RefusalCode::Contradicts, reason, help))

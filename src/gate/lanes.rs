@@ -161,7 +161,7 @@ fn check_owner(scene: &Scene<'_>, owner: &MemberName, tip: EntryIndex) -> Result
     if scene.admission.admits(tip) {
         return Ok(());
     }
-    let reason = format!("{owner} was removed, so its lane takes no further entries");
+    let reason = format!("{owner} was removed, so its lane accepts no further entries");
     let admitted = match removal.last {
         Some(id) => format!("entries up to {}", id.short()),
         None => "none of its entries".to_owned(),

@@ -9,7 +9,7 @@ use super::settings::PATIENCE_KEY;
 use crate::repo::Repo;
 
 /// How long a push waits for the lock if no setting says otherwise.
-const PATIENCE: Duration = Duration::from_secs(30);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a push waits between two attempts to take the lock.
 const PAUSE: Duration = Duration::from_millis(5);
 
@@ -24,15 +24,15 @@ impl GateLock {
     /// Two pushes that bring half a quorum each would otherwise both miss the decision.
     pub(super) fn take(repo: &Repo) -> Result<Self, Refusal> {
         let file = open(repo)?;
-        let patience = patience(repo)?;
+        let timeout = timeout(repo)?;
         let start = Instant::now();
         loop {
             match file.try_lock() {
                 Ok(()) => return Ok(Self { _file: file }),
-                Err(TryLockError::WouldBlock) if start.elapsed() < patience => {
+                Err(TryLockError::WouldBlock) if start.elapsed() < timeout => {
                     std::thread::sleep(PAUSE);
                 }
-                Err(TryLockError::WouldBlock) => return Err(busy(patience)),
+                Err(TryLockError::WouldBlock) => return Err(busy(timeout)),
                 Err(TryLockError::Error(error)) => return Err(failed(error)),
             }
         }
@@ -41,7 +41,7 @@ impl GateLock {
     /// Takes the lock if nobody holds it. Returns `None` otherwise, or if [`GateLock::take`] would
     /// fail.
     pub(super) fn take_if_free(repo: &Repo) -> Option<Self> {
-        patience(repo).ok()?;
+        timeout(repo).ok()?;
         let file = open(repo).ok()?;
         file.try_lock().ok()?;
         Some(Self { _file: file })
@@ -62,20 +62,20 @@ fn failed(error: io::Error) -> Refusal {
     Refusal::unavailable(reason, help)
 }
 
-fn busy(patience: Duration) -> Refusal {
+fn busy(timeout: Duration) -> Refusal {
     let reason = format!(
         "this push waited {} s while other pushes were judged",
-        patience.as_secs()
+        timeout.as_secs()
     );
     Refusal::new(RefusalCode::Busy, reason, "push again")
 }
 
-fn patience(repo: &Repo) -> Result<Duration, Refusal> {
+fn timeout(repo: &Repo) -> Result<Duration, Refusal> {
     let configured = repo
         .config(PATIENCE_KEY)
         .map_err(|error| Refusal::unreadable(&error))?;
     let Some(text) = configured else {
-        return Ok(PATIENCE);
+        return Ok(DEFAULT_TIMEOUT);
     };
     let seconds = text.parse().map_err(|_| {
         let reason = format!("{PATIENCE_KEY} is {text:?}, which is not a number of seconds");

@@ -20,6 +20,7 @@ pub mod links;
 mod lock;
 mod messages;
 mod names;
+mod no_genesis;
 mod ordinary;
 pub mod pkt_line;
 mod plan;
@@ -35,7 +36,6 @@ mod server_state;
 pub mod settings;
 pub mod shadow;
 pub mod single_hook;
-mod unfounded;
 mod worktrees;
 
 pub use checked_proposals::CheckedProposals;

@@ -148,7 +148,7 @@ impl<'a> GuardedNames<'a> {
     /// that the gate is not concerned with otherwise.
     pub fn judge_other(&self, name: &str, creates: bool, deletes: bool) -> Result<(), Refusal> {
         if name.starts_with(NAMESPACES) {
-            let reason = "the gate takes no refs of namespaces: in its namespace such a ref has another name";
+            let reason = "the gate accepts no refs of namespaces: in its namespace such a ref has another name";
             return Err(Refusal::new(
                 RefusalCode::Namespace,
                 reason,
@@ -156,7 +156,7 @@ impl<'a> GuardedNames<'a> {
             ));
         }
         if name.starts_with(REPLACE) && !deletes {
-            let reason = "the gate takes no refs under refs/replace/: they make Git show objects that nobody decided on";
+            let reason = "the gate accepts no refs under refs/replace/: they make Git show objects that nobody decided on";
             return Err(Refusal::new(
                 RefusalCode::ReplaceRef,
                 reason,
@@ -172,8 +172,9 @@ impl<'a> GuardedNames<'a> {
             return Err(Refusal::new(RefusalCode::RemoteBranch, reason, help));
         }
         if creates && let Some(pattern) = self.blocked(name) {
-            let reason =
-                format!("a ref of this name leaves no room for {pattern}, which is protected");
+            let reason = format!(
+                "a ref of this name would block the creation of {pattern}, which is protected"
+            );
             return Err(Refusal::new(
                 RefusalCode::Blocks,
                 reason,
@@ -262,7 +263,10 @@ impl<'a> GuardedNames<'a> {
     /// Returns the guarded name that a user means with `written`, a folded name. Git finds the ref
     /// `found` instead.
     fn meant_by(&self, written: &str, found: &str) -> Option<String> {
-        if RESERVED.iter().any(|folder| written.starts_with(folder)) {
+        if RESERVED
+            .iter()
+            .any(|directory| written.starts_with(directory))
+        {
             return Some(written.to_owned());
         }
         if written.starts_with("refs/") {
@@ -387,8 +391,8 @@ fn blocks(name: &str, pattern: &str) -> bool {
     }
 }
 
-fn is_below(name: &str, folder: &str) -> bool {
-    name.strip_prefix(folder)
+fn is_below(name: &str, directory: &str) -> bool {
+    name.strip_prefix(directory)
         .is_some_and(|rest| rest.starts_with('/'))
 }
 

@@ -39,7 +39,7 @@ pub fn read(input: &mut impl Read) -> Result<Packet, PacketError> {
         .ok()
         .filter(|text| text.bytes().all(|b| b.is_ascii_hexdigit()));
     let length = text.and_then(|text| usize::from_str_radix(text, 16).ok());
-    match length.ok_or(PacketError::Form("a length that is no number"))? {
+    match length.ok_or(PacketError::Form("a length that is not a number"))? {
         0 => Ok(Packet::Flush),
         1..=3 => Err(PacketError::Form("a length that means nothing here")),
         length if length - 4 > MAX_LINE => Err(PacketError::Form("a line over the limit")),

@@ -8,6 +8,7 @@ use super::commands::Push;
 use super::handover::{HandOver, Moves, Outcome};
 use super::judge::{Judgement, judge};
 use super::messages;
+use super::no_genesis::judge_without_genesis;
 use super::plan::plan_updates;
 use super::push::{
     ServerRepository, check_objects_before_lock, landing_messages, lands_automatically,
@@ -17,7 +18,6 @@ use super::ruling::Ruling;
 use super::scene::Scene;
 use super::server_state::{ServerState, check_repository, links_among, unreadable};
 use super::settings::FOUNDED_KEY;
-use super::unfounded::judge_unfounded;
 use crate::repo::Repo;
 use crate::store::Trust;
 
@@ -53,7 +53,7 @@ fn foresee(server: &ServerRepository, push: &Push) -> Result<Vec<Ruling>, Refusa
             let outcome = foresee_outcome(&repo, state, &scene, &judgement);
             (judgement.rulings, outcome)
         }
-        None => (judge_unfounded(push, ledger, &links), None),
+        None => (judge_without_genesis(push, ledger, &links), None),
     };
     if let Some(receiver) = server.receiver
         && !rulings.iter().all(Ruling::is_refusal)
@@ -83,9 +83,9 @@ fn foresee_outcome(
     if rulings.iter().all(|ruling| *ruling == Ruling::FallThrough) {
         return Some(state.outcome(None));
     }
-    let is_founded = repo.config(FOUNDED_KEY).ok()?.is_some();
+    let has_genesis = repo.config(FOUNDED_KEY).ok()?.is_some();
     let are_all_allowed = rulings.iter().all(|ruling| *ruling == Ruling::Allow);
-    if !are_all_allowed || !is_founded || state.is_large() {
+    if !are_all_allowed || !has_genesis || state.is_large() {
         return None;
     }
     let plan = plan_updates(scene, rulings, lands_automatically(repo).ok()?);

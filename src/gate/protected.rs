@@ -158,7 +158,7 @@ fn superseded(scene: &Scene<'_>, id: EntryId, state: State) -> Refusal {
         String::new()
     };
     let reason = format!(
-        "proposal {} lost to {winner}, which was decided",
+        "proposal {} was superseded by {winner}, which was decided",
         id.short()
     );
     let help = if state == State::Queued {

@@ -11,6 +11,7 @@ use super::judge::{Judgement, check_current, judge};
 use super::links::Links;
 use super::lock::GateLock;
 use super::messages;
+use super::no_genesis::judge_without_genesis;
 use super::ordinary;
 use super::plan::{UpdatePlan, plan_updates};
 use super::proc_receive::{ReceiveReport, RefReport};
@@ -18,10 +19,9 @@ use super::refusal::{Refusal, RefusalCode};
 use super::ruling::{Ruling, refuse_all_if_any, refuse_allowed};
 use super::scene::{Scene, short_value};
 use super::server_state::{
-    ServerState, check_repository, links_among, unreadable, was_founded, with_guarded_links,
+    ServerState, check_repository, ever_had_genesis, links_among, unreadable, with_guarded_links,
 };
 use super::settings::{AUTO_LAND_KEY, FOUNDED_KEY};
-use super::unfounded::judge_unfounded;
 use crate::fault;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
@@ -153,8 +153,8 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
         let max_bytes = MAX_BYTES_UNDER_LOCK << attempt;
         let under_lock = match before_lock {
             Some(state) => state.catch_up(repo, &links, max_bytes)?,
-            None if was_founded(repo, &LedgerRefs::of(ledger))? => None,
-            None => return Ok(report_unfounded(push, ledger, &links)),
+            None if ever_had_genesis(repo, &LedgerRefs::of(ledger))? => None,
+            None => return Ok(report_without_genesis(push, ledger, &links)),
         };
         // Other pushes brought too much to judge while everybody waits. The lock is released, and
         // all is read again.
@@ -248,8 +248,8 @@ fn report_without_moves(push: &Push, judgement: Judgement) -> ReceiveReport {
     report(push, &rulings, Vec::new())
 }
 
-fn report_unfounded(push: &Push, ledger: EntryId, links: &Links) -> ReceiveReport {
-    let mut rulings = judge_unfounded(push, ledger, links);
+fn report_without_genesis(push: &Push, ledger: EntryId, links: &Links) -> ReceiveReport {
+    let mut rulings = judge_without_genesis(push, ledger, links);
     if push.atomic {
         refuse_all_if_any(&push.refs, &mut rulings);
     }
@@ -354,7 +354,7 @@ fn carry_out(
     rulings: &[Ruling],
     plan: &UpdatePlan,
 ) -> Result<Landings, Refusal> {
-    mark_founded(repo)?;
+    record_genesis_seen(repo)?;
     fault::point("gate.marked");
     let Err(failed) = transact(repo, &plan.edits) else {
         return Ok(Landings {
@@ -381,7 +381,7 @@ fn carry_out(
 
 /// Records that this server holds a ledger, before it does. So a genesis that is lost later is
 /// noticed.
-fn mark_founded(repo: &Repo) -> Result<(), Refusal> {
+fn record_genesis_seen(repo: &Repo) -> Result<(), Refusal> {
     if repo.config(FOUNDED_KEY).map_err(unreadable)?.is_some() {
         return Ok(());
     }

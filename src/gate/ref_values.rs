@@ -10,7 +10,7 @@ use crate::repo::{Repo, RepoError};
 /// The values that some refs had when they were read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct RefValues {
-    /// Refs and folders of refs.
+    /// Refs and directories of refs.
     asked: BTreeSet<String>,
     values: BTreeMap<String, Oid>,
 }
@@ -60,7 +60,7 @@ impl RefValues {
     }
 }
 
-/// Returns whether a name or a folder that it is in was asked for.
+/// Returns whether a name or a directory that it is in was asked for.
 fn covers(asked: &BTreeSet<String>, name: &str) -> bool {
     let ends = name.match_indices('/').map(|(end, _)| end);
     let mut parts = ends.chain([name.len()]).filter_map(|end| name.get(..end));
@@ -72,7 +72,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_covers_only_the_refs_below_it() {
+    fn a_directory_covers_only_the_refs_below_it() {
         let asked = ["refs/quorum/x", "refs/heads/main"].map(str::to_owned);
         let asked = BTreeSet::from(asked);
         for (name, expected) in [

@@ -146,7 +146,7 @@ impl Refusal {
 
     /// The server's repository cannot be read.
     pub(super) fn unreadable(error: &RepoError) -> Self {
-        let rule = "the gate takes nothing that it cannot check; the server's operator must";
+        let rule = "the gate accepts nothing that it cannot check; the server's operator must";
         let help = match error.remedy() {
             Some(remedy) => format!("{rule} act: {remedy}"),
             None => format!("{rule} look into it"),

@@ -153,8 +153,8 @@ impl<'a> ServerState<'a> {
         if let Some(version) = loaded.tally.upgrade_needed() {
             return Err(upgrade_needed(&LoadError::UpgradeNeeded(version)));
         }
-        let is_founded = loaded.tips.contains_key(&loaded.refs.genesis());
-        let charter = if is_founded {
+        let has_genesis = loaded.tips.contains_key(&loaded.refs.genesis());
+        let charter = if has_genesis {
             in_force(server).cloned()
         } else {
             None
@@ -225,7 +225,7 @@ impl<'a> ServerState<'a> {
         let loaded = &self.entries.loaded;
         match ref_proposal(&loaded.tally, id) {
             Some(proposal) => look_at_objects(loaded, id, proposal, budget),
-            None => Err("it is no valid proposal about a ref".to_owned()),
+            None => Err("it is not a valid proposal about a ref".to_owned()),
         }
     }
 
@@ -378,8 +378,8 @@ fn pinned_ledger(repo: &Repo) -> Result<EntryId, Refusal> {
     Err(refusal.then_on_server("git quorum install --server --genesis ID"))
 }
 
-/// Whether this server holds a ledger or ever held one, even if its founding was interrupted.
-pub(super) fn was_founded(repo: &Repo, refs: &LedgerRefs) -> Result<bool, Refusal> {
+/// Whether this server holds a ledger or ever held one, even if its creation was interrupted.
+pub(super) fn ever_had_genesis(repo: &Repo, refs: &LedgerRefs) -> Result<bool, Refusal> {
     let recorded = repo.config(FOUNDED_KEY).map_err(unreadable)?.is_some();
     if recorded {
         return Ok(true);
@@ -431,7 +431,7 @@ fn load_ledger(
     }
     // The push brings no valid genesis. A server that never held the ledger protects nothing yet.
     // A server that lost the genesis cannot find out what is protected, so it refuses.
-    if !was_founded(repo, &refs)? {
+    if !ever_had_genesis(repo, &refs)? {
         return Ok(None);
     }
     let reason = format!(
@@ -563,10 +563,12 @@ fn links_at(repo: &Repo, pattern: &RefPattern) -> Result<BTreeMap<String, Target
     let Some(prefix) = pattern.as_str().strip_suffix('*') else {
         return repo.symbolic_among([pattern.as_str().as_bytes()]);
     };
-    let folder = prefix.rsplit_once('/').map_or(prefix, |(folder, _)| folder);
-    let mut found = repo.symbolic_below(folder)?;
+    let directory = prefix
+        .rsplit_once('/')
+        .map_or(prefix, |(directory, _)| directory);
+    let mut found = repo.symbolic_below(directory)?;
     found.retain(|name, _| pattern.matches(name));
-    // The folder itself may lie behind a link. Any name in it, such as `x`, reveals that.
+    // The directory itself may lie behind a link. Any name in it, such as `x`, reveals that.
     found.extend(repo.symbolic_among([format!("{prefix}x").as_bytes()])?);
     Ok(found)
 }

@@ -57,7 +57,7 @@ pub fn observe(
     if lines.is_empty() {
         return Vec::new();
     }
-    let mut texts = vec!["shadow mode: the push goes on. The gate would have answered:".to_owned()];
+    let mut texts = vec!["shadow mode: the push goes on. The gate would have said:".to_owned()];
     texts.extend(messages::refusals(push, &judged));
     if let Err(error) = record(server, &lines.concat()) {
         texts.push(messages::fitted(&format!(

@@ -11,11 +11,11 @@ use crate::repo::CheckedOut;
 
 /// Refuses to move a branch that a working tree holds.
 pub(super) fn refuse_if_held(held: &CheckedOut, name: &str) -> Result<(), Refusal> {
-    let Some(folder) = held.get(name) else {
+    let Some(directory) = held.get(name) else {
         return Ok(());
     };
-    let place = folder.display();
-    let (reason, help) = if is_gone(folder) {
+    let place = directory.display();
+    let (reason, help) = if is_gone(directory) {
         (
             format!("{name} is checked out on this server, in {place}, which is gone"),
             "Git keeps the branch for that working tree; the server's operator must free it",
@@ -27,19 +27,19 @@ pub(super) fn refuse_if_held(held: &CheckedOut, name: &str) -> Result<(), Refusa
         )
     };
     let refusal = Refusal::new(RefusalCode::CheckedOut, reason, help);
-    Err(refusal.then_on_server(freeing_command(folder)))
+    Err(refusal.then_on_server(freeing_command(directory)))
 }
 
 /// Returns the command that frees the branch of a working tree, to run in the server's repository.
-pub(crate) fn freeing_command(folder: &Path) -> String {
-    if is_gone(folder) {
+pub(crate) fn freeing_command(directory: &Path) -> String {
+    if is_gone(directory) {
         return "git worktree prune".to_owned();
     }
-    format!("git -C {} switch --detach", shell_path(folder))
+    format!("git -C {} switch --detach", shell_path(directory))
 }
 
-/// Whether somebody removed a working tree without telling Git. A folder that cannot be read counts
-/// as there.
-fn is_gone(folder: &Path) -> bool {
-    matches!(folder.try_exists(), Ok(false))
+/// Whether somebody removed a working tree without telling Git. A directory that cannot be read
+/// counts as there.
+fn is_gone(directory: &Path) -> bool {
+    matches!(directory.try_exists(), Ok(false))
 }

@@ -36,7 +36,7 @@ pub fn why_not_run(repo: &Repo) -> Result<Option<String>, InstallError> {
     let fault = match manner {
         Manner::Config => config_fault(repo, &layout),
         Manner::Files => files_fault(repo, &layout),
-        Manner::Folder => folder_fault(repo, &layout),
+        Manner::Folder => directory_fault(repo, &layout),
     }?;
     Ok(fault.or_else(|| program_fault(manner, &layout)))
 }
@@ -99,7 +99,7 @@ fn replaced_or_removed(path: &Path) -> String {
     format!("{} was replaced or removed", path.display())
 }
 
-fn folder_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
+fn directory_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
     let hooks = layout.hooks();
     match repo.config(HOOKS_PATH)? {
         Some(path) if Path::new(&path) == hooks => Ok(first_inactive(

@@ -36,24 +36,24 @@ pub(super) fn sections(fetch: Option<(&str, &[String])>) -> Vec<Section> {
     sections
 }
 
-/// Returns the refspecs with which `git fetch` brings lanes and proposals, to where an exchange
+/// Returns the refspecs with which `git fetch` brings lanes and proposals, to where a sync
 /// puts them.
 ///
 /// They are patterns, because a fetch of a single name fails if the name does not exist.
 pub(super) fn refspecs(refs: &LedgerRefs, remote: &str) -> Vec<String> {
-    folders()
-        .map(|folder| refspec(refs, remote, &folder))
+    directories()
+        .map(|directory| refspec(refs, remote, &directory))
         .collect()
 }
 
-/// Returns the folders of a ledger's refs that a fetch brings.
-fn folders() -> impl Iterator<Item = String> {
+/// Returns the directories of a ledger's refs that a fetch brings.
+fn directories() -> impl Iterator<Item = String> {
     LedgerRefs::lane_directories().chain(["proposal", "kept"].map(String::from))
 }
 
-/// Returns the refspec for one folder of the ledger's refs.
-pub(super) fn refspec(refs: &LedgerRefs, remote: &str, folder: &str) -> String {
-    let name = format!("{}{folder}/*", refs.prefix());
+/// Returns the refspec for one directory of the ledger's refs.
+pub(super) fn refspec(refs: &LedgerRefs, remote: &str, directory: &str) -> String {
+    let name = format!("{}{directory}/*", refs.prefix());
     format!("+{name}:{}", refs.incoming(remote, &name))
 }
 
@@ -65,7 +65,8 @@ pub(super) fn is_our_refspec(refspec: &str) -> bool {
         && let Some(incoming) = to.strip_prefix(&format!("{ledger}/incoming/"))
         && let Some((_remote, fetched_kind)) = incoming.split_once('/')
     {
-        return kind == fetched_kind && folders().any(|folder| kind == format!("{folder}/*"));
+        return kind == fetched_kind
+            && directories().any(|directory| kind == format!("{directory}/*"));
     }
     false
 }

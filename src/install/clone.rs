@@ -293,7 +293,7 @@ fn apply_plan(
     match plan.manner {
         Manner::Config => put_scripts(plan, |_| Ok(None), changes)?,
         Manner::Files => put_files(plan, changes)?,
-        Manner::Folder => put_folder(plan, changes)?,
+        Manner::Folder => put_directory(plan, changes)?,
     }
     if script::write_file(
         &layout.settings(),
@@ -321,7 +321,7 @@ fn write_protected(
     Ok(())
 }
 
-/// Writes our scripts into our own folder.
+/// Writes our scripts into our own directory.
 fn put_scripts(
     plan: &ClonePlan<'_>,
     chained: impl Fn(&str) -> Result<Option<PathBuf>, InstallError>,
@@ -345,9 +345,9 @@ fn put_scripts(
     Ok(())
 }
 
-/// Returns where a script of ours goes in our own folder.
+/// Returns where a script of ours goes in our own directory.
 ///
-/// A hook manager may have looked for the hooks folder while that was ours, and put its own hook
+/// A hook manager may have looked for the hooks directory while that was ours, and put its own hook
 /// there. Its hook is moved to where it would have gone without us, if that place is in the git
 /// directory and free.
 fn place_in_ours(
@@ -389,8 +389,8 @@ fn put_files(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
     Ok(())
 }
 
-/// Writes a hooks folder that passes every hook on to `plan.earlier`. Our own hooks run first.
-fn put_folder(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
+/// Writes a hooks directory that passes every hook on to `plan.earlier`. Our own hooks run first.
+fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let layout = &plan.layout;
     // Git looks for the hooks of a push from the git directory.
     let earlier = plan.repo.git_dir().join(&plan.earlier);
@@ -407,7 +407,7 @@ fn put_folder(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Ins
     }
     put_scripts(plan, |event| put_relay(plan, event).map(Some), changes)?;
     let hooks = layout.hooks();
-    uninstall::remove_folder(&hooks, |name| is_moved_aside(&hooks, name), changes)
+    uninstall::remove_directory(&hooks, |name| is_moved_aside(&hooks, name), changes)
 }
 
 /// Writes the script through which our hook calls the earlier hook. Returns its path.
@@ -431,7 +431,7 @@ fn is_our_event(name: &str) -> bool {
 }
 
 /// Makes the installation take effect. Until here nothing has changed for Git, except files in its
-/// hooks folder.
+/// hooks directory.
 fn add_block(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let fetch = plan
         .fetch
@@ -476,10 +476,10 @@ fn take_other_manners_away(
         }
     }
     match plan.manner {
-        Manner::Files => uninstall::remove_folder(&plan.layout.hooks(), |_| true, changes)?,
+        Manner::Files => uninstall::remove_directory(&plan.layout.hooks(), |_| true, changes)?,
         Manner::Config => {
-            uninstall::remove_folder(&plan.layout.hooks(), |name| !is_our_event(name), changes)?;
-            uninstall::remove_folder(&plan.layout.chained(), |_| true, changes)?;
+            uninstall::remove_directory(&plan.layout.hooks(), |name| !is_our_event(name), changes)?;
+            uninstall::remove_directory(&plan.layout.chained(), |_| true, changes)?;
         }
         Manner::Folder => return Ok(()),
     }

@@ -25,7 +25,7 @@ pub enum InstallError {
     ForeignHook(PathBuf),
     #[error("{original} was here before git-quorum, and {hook} has taken its place, but only one of the two can run", hook = .hook.display(), original = .original.display())]
     TwoHooks { hook: PathBuf, original: PathBuf },
-    #[error("{from} is in the folder of git-quorum's own hooks and does not belong to git-quorum", from = .from.display())]
+    #[error("{from} is in the directory of git-quorum's own hooks and does not belong to git-quorum", from = .from.display())]
     InOurFolder { from: PathBuf, to: PathBuf },
     #[error("Git would not run the hooks of git-quorum: {0}")]
     NotRun(String),

@@ -42,7 +42,7 @@ impl Forge {
     }
 
     /// Recognises a forge by its traces in a git directory. A Forgejo that keeps its hooks in one
-    /// folder for all repositories leaves none.
+    /// directory for all repositories leaves none.
     pub fn of(git_dir: &Path) -> Option<Self> {
         let own_hook = script::start_of(&git_dir.join("hooks/pre-receive"));
         if git_dir.join("hooks/pre-receive.d/gitea").exists() {
@@ -68,7 +68,7 @@ impl Forge {
         }
     }
 
-    /// Whether every version of the forge lets Git run the hooks in the repository's own folder.
+    /// Whether every version of the forge lets Git run the hooks in the repository's own directory.
     pub fn uses_own_hooks(self) -> bool {
         matches!(self, Self::Gitea | Self::Gogs)
     }

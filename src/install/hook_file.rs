@@ -1,4 +1,4 @@
-//! One hook in a hooks folder: installs our script there, and later restores what was there.
+//! One hook in a hooks directory: installs our script there, and later restores what was there.
 //!
 //! A hook that was there before is kept beside ours and runs after it. A hook manager that is
 //! installed later may move our script. So the script is looked for where such managers put it.
@@ -16,7 +16,7 @@ use crate::repo::{FileKind, Sharing, is_executable};
 /// prek).
 const RUNS_LEGACY: &[u8] = b"hook-impl";
 
-/// One hook, by its event and its folder.
+/// One hook, by its event and its directory.
 #[derive(Debug, Clone)]
 pub(super) struct HookFile {
     event: &'static str,
@@ -26,7 +26,7 @@ pub(super) struct HookFile {
 }
 
 impl HookFile {
-    /// The hook in the repository's own hooks folder.
+    /// The hook in the repository's own hooks directory.
     pub fn new(layout: &InstallLayout, event: &'static str) -> Self {
         Self {
             event,
@@ -36,7 +36,7 @@ impl HookFile {
         }
     }
 
-    /// The hook in our own folder.
+    /// The hook in our own directory.
     pub fn in_ours(layout: &InstallLayout, event: &'static str) -> Self {
         Self {
             hooks: layout.hooks(),

@@ -1,4 +1,4 @@
-//! The paths of our files in a git directory. Reads no file, except to compare two folders.
+//! The paths of our files in a git directory. Reads no file, except to compare two directories.
 
 use std::path::{Path, PathBuf};
 
@@ -36,30 +36,30 @@ impl InstallLayout {
         })
     }
 
-    /// The repository's own hooks folder.
+    /// The repository's own hooks directory.
     pub fn own_hooks(&self) -> PathBuf {
         self.git_dir.join("hooks")
     }
 
-    /// Whether that folder is a link. Then a file there would appear in a working tree, or in other
-    /// repositories.
+    /// Whether that directory is a link. Then a file there would appear in a working tree, or in
+    /// other repositories.
     pub fn own_hooks_are_elsewhere(&self) -> bool {
         self.own_hooks().is_symlink()
     }
 
-    /// Our own folder. Caches and timers are in it too.
-    pub fn folder(&self) -> PathBuf {
+    /// Our own directory. Caches and timers are in it too.
+    pub fn directory(&self) -> PathBuf {
         self.git_dir.join("quorum")
     }
 
-    /// Our own hooks folder, for hooks that are not in the repository's hooks folder.
+    /// Our own hooks directory, for hooks that are not in the repository's hooks directory.
     pub fn hooks(&self) -> PathBuf {
-        self.folder().join("hooks")
+        self.directory().join("hooks")
     }
 
-    /// The folder of scripts that run the hook that was there before ours.
+    /// The directory of scripts that run the hook that was there before ours.
     pub fn chained(&self) -> PathBuf {
-        self.folder().join("chained")
+        self.directory().join("chained")
     }
 
     pub fn chained_hook(&self, event: &str) -> PathBuf {
@@ -68,22 +68,22 @@ impl InstallLayout {
 
     /// The settings that lead Git to our hooks; the repository's own settings include the file.
     pub fn settings(&self) -> PathBuf {
-        self.folder().join("hooks.config")
+        self.directory().join("hooks.config")
     }
 
     /// A file whose age says when the scripts last read other settings.
     pub fn stamp(&self) -> PathBuf {
-        self.folder().join("hooks.stamp")
+        self.directory().join("hooks.stamp")
     }
 
     /// The list of protected patterns.
     pub fn protected(&self) -> PathBuf {
-        self.folder().join("protected")
+        self.directory().join("protected")
     }
 
     /// Returns the path of the file that marks the list as out of date, for the scripts.
     pub fn protected_is_stale(&self) -> PathBuf {
-        self.folder().join("protected.stale")
+        self.directory().join("protected.stale")
     }
 
     /// The repository's own settings.
@@ -93,10 +93,10 @@ impl InstallLayout {
 
     /// The list of settings that an installation made on a server.
     pub fn made_settings(&self) -> PathBuf {
-        self.folder().join("server-settings")
+        self.directory().join("server-settings")
     }
 
-    /// Whether a path leads to the repository's own hooks folder.
+    /// Whether a path leads to the repository's own hooks directory.
     pub fn is_own_hooks(&self, path: &Path) -> bool {
         if !path.is_absolute() {
             return false;

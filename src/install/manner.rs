@@ -17,9 +17,9 @@ pub(super) const MANNER_KEY: &str = "quorum.hooks";
 pub enum Manner {
     /// The settings name our hooks, beside all others (`hook.<name>.command`, Git 2.54).
     Config,
-    /// Our hooks lie in the repository's own hooks folder.
+    /// Our hooks lie in the repository's own hooks directory.
     Files,
-    /// `core.hooksPath` leads to a folder of ours, which passes on to the folder before.
+    /// `core.hooksPath` leads to a directory of ours, which passes on to the directory before.
     Folder,
 }
 

@@ -79,9 +79,9 @@ fi
     ))
 }
 
-/// Returns a script that runs the hook of this name in the folder that Git would use without us.
+/// Returns a script that runs the hook of this name in the directory that Git would use without us.
 ///
-/// A hook manager can change that folder at any time. So the script looks it up again when the
+/// A hook manager can change that directory at any time. So the script looks it up again when the
 /// settings are younger than the stamp.
 pub(super) fn to_earlier(
     layout: &InstallLayout,

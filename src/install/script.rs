@@ -12,7 +12,7 @@ use crate::repo::{FileKind, Sharing, is_executable};
 const PROGRAM: &str = "@GIT_QUORUM@";
 /// Stands for the path of the hook that runs after ours.
 const CHAINED: &str = "@CHAINED@";
-/// Stands for the hook's path in the folder that Git would use without git-quorum.
+/// Stands for the hook's path in the directory that Git would use without git-quorum.
 const EARLIER: &str = "@EARLIER@";
 /// Stands for a change of the umask.
 const UMASK: &str = "@UMASK@";
@@ -100,7 +100,7 @@ pub(super) fn quoted(path: &Path) -> Result<String, InstallError> {
 }
 
 /// Quotes a path as one word for the shell. A relative path stays relative: Git resolves it in the
-/// folder in which it runs the hook.
+/// directory in which it runs the hook.
 pub(super) fn quoted_as_is(path: &Path) -> Result<String, InstallError> {
     let text = path
         .to_str()
@@ -153,9 +153,9 @@ pub(super) fn write_file(
 
 /// Writes a temporary file and renames it, so that no reader sees half a file.
 fn replace_file(path: &Path, text: &str, kind: FileKind, sharing: Sharing) -> std::io::Result<()> {
-    let folder = path.parent().unwrap_or(path);
-    sharing.create_folder(folder)?;
-    let mut file = sharing.temporary(folder, ".install", kind)?;
+    let directory = path.parent().unwrap_or(path);
+    sharing.create_folder(directory)?;
+    let mut file = sharing.temporary(directory, ".install", kind)?;
     file.write_all(text.as_bytes())?;
     file.as_file().sync_all()?;
     fault::check("install.persist")?;

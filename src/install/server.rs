@@ -67,7 +67,7 @@ pub struct GateForm {
     pub forge: Option<Forge>,
     /// Whether the gate only records what it would refuse.
     pub shadow: bool,
-    /// A folder that gets a forge's scripts in place of the git directory.
+    /// A directory that gets a forge's scripts in place of the git directory.
     pub into: Option<PathBuf>,
 }
 
@@ -110,7 +110,7 @@ pub fn install_gate(
 ) -> Result<InstalledServer, InstallError> {
     let root = form.into.as_deref().unwrap_or(repo.git_dir());
     let present = SingleHook::find(root);
-    // A folder that `--into` writes replaces the hooks of the repository later.
+    // A directory that `--into` writes replaces the hooks of the repository later.
     let gates = [present, SingleHook::find(repo.git_dir())];
     if form.shadow && gates.iter().flatten().any(|gate| !gate.shadow) {
         return Err(InstallError::OtherGate);
@@ -296,8 +296,8 @@ pub fn uninstall_server(repo: &Repo) -> Result<Uninstalled, InstallError> {
         HookFile::new(&layout, hook.event).restore(&mut changes)?;
     }
     remove_from_forge(repo.git_dir(), &mut changes)?;
-    uninstall::remove_folder(&layout.chained(), |_| true, &mut changes)?;
-    uninstall::remove_empty(&layout.folder());
+    uninstall::remove_directory(&layout.chained(), |_| true, &mut changes)?;
+    uninstall::remove_empty(&layout.directory());
     Ok(Uninstalled {
         repository: repo.git_dir().to_owned(),
         changes,
@@ -427,7 +427,7 @@ fn check_hooks_path(repo: &Repo, layout: &InstallLayout) -> Result<bool, Install
     Ok(true)
 }
 
-/// Whether a folder holds an executable hook that is not ours.
+/// Whether a directory holds an executable hook that is not ours.
 fn has_hooks(folder: &Path) -> bool {
     let events = relay::EVENTS.iter().chain(&relay::SENSITIVE_EVENTS);
     events

@@ -48,7 +48,7 @@ impl SingleHook {
         git_dir.join(self.forge.map_or("hooks/pre-receive", Forge::hook))
     }
 
-    /// Writes the scripts below `root`: the git directory, or a folder that stands for it.
+    /// Writes the scripts below `root`: the git directory, or a directory that stands for it.
     pub(super) fn write(
         &self,
         layout: &InstallLayout,
@@ -110,12 +110,12 @@ pub(super) fn remove_from_forge(
         }
         script::remove(&path)?;
         changes.push(format!("removed {}", path.display()));
-        for folder in path
+        for directory in path
             .ancestors()
             .skip(1)
-            .take_while(|folder| *folder != git_dir)
+            .take_while(|directory| *directory != git_dir)
         {
-            remove_empty(folder);
+            remove_empty(directory);
         }
     }
     Ok(())

@@ -39,8 +39,8 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
         HookFile::new(&layout, event).restore(&mut changes)?;
     }
     move_foreign_hooks_out(repo, &layout, &mut changes)?;
-    remove_folder(&layout.hooks(), |_| true, &mut changes)?;
-    remove_folder(&layout.chained(), |_| true, &mut changes)?;
+    remove_directory(&layout.hooks(), |_| true, &mut changes)?;
+    remove_directory(&layout.chained(), |_| true, &mut changes)?;
     for path in [
         layout.settings(),
         layout.stamp(),
@@ -51,15 +51,15 @@ pub fn uninstall_clone(repo: &Repo) -> Result<Uninstalled, InstallError> {
             changes.push(format!("removed {}", path.display()));
         }
     }
-    remove_empty(&layout.folder());
+    remove_empty(&layout.directory());
     Ok(Uninstalled {
         repository: repo.git_dir().to_owned(),
         changes,
     })
 }
 
-/// Moves hooks that others put into our folder to where they would have gone without us, if that is
-/// the repository's own hooks folder.
+/// Moves hooks that others put into our directory to where they would have gone without us, if that
+/// is the repository's own hooks directory.
 fn move_foreign_hooks_out(
     repo: &Repo,
     layout: &InstallLayout,
@@ -85,8 +85,8 @@ fn move_foreign_hooks_out(
     Ok(())
 }
 
-/// Removes our scripts from a folder, and the folder if nothing else is in it.
-pub(super) fn remove_folder(
+/// Removes our scripts from a directory, and the directory if nothing else is in it.
+pub(super) fn remove_directory(
     folder: &Path,
     wanted: impl Fn(&str) -> bool,
     changes: &mut Vec<String>,
@@ -121,7 +121,7 @@ pub(super) fn remove_folder(
     Ok(())
 }
 
-/// Returns the files in a folder, in order. There may be no folder.
+/// Returns the files in a directory, in order. There may be no directory.
 fn files(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
     let unreadable = |source| RepoError::Io {
         path: folder.to_owned(),
@@ -140,8 +140,8 @@ fn files(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
     Ok(files)
 }
 
-/// Removes a folder if it is empty.
+/// Removes a directory if it is empty.
 pub(super) fn remove_empty(folder: &Path) {
-    // A folder that is not empty stays, and a folder that never existed is no error.
+    // A directory that is not empty stays, and a directory that never existed is no error.
     let _ = fs::remove_dir(folder);
 }

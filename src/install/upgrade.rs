@@ -18,15 +18,15 @@ pub fn lacking_refspecs(
         dag.version(dag.ledger()),
         dag.version(tally.charter_in_force()),
     );
-    let mut folders: Vec<_> = Version::KNOWN
+    let mut directories: Vec<_> = Version::KNOWN
         .iter()
         .filter(|version| first < **version && **version <= now)
         .map(|version| format!("lane{}", version.number))
         .collect();
     if now.has_policy {
-        folders.push("kept".to_owned());
+        directories.push("kept".to_owned());
     }
-    if folders.is_empty() {
+    if directories.is_empty() {
         return Ok(Vec::new());
     }
     let refs = LedgerRefs::of(dag.ledger());
@@ -34,7 +34,9 @@ pub fn lacking_refspecs(
     if !present.contains(&refspec(&refs, remote, "lane")) {
         return Ok(Vec::new());
     }
-    let needed = folders.iter().map(|folder| refspec(&refs, remote, folder));
+    let needed = directories
+        .iter()
+        .map(|directory| refspec(&refs, remote, directory));
     Ok(needed.filter(|spec| !present.contains(spec)).collect())
 }
 

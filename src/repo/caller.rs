@@ -1,8 +1,8 @@
 //! Applies the options that a user gives to git itself: which repository to use
 //! (`git --git-dir=DIR quorum`), and settings for this command (`git -c KEY=VALUE quorum`).
 //!
-//! Commands heed these options, or refuse them with a message. Hooks must never heed them, because
-//! their variables can come from whoever pushes. Hooks open the repository that git names
+//! Commands respect these options, or refuse them with a message. Hooks must never respect them,
+//! because their variables can come from whoever pushes. Hooks open the repository that git names
 //! ([`Repo::open`]).
 
 use std::ffi::OsString;
@@ -33,8 +33,8 @@ const PARAMETERS: &str = "GIT_CONFIG_PARAMETERS";
 /// The effect of a setting that the user makes for one command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Use {
-    /// The command heeds the setting.
-    Heeded,
+    /// The command respects the setting.
+    Respected,
     /// The setting has no effect, and a note says so.
     SetAside,
 }
@@ -44,23 +44,23 @@ enum Use {
 /// All other settings, such as `diff.*`, mean nothing to commands of this program.
 const USES: [(&str, Use); 18] = [
     // This program's own settings.
-    ("quorum.", Use::Heeded),
-    ("color.", Use::Heeded),
-    ("core.editor", Use::Heeded),
+    ("quorum.", Use::Respected),
+    ("color.", Use::Respected),
+    ("core.editor", Use::Respected),
     // Whether git opens the repository.
-    ("safe.", Use::Heeded),
+    ("safe.", Use::Respected),
     // How git reaches remotes, and what it checks there.
-    ("core.askpass", Use::Heeded),
-    ("core.gitproxy", Use::Heeded),
-    ("core.sshcommand", Use::Heeded),
-    ("credential.", Use::Heeded),
-    ("fetch.", Use::Heeded),
-    ("http.", Use::Heeded),
-    ("protocol.", Use::Heeded),
-    ("remote.", Use::Heeded),
-    ("ssh.", Use::Heeded),
-    ("transfer.", Use::Heeded),
-    ("url.", Use::Heeded),
+    ("core.askpass", Use::Respected),
+    ("core.gitproxy", Use::Respected),
+    ("core.sshcommand", Use::Respected),
+    ("credential.", Use::Respected),
+    ("fetch.", Use::Respected),
+    ("http.", Use::Respected),
+    ("protocol.", Use::Respected),
+    ("remote.", Use::Respected),
+    ("ssh.", Use::Respected),
+    ("transfer.", Use::Respected),
+    ("url.", Use::Respected),
     // The hooks of a repository protect its refs, so no single command brings its own or skips
     // them.
     ("core.hookspath", Use::SetAside),
@@ -80,22 +80,25 @@ struct Setting {
 
 impl Repo {
     /// Finds the repository that the user of a command means, as git finds it: the one that
-    /// `GIT_DIR` names, or else the one that contains `start`. Heeds the settings that the user
+    /// `GIT_DIR` names, or else the one that contains `start`. Respects the settings that the user
     /// made for this command.
     ///
-    /// Only for commands that a user runs. A hook would heed what a stranger says.
+    /// Only for commands that a user runs. A hook would respect what a stranger says.
     pub fn of_user(start: &Path, mut env: Environment) -> Result<Repo, RepoError> {
         let locators: Vec<_> = LOCATORS
             .iter()
             .filter_map(|name| Some((*name, env.dropped(name)?.to_owned())))
             .collect();
         let settings = settings_of_user(start, &env, &locators)?;
-        let (heeded, set_aside): (Vec<_>, Vec<_>) = settings
+        let (respected, set_aside): (Vec<_>, Vec<_>) = settings
             .into_iter()
             .filter_map(|setting| Some((use_of(&setting.key)?, setting)))
-            .partition(|(used, _)| *used == Use::Heeded);
-        if !heeded.is_empty() {
-            let words: Vec<_> = heeded.iter().map(|(_, setting)| setting.quoted()).collect();
+            .partition(|(used, _)| *used == Use::Respected);
+        if !respected.is_empty() {
+            let words: Vec<_> = respected
+                .iter()
+                .map(|(_, setting)| setting.quoted())
+                .collect();
             env.set(PARAMETERS, text(words.join(&b' ')));
         }
         env.set_aside(set_aside.iter().map(|(_, setting)| setting.name()));
@@ -132,14 +135,14 @@ impl Repo {
     }
 
     /// Refuses variables that lead git to objects or refs outside the repository. Ignoring them
-    /// would give an answer about another repository than the user means.
+    /// would give a result about another repository than the user means.
     fn check_variables(&self, start: &Path) -> Result<(), RepoError> {
         // Git sets these variables itself for the hooks of a push.
         let quarantine = self.quarantine();
         let common = [self.git_dir().to_owned()];
         let mut objects = vec![self.git_dir().join("objects")];
-        if let Some(folder) = &quarantine {
-            objects.push(folder.clone());
+        if let Some(directory) = &quarantine {
+            objects.push(directory.clone());
         }
         let names = [
             "GIT_COMMON_DIR",
@@ -179,7 +182,8 @@ fn is_one_of(path: &Path, places: &[PathBuf]) -> bool {
         .any(|place| place.canonicalize().is_ok_and(|real| real == named))
 }
 
-/// Returns the settings that the user made for this command, in the order in which git heeds them.
+/// Returns the settings that the user made for this command, in the order in which git respects
+/// them.
 ///
 /// Git itself reads them, because it has passed them on in several forms over the years.
 fn settings_of_user(
@@ -328,7 +332,7 @@ mod tests {
                 "{said:?}"
             );
         }
-        // Without the variable, git looks in the folders above.
+        // Without the variable, git looks in the directories above.
         let sub = start.join("sub");
         std::fs::create_dir(&sub).unwrap();
         let ceiling = start.to_str().unwrap();
@@ -386,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_of_one_command_are_heeded_in_every_form_in_which_git_passes_them_on() {
+    fn settings_of_one_command_are_respected_in_every_form_in_which_git_passes_them_on() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");
         repo.set_config("quorum.x", "file").unwrap();
@@ -401,17 +405,17 @@ mod tests {
             "'diff.x'='y' 'quorum.X'='it'\\''s\na $value'",
         )];
         for said in [&counted[..], &old, &new] {
-            let heeding = Repo::of_user(repo.git_dir(), sandbox.env_with(said)).unwrap();
-            let value = heeding.config("quorum.x").unwrap();
+            let of_user = Repo::of_user(repo.git_dir(), sandbox.env_with(said)).unwrap();
+            let value = of_user.config("quorum.x").unwrap();
             assert_eq!(value.as_deref(), Some("it's\na $value"), "{said:?}");
             assert_eq!(
-                heeding.config("diff.x").unwrap(),
+                of_user.config("diff.x").unwrap(),
                 None,
                 "means nothing here"
             );
-            let lasting = heeding.with_lasting_settings();
+            let lasting = of_user.with_lasting_settings();
             assert_eq!(lasting.config("quorum.x").unwrap().as_deref(), Some("file"));
-            // A hook and a caller of the library heed no variable.
+            // A hook and a caller of the library respect no variable.
             let strict = Repo::open_with(repo.git_dir(), sandbox.env_with(said)).unwrap();
             assert_eq!(strict.config("quorum.x").unwrap().as_deref(), Some("file"));
         }
@@ -419,10 +423,10 @@ mod tests {
             "GIT_CONFIG_PARAMETERS",
             "'quorum.agent'= 'url.a=b.insteadOf'='c'",
         )];
-        let heeding = Repo::of_user(repo.git_dir(), sandbox.env_with(&said)).unwrap();
-        assert!(heeding.is_on("quorum.agent").unwrap());
+        let of_user = Repo::of_user(repo.git_dir(), sandbox.env_with(&said)).unwrap();
+        assert!(of_user.is_on("quorum.agent").unwrap());
         assert_eq!(
-            heeding.config("url.a=b.insteadOf").unwrap().as_deref(),
+            of_user.config("url.a=b.insteadOf").unwrap().as_deref(),
             Some("c")
         );
         let broken = [("GIT_CONFIG_PARAMETERS", "'quorum.x")];

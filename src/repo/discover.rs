@@ -14,7 +14,7 @@ pub(super) struct Found {
     pub common_dir: PathBuf,
     /// The git directory of the worktree.
     pub own_dir: PathBuf,
-    /// The folder to run commands in.
+    /// The directory to run commands in.
     pub work_dir: PathBuf,
     /// The top of the working tree, as git sees it. `None` if there is none.
     pub top: Option<PathBuf>,
@@ -102,10 +102,10 @@ fn not_found(output: &Output, start: &Path) -> RepoError {
     if message.contains("not a git repository") {
         return RepoError::NotARepository { dir, message };
     }
-    // Git names the folder that must be trusted. It can be above `dir`.
-    if let Some(Cause::Owner(folder)) = Cause::of(&message) {
+    // Git names the directory that must be trusted. It can be above `dir`.
+    if let Some(Cause::Owner(directory)) = Cause::of(&message) {
         return RepoError::NotSafe {
-            dir: folder.into(),
+            dir: directory.into(),
             message: message.lines().next().unwrap_or_default().to_owned(),
         };
     }

@@ -39,10 +39,10 @@ pub enum RepoError {
         /// Its value, without unprintable characters.
         value: String,
     },
-    /// The folder belongs to a repository that is not where it was.
+    /// The directory belongs to a repository that is not where it was.
     #[error("{} belongs to the repository {}, which is not there", .dir.display(), .missing.display())]
     Moved {
-        /// The folder.
+        /// The directory.
         dir: PathBuf,
         /// Where the repository should be.
         missing: PathBuf,
@@ -153,7 +153,9 @@ impl RepoError {
                 "run this in the repository, where it is now: git worktree repair".to_owned()
             }
             Self::Path(_) => "move the repository to a path in UTF-8".to_owned(),
-            Self::LineFeed(_) => "rename the folder that has the line feed in its name".to_owned(),
+            Self::LineFeed(_) => {
+                "rename the directory that has the line feed in its name".to_owned()
+            }
             Self::Git(error) => return error.remedy(),
             Self::Database { .. } | Self::Malformed { .. } => {
                 "check the repository: git fsck".to_owned()

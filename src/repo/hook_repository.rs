@@ -74,7 +74,7 @@ impl Repo {
         };
         let bare = match last_value(&opened.settings, "core.bare").as_deref() {
             // Without the setting, receive-pack takes the repository for bare. `git rev-parse` would
-            // not: in a hook, `GIT_DIR` is set, and the current folder counts as a working tree.
+            // not: in a hook, `GIT_DIR` is set, and the current directory counts as a working tree.
             None | Some("true") => true,
             Some("false") => false,
             _ => return None,

@@ -1,8 +1,9 @@
 //! Access to Git repositories: objects, refs, settings, remotes. Also runs commands on the files of
 //! a commit, away from every repository. Only this module starts `git` or opens an object database.
 //!
-//! The files at this level find and open a [`Repo`], and hold what all folders need. Each folder
-//! adds the methods for one subject: `refs`, `objects`, `remotes`, `settings` and `process`.
+//! The files at this level find and open a [`Repo`], and hold what all directories need. Each
+//! directory adds the methods for one subject: `refs`, `objects`, `remotes`, `settings` and
+//! `process`.
 //!
 //! Knows nothing of entries, charters or consensus.
 

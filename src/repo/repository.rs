@@ -34,7 +34,7 @@ pub struct Repo {
     pub(super) env: Environment,
     pub(super) settings: SettingsCache,
     pub(super) watcher: Watcher,
-    /// A temporary folder for new objects (`scratch.rs`). `None` if they go into the repository.
+    /// A temporary directory for new objects (`scratch.rs`). `None` if they go into the repository.
     pub(super) scratch: Option<Arc<TempDir>>,
     /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
@@ -43,8 +43,8 @@ pub struct Repo {
 }
 
 impl Repo {
-    /// Finds the repository that contains `start`, as git finds it: from a subfolder, from a linked
-    /// worktree, in a bare repository. `GIT_DIR` is ignored.
+    /// Finds the repository that contains `start`, as git finds it: from a subdirectory, from a
+    /// linked worktree, in a bare repository. `GIT_DIR` is ignored.
     ///
     /// Commands run with the environment of this process.
     pub fn discover(start: &Path) -> Result<Repo, RepoError> {
@@ -109,7 +109,7 @@ impl Repo {
         &self.own_dir
     }
 
-    /// Returns the top folder of the working tree, or the git directory of a bare repository.
+    /// Returns the top directory of the working tree, or the git directory of a bare repository.
     pub fn work_dir(&self) -> &Path {
         &self.work_dir
     }
@@ -277,8 +277,8 @@ impl Repo {
         // A git directory like that of a linked worktree, which nobody else sees.
         let parent = self.env.temp_dir();
         let failed = RepoError::io(&parent);
-        let folder = tempfile::tempdir_in(&parent).map_err(failed)?;
-        let write = |name: &str, bytes: &[u8]| std::fs::write(folder.path().join(name), bytes);
+        let directory = tempfile::tempdir_in(&parent).map_err(failed)?;
+        let write = |name: &str, bytes: &[u8]| std::fs::write(directory.path().join(name), bytes);
         let common = self.common_dir.as_os_str().as_encoded_bytes();
         write("commondir", common).map_err(failed)?;
         write("HEAD", format!("ref: {branch}\n").as_bytes()).map_err(failed)?;
@@ -286,13 +286,13 @@ impl Repo {
             write("config.worktree", &settings).map_err(failed)?;
         }
         let elsewhere = Repo {
-            own_dir: folder.path().to_owned(),
+            own_dir: directory.path().to_owned(),
             settings: SettingsCache::default(),
             ..self.clone()
         };
         if !self.refs_are_files()? {
             // With reftable, the file HEAD only marks a git directory.
-            std::fs::create_dir(folder.path().join("reftable")).map_err(failed)?;
+            std::fs::create_dir(directory.path().join("reftable")).map_err(failed)?;
             elsewhere.git("symbolic-ref").args(["HEAD", branch]).run()?;
         }
         elsewhere.run_hook(name)
@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repository_is_found_from_a_subfolder_a_worktree_and_its_git_directory() {
+    fn a_repository_is_found_from_a_subdirectory_a_worktree_and_its_git_directory() {
         let sandbox = Sandbox::new();
         let main = sandbox.with_worktree("main");
         let top = sandbox.path().join("main").canonicalize().unwrap();
@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_without_a_readable_repository_is_refused_with_the_reason() {
+    fn a_directory_without_a_readable_repository_is_refused_with_the_reason() {
         let sandbox = Sandbox::new();
         let nowhere = Repo::discover_with(&sandbox.path().join("home"), sandbox.env());
         assert!(matches!(nowhere, Err(RepoError::NotARepository { .. })));

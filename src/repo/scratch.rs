@@ -1,5 +1,6 @@
-//! Temporary folders and files that only this process uses: a folder for objects that are read and
-//! not kept, an empty repository, and files without names. Knows nothing of what they hold.
+//! Temporary directories and files that only this process uses: a directory for objects that are
+//! read and not kept, an empty repository, and files without names. Knows nothing of what they
+//! hold.
 
 use std::fs::File;
 use std::io;
@@ -11,36 +12,37 @@ use tempfile::TempDir;
 use super::{Repo, RepoError};
 
 impl Repo {
-    /// Returns the same repository, except that new objects go into a temporary folder. The folder
-    /// is deleted with the last copy of the returned value.
+    /// Returns the same repository, except that new objects go into a temporary directory. The
+    /// directory is deleted with the last copy of the returned value.
     ///
     /// To fetch refspecs without a destination then changes nothing in the repository.
     pub fn with_scratch_objects(&self) -> Result<Repo, RepoError> {
         let parent = self.env.temp_dir();
         let failed = RepoError::io(&parent);
-        let folder = tempfile::tempdir_in(&parent).map_err(failed)?;
-        // libgit2 finds later packs only in a folder that exists when it opens the database.
-        std::fs::create_dir(folder.path().join("pack")).map_err(failed)?;
+        let directory = tempfile::tempdir_in(&parent).map_err(failed)?;
+        // libgit2 finds later packs only in a directory that exists when it opens the database.
+        std::fs::create_dir(directory.path().join("pack")).map_err(failed)?;
         Ok(Repo {
-            scratch: Some(Arc::new(folder)),
+            scratch: Some(Arc::new(directory)),
             ..self.clone()
         })
     }
 
-    /// Creates an empty bare repository in a temporary folder, with the object format of this one.
+    /// Creates an empty bare repository in a temporary directory, with the object format of this
+    /// one.
     pub(super) fn empty_repository(&self) -> Result<TempDir, RepoError> {
         let parent = self.env.temp_dir();
-        let folder = tempfile::tempdir_in(&parent).map_err(|source| RepoError::Io {
+        let directory = tempfile::tempdir_in(&parent).map_err(|source| RepoError::Io {
             path: parent,
             source,
         })?;
-        let path = folder.path().to_string_lossy().into_owned();
+        let path = directory.path().to_string_lossy().into_owned();
         self.git("init")
             .arg(format!("--object-format={}", self.object_format().name()))
             .args(["--quiet", "--bare", "--template=", &path])
             .without_repository()
             .run()?;
-        Ok(folder)
+        Ok(directory)
     }
 
     /// Creates a temporary file that no other process can open, and that is gone when it is closed.
@@ -48,9 +50,9 @@ impl Repo {
         tempfile::tempfile_in(self.env.temp_dir())
     }
 
-    /// Returns the temporary folder for new objects. `None` if they go into the repository.
+    /// Returns the temporary directory for new objects. `None` if they go into the repository.
     pub(super) fn scratch_objects(&self) -> Option<&Path> {
-        self.scratch.as_ref().map(|folder| folder.path())
+        self.scratch.as_ref().map(|directory| directory.path())
     }
 }
 
@@ -62,10 +64,10 @@ mod tests {
     use super::*;
     use crate::repo::testing::Sandbox;
 
-    /// Returns the content of every file below a folder.
-    fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    /// Returns the content of every file below a directory.
+    fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
         let mut found = BTreeMap::new();
-        for entry in std::fs::read_dir(folder).unwrap() {
+        for entry in std::fs::read_dir(directory).unwrap() {
             let path = entry.unwrap().path();
             if path.is_dir() {
                 found.extend(files(&path));
@@ -78,9 +80,9 @@ mod tests {
     }
 
     #[test]
-    fn what_is_fetched_into_the_temporary_folder_can_be_read_and_leaves_nothing_behind() {
+    fn what_is_fetched_into_the_temporary_directory_can_be_read_and_leaves_nothing_behind() {
         let sandbox = Sandbox::new();
-        // Git would split a list of folders at the colon.
+        // Git would split a list of directories at the colon.
         let (here, there) = (sandbox.bare("a:b"), sandbox.bare("there"));
         let known = sandbox.commit_text(&here, &[], &[("f", "1")]);
         let fetched = sandbox.commit_text(&there, &[], &[("f", "2")]);
@@ -101,10 +103,10 @@ mod tests {
         let written = objects.write_blob(b"x").unwrap();
         assert!(objects.contains(written).unwrap());
 
-        let folder = scratch.scratch_objects().unwrap().to_owned();
+        let directory = scratch.scratch_objects().unwrap().to_owned();
         assert!(!here.objects().unwrap().contains(fetched).unwrap());
         assert_eq!(files(here.git_dir()), before);
         drop((scratch, objects));
-        assert!(!folder.exists());
+        assert!(!directory.exists());
     }
 }

@@ -1,5 +1,6 @@
-//! Makes files and folders in a git directory, with the permissions that git gives its own files
-//! there (`core.sharedRepository`). Otherwise only one of several users could use the repository.
+//! Makes files and directories in a git directory, with the permissions that git gives its own
+//! files there (`core.sharedRepository`). Otherwise only one of several users could use the
+//! repository.
 //!
 //! Knows nothing of what the files hold.
 
@@ -64,8 +65,8 @@ impl Sharing {
         }
     }
 
-    /// Returns the permissions that a file or folder should have which now has `mode`.
-    pub fn wanted(self, mode: u32, is_folder: bool) -> u32 {
+    /// Returns the permissions that a file or directory should have which now has `mode`.
+    pub fn wanted(self, mode: u32, is_directory: bool) -> u32 {
         let (mut given, kept) = match self {
             Sharing::Umask => return mode,
             Sharing::AtLeast(given) => (given, mode),
@@ -75,13 +76,13 @@ impl Sharing {
         if mode & 0o200 == 0 {
             given &= !0o222;
         }
-        // Whoever may read a folder or a script may also enter or run it.
-        if is_folder || mode & 0o100 != 0 {
+        // Whoever may read a directory or a script may also enter or run it.
+        if is_directory || mode & 0o100 != 0 {
             given |= (given & 0o444) >> 2;
         }
         let wanted = kept | given;
-        // With the setgid bit, new files in a folder belong to the folder's group.
-        if is_folder && wanted & 0o060 != 0 {
+        // With the setgid bit, new files in a directory belong to the directory's group.
+        if is_directory && wanted & 0o060 != 0 {
             wanted | 0o2000
         } else {
             wanted
@@ -99,18 +100,18 @@ impl Sharing {
         }
     }
 
-    /// Returns whether an existing file or folder has the permissions that it should have.
+    /// Returns whether an existing file or directory has the permissions that it should have.
     pub fn holds_for(self, path: &Path) -> bool {
-        mode_of(path).is_ok_and(|(mode, is_folder)| self.wanted(mode, is_folder) == mode)
+        mode_of(path).is_ok_and(|(mode, is_directory)| self.wanted(mode, is_directory) == mode)
     }
 
-    /// Gives a file or folder that this process has made the permissions that it should have.
+    /// Gives a file or directory that this process has made the permissions that it should have.
     pub(super) fn adjust(self, path: &Path) -> io::Result<()> {
         if self == Sharing::Umask {
             return Ok(());
         }
-        let (mode, is_folder) = mode_of(path)?;
-        let wanted = self.wanted(mode, is_folder);
+        let (mode, is_directory) = mode_of(path)?;
+        let wanted = self.wanted(mode, is_directory);
         if wanted == mode {
             Ok(())
         } else {
@@ -118,18 +119,18 @@ impl Sharing {
         }
     }
 
-    /// Creates a folder, and the folders above that are missing.
-    pub fn create_folder(self, folder: &Path) -> io::Result<()> {
-        if folder.is_dir() {
+    /// Creates a directory, and the directories above that are missing.
+    pub fn create_folder(self, directory: &Path) -> io::Result<()> {
+        if directory.is_dir() {
             return Ok(());
         }
-        if let Some(parent) = folder.parent() {
+        if let Some(parent) = directory.parent() {
             self.create_folder(parent)?;
         }
-        match fs::create_dir(folder) {
-            Ok(()) => self.adjust(folder),
+        match fs::create_dir(directory) {
+            Ok(()) => self.adjust(directory),
             // Another process was faster.
-            Err(error) if error.kind() == ErrorKind::AlreadyExists && folder.is_dir() => Ok(()),
+            Err(error) if error.kind() == ErrorKind::AlreadyExists && directory.is_dir() => Ok(()),
             Err(error) => Err(error),
         }
     }
@@ -138,7 +139,7 @@ impl Sharing {
     /// `prefix`.
     pub fn temporary(
         self,
-        folder: &Path,
+        directory: &Path,
         prefix: &str,
         kind: FileKind,
     ) -> io::Result<NamedTempFile> {
@@ -152,16 +153,16 @@ impl Sharing {
         }));
         #[cfg(not(unix))]
         let _ = kind;
-        let file = builder.tempfile_in(folder)?;
+        let file = builder.tempfile_in(directory)?;
         self.adjust(file.path())?;
         Ok(file)
     }
 
-    /// Opens a file for writing, and keeps its content. Creates the file and its folder if they are
-    /// missing.
+    /// Opens a file for writing, and keeps its content. Creates the file and its directory if they
+    /// are missing.
     pub fn open(self, path: &Path) -> io::Result<File> {
-        if let Some(folder) = path.parent() {
-            self.create_folder(folder)?;
+        if let Some(directory) = path.parent() {
+            self.create_folder(directory)?;
         }
         let mut options = File::options();
         options.write(true);
@@ -175,11 +176,11 @@ impl Sharing {
         }
     }
 
-    /// Writes a plain file, whole or not at all. Creates its folder if it is missing.
+    /// Writes a plain file, whole or not at all. Creates its directory if it is missing.
     pub fn write(self, path: &Path, bytes: &[u8]) -> io::Result<()> {
-        let folder = path.parent().unwrap_or(path);
-        self.create_folder(folder)?;
-        let mut file = self.temporary(folder, ".tmp", FileKind::Plain)?;
+        let directory = path.parent().unwrap_or(path);
+        self.create_folder(directory)?;
+        let mut file = self.temporary(directory, ".tmp", FileKind::Plain)?;
         file.write_all(bytes)?;
         file.persist(path)?;
         Ok(())
@@ -196,7 +197,7 @@ fn letters(mode: u32) -> &'static str {
     }
 }
 
-/// Returns the permissions at a path, and whether a folder is there.
+/// Returns the permissions at a path, and whether a directory is there.
 #[cfg(unix)]
 fn mode_of(path: &Path) -> io::Result<(u32, bool)> {
     use std::os::unix::fs::PermissionsExt as _;
@@ -233,9 +234,9 @@ mod tests {
         fs::metadata(path).unwrap().permissions().mode() & 0o7777
     }
 
-    /// Git is the oracle: its own new files and folders have the same permissions.
+    /// Git is the oracle: its own new files and directories have the same permissions.
     #[test]
-    fn our_files_and_folders_have_the_permissions_of_gits_own() {
+    fn our_files_and_directories_have_the_permissions_of_gits_own() {
         let sandbox = Sandbox::new();
         let values = [
             "umask", "false", "0", "group", "true", "1", "all", "world", "2", "0660", "0640",
@@ -254,7 +255,7 @@ mod tests {
             sharing.write(&ours.join("x"), b"").unwrap();
             drop(sharing.open(&ours.join("lock")).unwrap());
             let theirs = repo.git_dir().join("refs/new/folder");
-            assert_eq!(mode(&ours), mode(&theirs), "folder: {value}");
+            assert_eq!(mode(&ours), mode(&theirs), "directory: {value}");
             for file in ["x", "lock"] {
                 assert_eq!(
                     mode(&ours.join(file)),

@@ -12,7 +12,7 @@ use crate::id::Oid;
 /// A file for a commit: path, mode, content. The content of mode `160000` is a commit id.
 pub(crate) type File<'a> = (&'a [u8], &'a str, &'a [u8]);
 
-/// A folder for the repositories of one test. It is in memory if the system has such a place.
+/// A directory for the repositories of one test. It is in memory if the system has such a place.
 pub(crate) struct Sandbox {
     dir: TempDir,
     env: Environment,

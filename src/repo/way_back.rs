@@ -1,4 +1,4 @@
-//! Checks a commit out for a look, and keeps the way back to the user's own work.
+//! Checks a commit out for inspection, and keeps the way back to the user's own work.
 
 use std::fs;
 
@@ -22,7 +22,7 @@ pub(crate) struct WayBack {
 
 impl Repo {
     /// Finds the way back before HEAD moves to `next`, and gives a ref to commits that have none.
-    /// After several looks in a row, the way leads to the place before the first one.
+    /// After several checkouts in a row, the way leads to where HEAD was before the first one.
     pub(crate) fn keep_way_back(&self, next: Oid) -> Result<WayBack, RefError> {
         let mut way = WayBack {
             place: None,
@@ -64,8 +64,8 @@ impl Repo {
         Ok(way)
     }
 
-    /// Records that HEAD is at `commit` for a look. Without the record, the next way back is only
-    /// one step long, so a failure is ignored.
+    /// Records that HEAD is at `commit` for inspection. Without the record, the next way back is
+    /// only one step long, so a failure is ignored.
     pub(crate) fn record_look(&self, commit: Oid, way: &WayBack) {
         if let Some(place) = &way.place {
             let _ = fs::write(self.own_dir.join(FILE), format!("{commit} {place}"));

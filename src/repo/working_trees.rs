@@ -23,12 +23,13 @@ impl Repo {
         Ok(target.trim_end().strip_prefix(&prefix).map(str::to_owned))
     }
 
-    /// Opens the working tree whose top is `folder`. Returns `None` if the folder has no `.git`.
-    pub fn working_tree_at(&self, folder: &Path) -> Result<Option<Repo>, RepoError> {
-        if !folder.join(".git").exists() {
+    /// Opens the working tree whose top is `directory`. Returns `None` if the directory has no
+    /// `.git`.
+    pub fn working_tree_at(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
+        if !directory.join(".git").exists() {
             return Ok(None);
         }
-        Repo::discover_with(folder, self.env.clone()).map(Some)
+        Repo::discover_with(directory, self.env.clone()).map(Some)
     }
 
     /// Returns whether this is a linked working tree of `other` that is not locked. Git also locks a
@@ -39,21 +40,22 @@ impl Repo {
             && !self.own_dir.join("locked").exists()
     }
 
-    /// Adds a linked working tree with a detached HEAD. `folder` is absolute.
-    pub fn add_worktree(&self, folder: &Path, commit: Oid) -> Result<Repo, RepoError> {
+    /// Adds a linked working tree with a detached HEAD. `directory` is absolute.
+    pub fn add_worktree(&self, directory: &Path, commit: Oid) -> Result<Repo, RepoError> {
         self.git("worktree")
             .args(["add", "--quiet", "--detach"])
-            .arg(folder)
+            .arg(directory)
             .arg(commit.to_string())
             .run()?;
-        Repo::discover_with(folder, self.env.clone())
+        Repo::discover_with(directory, self.env.clone())
     }
 
-    /// Makes a linked working tree again whose folder was deleted or emptied. Its HEAD, reflog, index
-    /// and settings are still in the git directory. Returns `None` if Git knows none at `folder`.
-    pub(crate) fn restore_worktree(&self, folder: &Path) -> Result<Option<Repo>, RepoError> {
-        fs::create_dir_all(folder).map_err(RepoError::io(folder))?;
-        let wanted = folder.canonicalize().map_err(RepoError::io(folder))?;
+    /// Makes a linked working tree again whose directory was deleted or emptied. Its HEAD, reflog,
+    /// index and settings are still in the git directory. Returns `None` if Git knows none at
+    /// `directory`.
+    pub(crate) fn restore_worktree(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {
+        fs::create_dir_all(directory).map_err(RepoError::io(directory))?;
+        let wanted = directory.canonicalize().map_err(RepoError::io(directory))?;
         for git_dir in self.worktrees()? {
             let Ok(link) = fs::read_to_string(git_dir.join("gitdir")) else {
                 continue;
@@ -67,7 +69,7 @@ impl Repo {
             }
             let line = [b"gitdir: ", git_dir.as_os_str().as_encoded_bytes(), b"\n"].concat();
             fs::write(&file, line).map_err(RepoError::io(&file))?;
-            let tree = Repo::discover_with(folder, self.env.clone())?;
+            let tree = Repo::discover_with(directory, self.env.clone())?;
             tree.git("checkout-index")
                 .args(["--all", "--index"])
                 .run()?;
@@ -77,11 +79,11 @@ impl Repo {
     }
 
     /// Clones a remote of this repository, and copies the `settings` that this repository's own file
-    /// has. The clone shares no file with the remote. `folder` is absolute.
+    /// has. The clone shares no file with the remote. `directory` is absolute.
     pub fn clone_remote(
         &self,
         remote: &str,
-        folder: &Path,
+        directory: &Path,
         settings: &[&str],
     ) -> Result<Repo, RepoError> {
         let mut copied = Vec::new();
@@ -95,9 +97,9 @@ impl Repo {
             .args(copied)
             .args(["--quiet", "--no-local", "--origin=origin", "--"])
             .arg(self.fetch_address(remote)?)
-            .arg(folder)
+            .arg(directory)
             .run()?;
-        Repo::discover_with(folder, self.env.clone())
+        Repo::discover_with(directory, self.env.clone())
     }
 
     /// Lists the paths of this working tree whose content may be in no commit: changed, untracked and

@@ -12,31 +12,31 @@ use ssh_key::{Algorithm, Signature};
 use super::{SignerError, fingerprint, ssh_public};
 
 /// How long to wait for an answer of the agent. The agent may ask its user to confirm.
-const PATIENCE: Duration = Duration::from_secs(30);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A key in an agent. Every signature uses a new connection, so that the agent may restart.
 #[derive(Debug, Clone)]
 pub struct AgentKey {
     socket: PathBuf,
     public: [u8; 32],
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl AgentKey {
     /// Returns the key `public` in the agent that listens on `socket`.
     pub(super) fn at(socket: &Path, public: [u8; 32]) -> Result<Self, SignerError> {
-        Self::with_patience(socket, public, PATIENCE)
+        Self::open_with_timeout(socket, public, DEFAULT_TIMEOUT)
     }
 
-    fn with_patience(
+    fn open_with_timeout(
         socket: &Path,
         public: [u8; 32],
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Self, SignerError> {
         let key = Self {
             socket: socket.to_owned(),
             public,
-            patience,
+            timeout,
         };
         if key.with_timeout(Self::is_held)? {
             Ok(key)
@@ -57,7 +57,7 @@ impl AgentKey {
         }
     }
 
-    /// Talks with the agent, and gives up after `self.patience`.
+    /// Talks with the agent, and gives up after `self.timeout`.
     ///
     /// The conversation has a thread of its own. A time-out of the socket is not enough: it does
     /// not cover the connection, and an agent can send one byte at a time.
@@ -69,11 +69,11 @@ impl AgentKey {
         let key = self.clone();
         // After a time-out the receiver is gone and `send` fails, which is harmless.
         thread::spawn(move || answer.send(talk(&key)));
-        match answered.recv_timeout(self.patience) {
+        match answered.recv_timeout(self.timeout) {
             Ok(result) => result,
             Err(_) => Err(SignerError::AgentSilent {
                 socket: self.socket.clone(),
-                waited: self.patience,
+                waited: self.timeout,
             }),
         }
     }
@@ -113,7 +113,7 @@ impl AgentKey {
     fn open_socket(&self) -> io::Result<Client> {
         let stream = std::os::unix::net::UnixStream::connect(&self.socket)?;
         // This ends the thread of a conversation that nobody waits for any more.
-        let limit = Some(self.patience * 2);
+        let limit = Some(self.timeout * 2);
         stream.set_read_timeout(limit)?;
         stream.set_write_timeout(limit)?;
         Ok(Client::with_read_write(Box::new(stream)))
@@ -175,16 +175,16 @@ mod tests {
 
     use super::*;
 
-    /// Asks an agent that treats its connection like this, with little patience.
+    /// Asks an agent that treats its connection like this, with a short timeout.
     fn ask(agent: impl FnOnce(UnixListener) + Send + 'static) -> SignerError {
-        let folder = tempfile::tempdir().unwrap();
-        let socket = folder.path().join("agent");
+        let directory = tempfile::tempdir().unwrap();
+        let socket = directory.path().join("agent");
         let listener = UnixListener::bind(&socket).unwrap();
         thread::spawn(move || agent(listener));
         let start = Instant::now();
-        let patience = Duration::from_millis(300);
-        let error = AgentKey::with_patience(&socket, [1; 32], patience).unwrap_err();
-        assert!(start.elapsed() >= patience && start.elapsed() < patience * 20);
+        let timeout = Duration::from_millis(300);
+        let error = AgentKey::open_with_timeout(&socket, [1; 32], timeout).unwrap_err();
+        assert!(start.elapsed() >= timeout && start.elapsed() < timeout * 20);
         error
     }
 

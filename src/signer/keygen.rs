@@ -106,8 +106,8 @@ fn write_pair(pair: &KeyPair, pem: &[u8]) -> Result<(), SignerError> {
 
 /// Writes a new file. Other processes see the whole file or no file.
 fn write_new(path: &Path, mode: u32, content: &[u8]) -> Result<(), SignerError> {
-    let folder = path.parent().unwrap_or(Path::new("."));
-    let written = private_fs::temporary(folder, mode).and_then(|mut file| {
+    let directory = path.parent().unwrap_or(Path::new("."));
+    let written = private_fs::temporary(directory, mode).and_then(|mut file| {
         file.write_all(content)?;
         file.as_file().sync_all()?;
         fault::check("keygen.persist")?;

@@ -1,6 +1,6 @@
 //! Creates files and directories that only their owner can use.
 //!
-//! On a system without Unix permissions, the system's defaults for the user's folders apply.
+//! On a system without Unix permissions, the system's defaults for the user's directories apply.
 
 use std::fs::{DirBuilder, File, Metadata, OpenOptions};
 use std::io;

@@ -39,7 +39,7 @@ pub struct Author {
 pub enum Home {
     /// This repository has no remote, so the lane ref here is the home lane.
     Here,
-    /// The run exchanges entries with the home remote, which showed this end of the lane. `None` if
+    /// The run syncs with the home remote, which showed this end of the lane. `None` if
     /// the lane is absent there.
     Remote(Option<Oid>),
     /// The run does not reach the home remote.

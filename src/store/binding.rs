@@ -60,7 +60,7 @@ impl fmt::Display for BoundField {
 #[derive(Debug, thiserror::Error)]
 pub enum BindingError {
     /// The objects could not be read, or some are missing.
-    #[error("the proposed commit is not here whole: {0}")]
+    #[error("objects of the proposed commit are missing: {0}")]
     Objects(#[from] RepoError),
     /// The named field differs from the computed value.
     #[error("the proposal's {0} is not what its commits say")]

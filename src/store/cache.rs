@@ -125,8 +125,8 @@ impl VerifiedCache {
     }
 
     fn write(&self, sharing: Sharing) -> std::io::Result<()> {
-        if let Some(folder) = self.path.parent() {
-            sharing.create_folder(folder)?;
+        if let Some(directory) = self.path.parent() {
+            sharing.create_folder(directory)?;
         }
         let Some(whole) = self.cached().whole else {
             return self.write_anew(sharing);
@@ -143,8 +143,8 @@ impl VerifiedCache {
     }
 
     fn write_anew(&self, sharing: Sharing) -> std::io::Result<()> {
-        let folder = self.path.parent().unwrap_or(Path::new("."));
-        let mut file = sharing.temporary(folder, ".verified", FileKind::Plain)?;
+        let directory = self.path.parent().unwrap_or(Path::new("."));
+        let mut file = sharing.temporary(directory, ".verified", FileKind::Plain)?;
         file.write_all(HEADER.as_bytes())?;
         let mut known: Vec<_> = self.cached().known.iter().collect();
         known.sort();
@@ -185,56 +185,56 @@ mod tests {
     fn stored_digests_are_found_again_and_a_damaged_file_adds_none() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");
-        let folder = repo.git_dir();
+        let directory = repo.git_dir();
         let digest = |n: u8| Digest::new([n; 32]);
-        let mut cache = VerifiedCache::open(folder, Trust::Cache);
+        let mut cache = VerifiedCache::open(directory, Trust::Cache);
         cache.add(digest(1));
         cache.save(&repo);
-        let mut cache = VerifiedCache::open(folder, Trust::Cache);
+        let mut cache = VerifiedCache::open(directory, Trust::Cache);
         assert!(cache.contains(&digest(1)) && !cache.contains(&digest(2)));
         cache.add(digest(2));
         cache.save(&repo);
-        assert!(VerifiedCache::open(folder, Trust::Cache).contains(&digest(2)));
+        assert!(VerifiedCache::open(directory, Trust::Cache).contains(&digest(2)));
 
         // After a torn write and a later append, no digest is misread.
-        let path = folder.join("quorum/verified");
+        let path = directory.join("quorum/verified");
         let mut bytes = fs::read(&path).unwrap();
         bytes.truncate(bytes.len() - 5);
         fs::write(&path, &bytes).unwrap();
-        let mut cache = VerifiedCache::open(folder, Trust::Cache);
+        let mut cache = VerifiedCache::open(directory, Trust::Cache);
         assert!(cache.contains(&digest(1)) && !cache.contains(&digest(2)));
         cache.add(digest(3));
         cache.save(&repo);
-        let cache = VerifiedCache::open(folder, Trust::Cache);
+        let cache = VerifiedCache::open(directory, Trust::Cache);
         assert!(
             cache.contains(&digest(1))
                 && cache.contains(&digest(3))
                 && cache.cached().known.len() == 2
         );
 
-        let mut cache = VerifiedCache::open(folder, Trust::CacheReadOnly);
+        let mut cache = VerifiedCache::open(directory, Trust::CacheReadOnly);
         assert!(cache.contains(&digest(1)));
         cache.add(digest(4));
         cache.save(&repo);
-        assert!(!VerifiedCache::open(folder, Trust::Cache).contains(&digest(4)));
+        assert!(!VerifiedCache::open(directory, Trust::Cache).contains(&digest(4)));
         assert!(
-            VerifiedCache::open(folder, Trust::Nothing)
+            VerifiedCache::open(directory, Trust::Nothing)
                 .cached()
                 .known
                 .is_empty()
         );
 
-        let mut cache = VerifiedCache::open(folder, Trust::Cache);
+        let mut cache = VerifiedCache::open(directory, Trust::Cache);
         cache.clear();
         assert!(!cache.contains(&digest(1)) && !path.exists());
         cache.add(digest(5));
         cache.save(&repo);
-        let cache = VerifiedCache::open(folder, Trust::Cache);
+        let cache = VerifiedCache::open(directory, Trust::Cache);
         assert!(cache.contains(&digest(5)) && cache.cached().known.len() == 1);
 
         fs::write(&path, "rubbish").unwrap();
         assert!(
-            VerifiedCache::open(folder, Trust::Cache)
+            VerifiedCache::open(directory, Trust::Cache)
                 .cached()
                 .known
                 .is_empty()

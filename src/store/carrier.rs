@@ -169,7 +169,7 @@ impl<'a> Carrier<'a> {
     }
 
     /// Returns whether `after` has the tree that [`Carrier::store`] makes on `before`. A list of
-    /// files says nothing about folders without files.
+    /// files says nothing about directories without files.
     fn has_tree(
         &self,
         change: &RefProposal,

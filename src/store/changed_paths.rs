@@ -65,8 +65,8 @@ impl ChangedPaths {
 
     /// Returns the paths of this change that meet a path of the other one.
     ///
-    /// Two paths meet if they are equal, or if one is a folder of the other. Names that some file
-    /// system takes for one name are equal here.
+    /// Two paths meet if they are equal, or if one is a directory of the other. Names that some
+    /// file system takes for one name are equal here.
     pub fn meeting(&self, other: &Self) -> Vec<String> {
         let paths = self.files.iter().map(|file| &file.path);
         paths
@@ -82,28 +82,29 @@ impl ChangedPaths {
 
     /// Returns whether a path of this change meets a folded path.
     pub(super) fn meets(&self, path: &str) -> bool {
-        self.folded.contains_key(path) || self.meets_as_folder(path)
+        self.folded.contains_key(path) || self.meets_as_directory(path)
     }
 
     /// Returns the file with exactly this path, if no other path of the change meets it.
     pub(super) fn sole_file(&self, path: &[u8]) -> Option<&ChangedFile> {
         let name = folded(path);
-        if self.folded.get(&name) != Some(&1) || self.meets_as_folder(&name) {
+        if self.folded.get(&name) != Some(&1) || self.meets_as_directory(&name) {
             return None;
         }
         self.file(path)
     }
 
-    fn meets_as_folder(&self, path: &str) -> bool {
-        let mut folders = path
+    fn meets_as_directory(&self, path: &str) -> bool {
+        let mut directories = path
             .match_indices('/')
             .filter_map(|(end, _)| path.get(..end));
-        let is_folder_taken = folders.any(|folder| self.folded.contains_key(folder));
-        // In the sorted set, the paths in a folder come first after the folder's name and a slash.
+        let is_directory_taken = directories.any(|directory| self.folded.contains_key(directory));
+        // In the sorted set, the paths in a directory come first after the directory's name and a
+        // slash.
         let start = format!("{path}/");
         let next = self.folded.range(start.clone()..).next();
-        let is_taken_as_folder = next.is_some_and(|(next, _)| next.starts_with(&start));
-        is_folder_taken || is_taken_as_folder
+        let is_taken_as_directory = next.is_some_and(|(next, _)| next.starts_with(&start));
+        is_directory_taken || is_taken_as_directory
     }
 }
 

@@ -1,4 +1,4 @@
-//! Exchanges lanes with a remote. Lanes of the remote are fetched into refs of their own, checked,
+//! Syncs with a remote. Lanes of the remote are fetched into refs of their own, checked,
 //! and only then adopted. No known entry is ever overwritten, and a bad lane does not block other
 //! lanes.
 
@@ -23,7 +23,7 @@ use crate::repo::{
     Expect, RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find, remote_label,
 };
 
-/// The reason why an exchange or a push failed.
+/// The reason why a sync or a push failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ExchangeError {
     /// The remote could not be reached, or Git failed.
@@ -37,7 +37,7 @@ pub enum ExchangeError {
     Ref(#[from] RefError),
 }
 
-/// The result of an exchange with a remote.
+/// The result of a sync with a remote.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Exchange {
     /// The refs of the remote: the ledger's, and protected ones.
@@ -213,7 +213,7 @@ fn fetched_values(
     present.map(|(name, oid)| (name.clone(), *oid)).collect()
 }
 
-/// Returns the refs of a remote that an exchange looks at. Fetches nothing.
+/// Returns the refs of a remote that a sync looks at. Fetches nothing.
 pub fn shown_refs(
     repo: &Repo,
     loaded: &Loaded,
@@ -275,7 +275,7 @@ fn drop_gone(
 ) -> Result<Vec<String>, ExchangeError> {
     let incoming = refs.incoming_prefix(remote);
     let lanes: Vec<_> = LedgerRefs::lane_directories()
-        .map(|folder| format!("{incoming}{folder}/"))
+        .map(|directory| format!("{incoming}{directory}/"))
         .collect();
     let shown: BTreeSet<_> = remote_refs
         .keys()
@@ -284,7 +284,7 @@ fn drop_gone(
     let mut edits = Vec::new();
     let mut gone = Vec::new();
     for (name, oid) in here {
-        let always_stays = lanes.iter().any(|folder| name.starts_with(folder))
+        let always_stays = lanes.iter().any(|directory| name.starts_with(directory))
             || *name == refs.address(remote)
             || refs.read_landed(name).is_some();
         if !name.starts_with(&incoming) || always_stays || shown.contains(name) {

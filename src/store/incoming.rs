@@ -9,9 +9,9 @@ use crate::consensus::Admission;
 use crate::id::EntryId;
 use crate::repo::{Repo, RepoError};
 
-/// Reads the ledger with this id, and adds fetched lanes that were not exchanged yet. They are
+/// Reads the ledger with this id, and adds fetched lanes that were not synced yet. They are
 /// added in memory only. Lanes that do not lead to an entry are listed among the problems. As in an
-/// exchange, entries of a removed member after its last one that counts are left out.
+/// sync, entries of a removed member after its last one that counts are left out.
 pub fn load_with_incoming(repo: &Repo, ledger: EntryId) -> Result<Loaded, LoadError> {
     let mut loaded = load(repo, ledger, Trust::Cache)?;
     let refused = add_fetched_lanes(&mut loaded, &BTreeSet::new())?;

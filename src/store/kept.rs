@@ -1,9 +1,9 @@
 //! Remembers which remote showed which refs.
 //!
-//! A clone keeps the refs that a remote showed in a folder with the remote's name. The remote's
-//! address is stored in this folder too. After `git remote rename`, `remove` or `set-url`, a name
-//! can stand for another remote. The address shows that, so the refs of a former remote never pass
-//! for those of a present one.
+//! A clone keeps the refs that a remote showed in a directory with the remote's name. The remote's
+//! address is stored in this directory too. After `git remote rename`, `remove` or `set-url`, a
+//! name can stand for another remote. The address shows that, so the refs of a former remote never
+//! pass for those of a present one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use crate::repo::{
     Expect, ObjectKind, Objects, RefEdit, RefError, Repo, RepoError, public_address,
 };
 
-/// A remote, as it was when this clone last exchanged entries with it.
+/// A remote, as it was when this clone last synced with it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeptRemote {
     /// The name. If the remote was used without a name, this is its address.
@@ -39,8 +39,8 @@ impl KeptRemote {
     }
 
     /// Parses the blob that [`LedgerRefs::address`] names. If the blob is missing or malformed,
-    /// only the name of the folder is known.
-    fn read(objects: &Objects, blob: Option<&Oid>, folder: &str) -> Result<Self, RepoError> {
+    /// only the name of the directory is known.
+    fn read(objects: &Objects, blob: Option<&Oid>, directory: &str) -> Result<Self, RepoError> {
         let bytes = match blob {
             Some(oid) if objects.contains(*oid)? => objects.expect(*oid, ObjectKind::Blob)?,
             _ => Vec::new(),
@@ -48,7 +48,7 @@ impl KeptRemote {
         let text = String::from_utf8_lossy(&bytes);
         let (name, address) = match text.trim_end().split_once('\n') {
             Some((name, address)) => (name, Some(address.to_owned())),
-            None => (folder, None),
+            None => (directory, None),
         };
         Ok(Self {
             name: name.to_owned(),
@@ -83,7 +83,7 @@ pub struct KeptRemotes {
 
 impl KeptRemotes {
     /// Finds the remotes whose refs are among `tips`, the ledger's refs in this clone. `usual` is
-    /// the remote that the clone exchanges with. It can be an address without a name.
+    /// the remote that the clone syncs with. It can be an address without a name.
     pub fn read(
         objects: &Objects,
         refs: &LedgerRefs,
@@ -99,28 +99,28 @@ impl KeptRemotes {
             .into_iter()
             .map(|remote| (remote_part(&remote), remote))
             .collect();
-        // A plain `git fetch` also puts lanes into a remote's folder. Only an exchange writes an
+        // A plain `git fetch` also puts lanes into a remote's directory. Only a sync writes an
         // address and checked lanes.
-        let mut folders = BTreeSet::new();
+        let mut directories = BTreeSet::new();
         for name in tips.keys() {
-            let Some(folder) = refs.remote_of(name) else {
+            let Some(directory) = refs.remote_of(name) else {
                 continue;
             };
             let is_checked_lane = matches!(refs.read(name), Some(LaneRef::Remote(..)));
-            if is_checked_lane || *name == refs.address(folder) {
-                folders.insert(folder);
+            if is_checked_lane || *name == refs.address(directory) {
+                directories.insert(directory);
             }
         }
         let mut kept = Self::default();
-        for folder in folders {
-            let blob = tips.get(&refs.address(folder));
-            let was = KeptRemote::read(objects, blob, folder)?;
-            if let Some(remote) = configured.get(folder)
+        for directory in directories {
+            let blob = tips.get(&refs.address(directory));
+            let was = KeptRemote::read(objects, blob, directory)?;
+            if let Some(remote) = configured.get(directory)
                 && was.has_address_of(&KeptRemote::now(repo, remote)?)
             {
-                kept.present.insert(folder.to_owned(), remote.clone());
+                kept.present.insert(directory.to_owned(), remote.clone());
             } else {
-                kept.former.insert(folder.to_owned(), was);
+                kept.former.insert(directory.to_owned(), was);
             }
         }
         Ok(kept)
@@ -179,25 +179,25 @@ pub fn resettle(
     let mut has_no_refs_yet = remote.is_some_and(|remote| !kept.holds(remote));
     let mut moves = Moves::new(loaded, tips);
     let mut resettled = Vec::new();
-    for (folder, was) in &kept.former {
-        let is_own_folder = remote.is_some_and(|remote| remote_part(remote) == *folder);
+    for (directory, was) in &kept.former {
+        let is_own_directory = remote.is_some_and(|remote| remote_part(remote) == *directory);
         // Another remote whose address changed keeps its refs until it is used: the new address may
         // be a mistake. A remote that never had a name keeps its refs too.
-        if !is_own_folder && (is_configured(repo, folder)? || was.is_nameless()) {
+        if !is_own_directory && (is_configured(repo, directory)? || was.is_nameless()) {
             continue;
         }
         let has_this_address = now.as_ref().is_some_and(|now| now.address == was.address);
-        let was_renamed = has_no_refs_yet && !is_own_folder && has_this_address;
+        let was_renamed = has_no_refs_yet && !is_own_directory && has_this_address;
         if was_renamed && let Some(remote) = remote {
-            // The refs of a second folder would overwrite the renamed ones.
+            // The refs of a second directory would overwrite the renamed ones.
             has_no_refs_yet = false;
-            moves.rename(folder, remote);
+            moves.rename(directory, remote);
             resettled.push(Resettled::Renamed {
                 from: was.name.clone(),
                 to: remote.to_owned(),
             });
         } else {
-            moves.forget(folder);
+            moves.forget(directory);
             resettled.push(Resettled::Forgotten(was.clone()));
         }
     }
@@ -215,17 +215,17 @@ pub fn resettle(
     Ok(resettled)
 }
 
-/// Returns whether git has a remote whose refs belong into this folder.
-fn is_configured(repo: &Repo, folder: &str) -> Result<bool, RepoError> {
+/// Returns whether git has a remote whose refs belong into this directory.
+fn is_configured(repo: &Repo, directory: &str) -> Result<bool, RepoError> {
     let names = repo.remotes()?;
-    Ok(names.iter().any(|name| remote_part(name) == folder))
+    Ok(names.iter().any(|name| remote_part(name) == directory))
 }
 
 /// The changes of refs that belong to remotes, before they are made.
 struct Moves<'a> {
     loaded: &'a Loaded,
     tips: &'a BTreeMap<String, Oid>,
-    /// The folders whose refs are dropped.
+    /// The directories whose refs are dropped.
     forgotten: BTreeSet<String>,
     /// The new values of refs: of renamed refs, and of an address.
     new: BTreeMap<String, Oid>,
@@ -244,16 +244,16 @@ impl<'a> Moves<'a> {
         }
     }
 
-    /// Drops all refs of a folder.
-    fn forget(&mut self, folder: &str) {
-        self.forgotten.insert(folder.to_owned());
+    /// Drops all refs of a directory.
+    fn forget(&mut self, directory: &str) {
+        self.forgotten.insert(directory.to_owned());
     }
 
-    /// Moves all refs of a folder to the folder of `remote`.
-    fn rename(&mut self, folder: &str, remote: &str) {
+    /// Moves all refs of a directory to the directory of `remote`.
+    fn rename(&mut self, directory: &str, remote: &str) {
         let refs = &self.loaded.refs;
         for (name, oid) in self.tips {
-            if refs.remote_of(name) != Some(folder) {
+            if refs.remote_of(name) != Some(directory) {
                 continue;
             }
             if let Some(new_name) = refs.under_remote(name, remote) {
@@ -268,8 +268,8 @@ impl<'a> Moves<'a> {
     }
 
     fn is_forgotten(&self, name: &str) -> bool {
-        let folder = self.loaded.refs.remote_of(name);
-        folder.is_some_and(|folder| self.forgotten.contains(folder))
+        let directory = self.loaded.refs.remote_of(name);
+        directory.is_some_and(|directory| self.forgotten.contains(directory))
     }
 
     /// Returns new refs for entries that only dropped refs lead to. Entries are never lost.

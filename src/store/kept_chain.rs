@@ -26,7 +26,7 @@ pub(crate) enum KeptError {
     Malformed(Oid),
     #[error("proposal {} is not decided", .0.short())]
     Undecided(EntryId),
-    #[error("proposal {} is no renewal or batch of this member under linear history", .0.short())]
+    #[error("proposal {} is not a renewal or batch of this member under linear history", .0.short())]
     NotPicked(EntryId),
     #[error("proposal {} is kept already", .0.short())]
     Repeated(EntryId),

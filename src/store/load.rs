@@ -232,7 +232,7 @@ fn extend(
 }
 
 impl Loaded {
-    /// Writes the entries that an exchange added to the snapshot, so that the next run does not
+    /// Writes the entries that a sync added to the snapshot, so that the next run does not
     /// judge them again. Does nothing for a short ledger.
     pub(crate) fn save_fetched(&mut self) {
         let is_long = self.tally.dag().entries().len() >= WORTH_A_SNAPSHOT;
@@ -241,7 +241,7 @@ impl Loaded {
         }
     }
 
-    /// Returns whether the refs lead to every entry. An exchange also judges lanes that it then
+    /// Returns whether the refs lead to every entry. A sync also judges lanes that it then
     /// refuses, and a snapshot must not show more than the refs do.
     fn is_covered(&self) -> bool {
         let dag = self.tally.dag();

@@ -1,5 +1,5 @@
 //! Stores a ledger in a repository. Names its refs, reads and checks lanes, appends to the member's
-//! own lane, and exchanges lanes with a remote. Knows formats and Git. Decides nothing.
+//! own lane, and syncs with a remote. Knows formats and Git. Decides nothing.
 
 mod append;
 mod batch;

@@ -9,7 +9,7 @@ use crate::repo::{PushStatus, is_lasting_obstacle};
 pub enum PushOutcome {
     /// The remote has everything.
     Done,
-    /// A ref moved or was locked on the remote. Exchange again and retry.
+    /// A ref moved or was locked on the remote. Sync again and retry.
     Behind {
         /// The reason for each ref.
         reasons: BTreeMap<String, String>,
@@ -37,8 +37,8 @@ pub struct Detour {
 }
 
 /// The reasons by which a remote says that a ref moved or was locked. The first ones are messages
-/// of Git about a lock, a changed value, and a folder that housekeeping removed during a write. The
-/// others are codes of the gate.
+/// of Git about a lock, a changed value, and a directory that housekeeping removed during a write.
+/// The others are codes of the gate.
 const MOVED: [&str; 8] = [
     "failed to update ref",
     "cannot lock ref",

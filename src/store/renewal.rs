@@ -245,7 +245,7 @@ mod tests {
         }
         let unrelated = sandbox.commit_text(&repo, &[], &[("a", "unrelated")]);
         assert_eq!(renewal(unrelated), None);
-        // The ref went on from the first version, and took its change back.
+        // The ref went on from the first version, and reverted its change.
         let undone = sandbox.commit_text(&repo, &[to], &[("a", "1")]);
         let contained = renewal(undone).unwrap();
         assert_eq!(contained.store(&objects).unwrap(), None);

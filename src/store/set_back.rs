@@ -1,6 +1,6 @@
 //! Remembers that a remote had shown a protected ref at a later decision than it shows now.
 //!
-//! An exchange overwrites the value that a remote showed before. So if a protected ref went back, a
+//! A sync overwrites the value that a remote showed before. So if a protected ref went back, a
 //! ref of this clone keeps the later value until the remote reaches it again. Knows no rules.
 
 use std::collections::BTreeMap;
@@ -19,9 +19,9 @@ pub(super) struct SetBack {
     pub now: Option<EntryId>,
 }
 
-/// The refs of a remote, before and after an exchange.
+/// The refs of a remote, before and after a sync.
 pub(super) struct Shown<'a> {
-    /// The ledger's refs in this clone before the exchange.
+    /// The ledger's refs in this clone before the sync.
     pub before: &'a BTreeMap<String, Oid>,
     /// The refs that the remote shows now, by their names there.
     pub now: &'a BTreeMap<String, Oid>,

@@ -87,7 +87,7 @@ fn head_path(git_dir: &Path) -> PathBuf {
     git_dir.join("quorum").join("snapshot")
 }
 
-fn layers_folder(git_dir: &Path) -> PathBuf {
+fn layers_directory(git_dir: &Path) -> PathBuf {
     git_dir.join("quorum").join("layers")
 }
 
@@ -150,10 +150,10 @@ impl Snapshot {
 
 /// Opens all layers. Returns `None` if a file is missing, has another size, or is found damaged.
 fn open_layers(git_dir: &Path, layers: &[StoredLayer]) -> Option<Vec<Layer>> {
-    let folder = layers_folder(git_dir);
+    let directory = layers_directory(git_dir);
     let mut files = Vec::new();
     for layer in layers {
-        let path = folder.join(&layer.name);
+        let path = directory.join(&layer.name);
         let file = LayerFile::open(&path, layer.length, layer.seed, head_path(git_dir))?;
         files.push(file);
     }
@@ -190,10 +190,10 @@ fn write(
     stored: Option<&Stored>,
 ) -> io::Result<Snapshot> {
     let sharing = repo.sharing().map_err(io::Error::other)?;
-    let folder = layers_folder(repo.git_dir());
+    let directory = layers_directory(repo.git_dir());
     // One process writes at a time. Another one need not wait: its entries come with the next
     // layer.
-    let lock = sharing.open(&folder.join(LOCK))?;
+    let lock = sharing.open(&directory.join(LOCK))?;
     lock.try_lock()?;
     let head = head_path(repo.git_dir());
     if let Some(stored) = stored {
@@ -209,7 +209,7 @@ fn write(
     let sizes: Vec<_> = layers.iter().map(|layer| layer.entries).collect();
     let kept = layers_to_keep(&sizes, tally.dag().entries().len());
     layers.truncate(kept);
-    let (layer, tables) = write_layer(sharing, &folder, tally, &layers)?;
+    let (layer, tables) = write_layer(sharing, &directory, tally, &layers)?;
     layers.push(layer);
     let content = Head {
         tips,
@@ -217,7 +217,7 @@ fn write(
         tables,
     };
     let body = postcard::to_stdvec(&content).map_err(io::Error::other)?;
-    let mut file = sharing.temporary(&folder, UNFINISHED, FileKind::Plain)?;
+    let mut file = sharing.temporary(&directory, UNFINISHED, FileKind::Plain)?;
     file.write_all(HEADER.as_bytes())?;
     file.write_all(&xxh3_128(&body).to_le_bytes())?;
     file.write_all(&body)?;
@@ -225,13 +225,13 @@ fn write(
     fault::check("snapshot.head")?;
     file.persist(head)?;
     fault::point("snapshot.old-layers");
-    remove_others(&folder, &layers);
+    remove_others(&directory, &layers);
     // The lock is still held, so this is what was just written.
     let written = Snapshot::read(repo.git_dir(), tally.dag().ledger());
     written.ok_or_else(|| io::Error::other("the new snapshot cannot be read"))
 }
 
-/// The name of the lock in the folder of layers.
+/// The name of the lock in the directory of layers.
 const LOCK: &str = "lock";
 /// The prefix of unfinished files.
 const UNFINISHED: &str = "new-";
@@ -271,11 +271,11 @@ pub(super) fn write_tables(
 /// Writes everything that is not in the layers `below`.
 fn write_layer(
     sharing: Sharing,
-    folder: &Path,
+    directory: &Path,
     tally: &Tally,
     below: &[StoredLayer],
 ) -> io::Result<(StoredLayer, Tables)> {
-    let file = sharing.temporary(folder, UNFINISHED, FileKind::Plain)?;
+    let file = sharing.temporary(directory, UNFINISHED, FileKind::Plain)?;
     let file_name = file.path().file_name().unwrap_or_default();
     let name = file_name.to_string_lossy().into_owned();
     let seed = RandomState::new().hash_one(&name);
@@ -298,8 +298,8 @@ fn write_layer(
 
 /// Removes the layers that the head no longer names, and unfinished files of killed writers. The
 /// caller holds the lock. Ignores errors: the next writer tries again.
-fn remove_others(folder: &Path, layers: &[StoredLayer]) {
-    let Ok(files) = fs::read_dir(folder) else {
+fn remove_others(directory: &Path, layers: &[StoredLayer]) {
+    let Ok(files) = fs::read_dir(directory) else {
         return;
     };
     for file in files.flatten() {
@@ -327,7 +327,7 @@ mod tests {
     }
 
     fn layers(repo: &Repo) -> Vec<PathBuf> {
-        let files = fs::read_dir(layers_folder(repo.git_dir())).unwrap();
+        let files = fs::read_dir(layers_directory(repo.git_dir())).unwrap();
         let paths = files.map(|file| file.unwrap().path());
         paths.filter(|path| !path.ends_with(LOCK)).collect()
     }
@@ -449,10 +449,10 @@ mod tests {
         let (first, second) = (read(), read());
         let write =
             |from: &Snapshot| save(&repo, loaded.covered(), &from.tally, Some(&from.stored));
-        let folder = layers_folder(repo.git_dir());
-        fs::write(folder.join("new-killed"), "half").unwrap();
+        let directory = layers_directory(repo.git_dir());
+        fs::write(directory.join("new-killed"), "half").unwrap();
         {
-            let lock = fs::File::open(folder.join(LOCK)).unwrap();
+            let lock = fs::File::open(directory.join(LOCK)).unwrap();
             lock.try_lock().unwrap();
             assert!(write(&first).is_none(), "another process writes now");
         }

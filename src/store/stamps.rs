@@ -25,7 +25,7 @@ impl LedgerStamps {
         let server = remote.and_then(|remote| directory_of(repo, remote));
         for git_dir in server.iter().map(PathBuf::as_path).chain([repo.git_dir()]) {
             let ledger = git_dir.join(refs.prefix());
-            paths.extend(LedgerRefs::lane_directories().map(|folder| ledger.join(folder)));
+            paths.extend(LedgerRefs::lane_directories().map(|directory| ledger.join(directory)));
             paths.push(git_dir.join("reftable/tables.list"));
         }
         if let Some(remote) = remote {

@@ -103,7 +103,7 @@ fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {
     }
     if old.patience_seconds != new.patience_seconds {
         let (new, old) = (new.patience_seconds, old.patience_seconds);
-        changes.push(format!("the patience is {new} s instead of {old} s"));
+        changes.push(format!("the round timeout is {new} s instead of {old} s"));
     }
     let lists = [
         ("requirement", &old.requirements, &new.requirements),

@@ -167,7 +167,7 @@ fn a_terminal_has_colours_unless_it_is_dumb() {
     for env in [("NO_COLOR", "1"), ("TERM", "dumb"), ("CLICOLOR", "0")] {
         let shown = at_terminal(seat, &[env], "log");
         assert!(
-            shown.contains("founds the ledger") && !shown.contains(ESCAPE),
+            shown.contains("creates the ledger") && !shown.contains(ESCAPE),
             "{env:?}: {shown:?}"
         );
     }

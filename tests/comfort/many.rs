@@ -73,7 +73,7 @@ fn the_log_is_filtered_cut_and_drawn() {
             .lines()
             .last()
             .unwrap()
-            .contains("alice 0: founds the ledger"),
+            .contains("alice 0: creates the ledger"),
         "{graph}"
     );
 }

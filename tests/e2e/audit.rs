@@ -295,13 +295,13 @@ fn an_approval_that_was_taken_back_is_shown_as_such() {
     assert_eq!(question(&report, "taken-back"), &json!([proposal]));
     assert_eq!(question(&report, "objection"), &json!([proposal]));
     let text = alice.run(&["audit", "--sample", "1", "--seed", "7"]).out;
-    assert!(text.contains("taken back by dave"), "{text}");
+    assert!(text.contains("retracted by dave"), "{text}");
     assert!(
-        text.contains("approved by dave (agent), TAKEN BACK later"),
+        text.contains("approved by dave (agent), RETRACTED later"),
         "{text}"
     );
     let csv = document(alice, "csv");
     assert_eq!(column(&csv, &proposal, "taken_back_by"), "dave");
     let html = document(alice, "html");
-    assert!(html.contains("took it back"));
+    assert!(html.contains("retracted it"));
 }

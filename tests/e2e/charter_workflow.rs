@@ -37,7 +37,7 @@ fn a_workflow_survives_its_file_and_no_change_of_it_is_hidden() {
         ]);
         run.out + &run.err
     };
-    assert!(propose("", "").contains("the same already"));
+    assert!(propose("", "").contains("equals the one in force"));
     let (run, lines) = ("run = \"make\"", "lines = [\"/src/\"]");
     assert!(propose(run, "").contains("NO LONGER: tests runs \"make\""));
     assert!(propose(lines, "review_after = [\"tests\"]").contains("reviews come after tests"));
@@ -65,6 +65,6 @@ fn a_workflow_survives_its_file_and_no_change_of_it_is_hidden() {
     let other = alice.ok(&["charter", "set", "--patience", "3", "--dry-run"]);
     assert_eq!(
         other["changes"],
-        json!(["the patience is 3 s instead of 10 s"])
+        json!(["the round timeout is 3 s instead of 10 s"])
     );
 }

@@ -27,11 +27,11 @@ fn a_command_that_cannot_start_is_named_and_nothing_is_signed() {
     team.world.script(broken, "");
     std::fs::write(broken, "#!/no/such/interpreter\n").unwrap();
     for (command, why) in [
-        ("nosuchcommand", "no folder in PATH has a program"),
+        ("nosuchcommand", "no directory in PATH has a program"),
         ("tests.sh", "write ./ before it"),
         ("./tests.sh", "lacks its executable bit"),
         ("./nothing", "there is no such file"),
-        ("/", "it is a folder"),
+        ("/", "it is a directory"),
         (broken, "the interpreter that its first line names"),
     ] {
         let refused = robot.no(1, "NO_COMMAND", &check(&proposal, &["--", command]));

@@ -41,7 +41,7 @@ fn the_second_taking_back_is_final_and_a_later_approval_says_so() {
     let in_order = [&approved, &rejected, &approved, &rejected];
     assert_eq!(said, in_order.map(Clone::clone));
     let text = bob.run(&["show", &proposal]).out;
-    assert!(text.contains("taken back: bob approves"), "{text}");
+    assert!(text.contains("retracted: bob approves"), "{text}");
 }
 
 #[test]

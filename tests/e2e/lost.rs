@@ -62,7 +62,7 @@ fn the_author_of_a_lost_proposal_is_reminded_until_it_is_proposed_again() {
     let (winner, loser) = (&one[..12], &two[..12]);
     assert!(
         line.contains(&format!(
-            "{loser} \"it's two\" lost to {winner} \"one\" by alice: "
+            "{loser} \"it's two\" was superseded by {winner} \"one\" by alice: "
         )),
         "{line}"
     );

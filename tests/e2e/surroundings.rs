@@ -528,7 +528,7 @@ fn keys_with_a_passphrase_and_keys_in_an_agent_can_sign() {
 fn a_repository_without_a_remote_reports_that_nothing_is_exchanged() {
     let team = Team::new(&["alice"]);
     let alice = &team.seats[0];
-    let says = "This repository has no remote, so nothing was exchanged";
+    let says = "This repository has no remote, so nothing was synced";
     assert!(!alice.noted(&["sync"]).1.contains(says));
     alice.git(&["remote", "remove", "origin"]);
     alice.no(3, "NO_REMOTE", &["sync"]);

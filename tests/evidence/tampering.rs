@@ -342,7 +342,7 @@ const TABLE: &[Tampering] = &[
         act: |scene| scene.edit_evidence("report.html", &str::to_owned),
         command: "sh 0000000000000000000000000000000000000000000000000000000000000000",
         exit: 7,
-        says: "this folder is about ledger",
+        says: "this directory is about ledger",
     },
 ];
 

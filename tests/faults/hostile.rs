@@ -118,7 +118,7 @@ fn a_malformed_proof_is_refused_with_the_right_reason() {
     // An entry in place of the genesis, and a ref to an object that the file lacks.
     refused(
         &shelf.bundle(&[refs[0], refs[1], ("genesis", one)], &all),
-        "no entry of the ledger",
+        "not an entry of the ledger",
     );
     refused(
         &shelf.bundle(&[refs[0], ("2", Oid::new([7; 20])), refs[2]], &all),

@@ -307,7 +307,7 @@ fn a_fault_shown_by_a_changed_lane_names_the_remote() {
     let forked = bob.ok(&["faults"]);
     assert_eq!(forked["forks"][0]["member"], "dave");
     assert_eq!(forked["forks"][0]["ends"].as_array().unwrap().len(), 2);
-    assert!(bob.run(&["faults"]).out.contains("which is no fault"));
+    assert!(bob.run(&["faults"]).out.contains("which is not a fault"));
     team.place("dave", world.git(server, &["rev-parse", "main"]));
     assert_eq!(seen(&ask), ["bad-lane", "lane-vanished"]);
     assert_eq!(

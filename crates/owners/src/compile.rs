@@ -418,7 +418,7 @@ fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) 
     }
     let pattern = line.paths.pattern();
     Some(format!(
-        "In a charter {pattern} also covers files in deeper folders"
+        "In a charter {pattern} also covers files in deeper directories"
     ))
 }
 
@@ -498,7 +498,7 @@ mod tests {
     }
 
     #[test]
-    fn files_of_one_folder_only_cannot_be_expressed_exactly() {
+    fn files_of_one_directory_only_cannot_be_expressed_exactly() {
         assert!(compiled("docs/* @a\n", false).1[0].starts_with("F:1 (stricter): "));
         assert_eq!(compiled("docs/* @a\n", true).0, Vec::<String>::new());
     }

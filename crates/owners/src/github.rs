@@ -55,13 +55,13 @@ fn owner_line(place: &Place, line: &str) -> Result<OwnerLine, (Effect, String)> 
 
 fn paths(pattern: &str) -> Result<Paths, PathPatternError> {
     let path = pattern.strip_prefix('/').unwrap_or(pattern);
-    let folder = path.strip_suffix('/');
-    let names = folder.unwrap_or(path);
+    let directory = path.strip_suffix('/');
+    let names = directory.unwrap_or(path);
     let is_anchored = pattern.starts_with('/') || names.contains('/');
-    // Unlike in .gitignore, `docs/*` does not match files in subfolders of `docs`.
+    // Unlike in .gitignore, `docs/*` does not match files in subdirectories of `docs`.
     let is_flat = is_anchored && (names == "*" || names.ends_with("/*"));
-    let reach = match folder {
-        Some(_) => Reach::Folder,
+    let reach = match directory {
+        Some(_) => Reach::Directory,
         None if is_flat => Reach::File,
         None => Reach::Both,
     };

@@ -178,12 +178,12 @@ fn paths(pattern: &str) -> Result<Paths, PathPatternError> {
         None => pattern.to_owned(),
     };
     if pattern == "/" {
-        return Paths::new("**", true, Reach::Folder);
+        return Paths::new("**", true, Reach::Directory);
     }
     let path = pattern.strip_prefix('/');
     let (path, is_anchored) = (path.unwrap_or(&pattern), path.is_some());
-    if let Some(folder) = path.strip_suffix('/') {
-        return Paths::new(folder, is_anchored, Reach::Folder);
+    if let Some(directory) = path.strip_suffix('/') {
+        return Paths::new(directory, is_anchored, Reach::Directory);
     }
     // At the end of a pattern `**` means the same as `*` here.
     if let Some(start) = path.strip_suffix("**")

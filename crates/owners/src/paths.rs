@@ -15,7 +15,7 @@ pub struct Paths {
     meant: Vec<Part>,
     /// `meant`, expanded by [`readings`]. Empty if it has too many `**`.
     readings: Vec<Vec<Part>>,
-    /// `meant`, assuming that a last name such as `*.js` names a file and not a folder.
+    /// `meant`, assuming that a last name such as `*.js` names a file and not a directory.
     likely: Vec<Part>,
     /// The charter's pattern.
     pattern: PathPattern,
@@ -30,20 +30,20 @@ enum Part {
     Name(String),
 }
 
-/// What a line means if its path leads to a file or a folder.
+/// What a line means if its path leads to a file or a directory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
     /// The file only.
     File,
-    /// Everything in the folder.
-    Folder,
-    /// The file, or everything in the folder.
+    /// Everything in the directory.
+    Directory,
+    /// The file, or everything in the directory.
     Both,
 }
 
 impl Paths {
     /// Builds the set from a path with wildcards, without a slash at its beginning or end. `**`
-    /// stands for any number of folders. A path that is not anchored may begin at any depth.
+    /// stands for any number of directories. A path that is not anchored may begin at any depth.
     ///
     /// # Errors
     /// If no pattern of a charter covers these paths.
@@ -52,16 +52,18 @@ impl Paths {
         if !is_anchored {
             add_part(&mut meant, Part::AnyDepth);
         }
-        // At its end `**` means everything in the folder before it.
+        // At its end `**` means everything in the directory before it.
         let (names, reach) = match path.strip_suffix("**") {
-            Some("") => (None, Reach::Folder),
-            Some(folder) if folder.ends_with('/') => (folder.strip_suffix('/'), Reach::Folder),
+            Some("") => (None, Reach::Directory),
+            Some(directory) if directory.ends_with('/') => {
+                (directory.strip_suffix('/'), Reach::Directory)
+            }
             _ => (Some(path), reach),
         };
         for name in names.into_iter().flat_map(|names| names.split('/')) {
             add_part(&mut meant, Part::parse(name));
         }
-        if reach == Reach::Folder {
+        if reach == Reach::Directory {
             add_part(&mut meant, Part::Name("*".to_owned()));
         }
         if reach != Reach::File {
@@ -86,7 +88,8 @@ impl Paths {
         &self.pattern
     }
 
-    /// Whether the line means the files of a folder only, and the pattern covers deeper ones too.
+    /// Whether the line means the files of a directory only, and the pattern covers deeper ones
+    /// too.
     pub fn is_wider_in_a_charter(&self) -> bool {
         matches!(self.meant.last(), Some(Part::Name(name)) if name == "*")
     }
@@ -102,8 +105,8 @@ impl Paths {
             .all(|reading| wildcard(&self.meant, reading, Part::is_any, Part::covers))
     }
 
-    /// Whether some path matches both lines. `*.js` and `*.md` share no path, because folders are
-    /// assumed not to have such names.
+    /// Whether some path matches both lines. `*.js` and `*.md` share no path, because directories
+    /// are assumed not to have such names.
     pub fn meet(&self, other: &Self) -> bool {
         meet(&self.likely, &other.likely, Part::is_any, Part::meets)
     }
@@ -182,7 +185,7 @@ fn add_part(parts: &mut Vec<Part>, part: Part) {
 /// Writes the pattern of a charter that covers these paths, and as few others as possible.
 fn pattern_text(parts: &[Part]) -> String {
     let (parts, end) = match parts {
-        [folder @ .., Part::Name(name), Part::AnyDepth] if name == "*" => (folder, "/"),
+        [directory @ .., Part::Name(name), Part::AnyDepth] if name == "*" => (directory, "/"),
         [both @ .., Part::AnyDepth] => (both, ""),
         file => (file, ""),
     };
@@ -254,7 +257,7 @@ mod tests {
     fn paths(text: &str) -> Paths {
         let path = text.trim_matches('/');
         let reach = if text.ends_with('/') {
-            Reach::Folder
+            Reach::Directory
         } else {
             Reach::Both
         };
@@ -267,7 +270,7 @@ mod tests {
             ("*", false, Reach::File, "**"),
             ("**", true, Reach::File, "**"),
             ("*.js", false, Reach::Both, "*.js"),
-            ("docs", false, Reach::Folder, "docs/"),
+            ("docs", false, Reach::Directory, "docs/"),
             ("docs/**", true, Reach::Both, "/docs/"),
             ("docs/**/*", true, Reach::File, "/docs/"),
             ("docs/*", true, Reach::File, "/docs/*"),

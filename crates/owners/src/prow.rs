@@ -1,5 +1,5 @@
-//! A tree of `OWNERS` files as Prow reads it. Approvers of a folder approve changes below it, and
-//! so do approvers of the folders above.
+//! A tree of `OWNERS` files as Prow reads it. Approvers of a directory approve changes below it,
+//! and so do approvers of the directories above.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::yaml::{self, Field, Value};
 
 /// The name of the files.
 pub const OWNERS: &str = "OWNERS";
-/// The name of the file with aliases, in the top folder.
+/// The name of the file with aliases, in the top directory.
 pub const ALIASES: &str = "OWNERS_ALIASES";
 
 /// Fields next to which Prow ignores `filters`.
@@ -19,7 +19,7 @@ const PLAIN: [&str; 4] = ["approvers", "reviewers", "required_reviewers", "label
 
 /// The longest name that is read, in bytes.
 const NAME_BYTES: usize = 100;
-/// The most approvers of all folders together, each with those of the folders above.
+/// The most approvers of all directories together, each with those of the directories above.
 const APPROVERS: usize = 50_000;
 
 /// What YAML 1.1, which Prow reads, takes for true.
@@ -42,38 +42,38 @@ struct Approver {
 
 /// What an `OWNERS` file says.
 #[derive(Debug)]
-struct Folder {
+struct Directory {
     approvers: Vec<Approver>,
-    /// Whether approvers of the folders above do not count.
+    /// Whether approvers of the directories above do not count.
     no_parent_owners: bool,
-    /// Whether folders below need no approval, unless they have owners.
+    /// Whether directories below need no approval, unless they have owners.
     is_flat: bool,
 }
 
-/// Reads the texts of all `OWNERS` files, by folder, and of the file with aliases. The top folder
-/// is the empty text.
+/// Reads the texts of all `OWNERS` files, by directory, and of the file with aliases. The top
+/// directory is the empty text.
 pub fn parse(
     files: &BTreeMap<String, String>,
     aliases: Option<&str>,
 ) -> Result<Ownership, SourceError> {
     let aliases = aliases.map_or(Ok(Aliases::new()), read_aliases)?;
     let (mut lines, mut remarks) = (Vec::new(), Vec::new());
-    // The approvers of each folder that also count in the folders below it.
+    // The approvers of each directory that also count in the directories below it.
     let mut passed_on: BTreeMap<&str, Vec<Approver>> = BTreeMap::new();
     let mut count = 0;
-    // The order of the map has each folder before those in it. So the last line that means a path
-    // is that of the nearest folder.
+    // The order of the map has each directory before those in it. So the last line that means a
+    // path is that of the nearest directory.
     for (path, text) in files {
         let file = file_in(path);
-        let folder = Folder::read(&file, text, &aliases, &mut remarks)?;
-        let mut all = folder.approvers.clone();
-        let above = folders_above(path).find_map(|above| passed_on.get(above));
-        if !folder.no_parent_owners
+        let directory = Directory::read(&file, text, &aliases, &mut remarks)?;
+        let mut all = directory.approvers.clone();
+        let above = directories_above(path).find_map(|above| passed_on.get(above));
+        if !directory.no_parent_owners
             && let Some(inherited) = above
         {
             all.extend_from_slice(inherited);
         }
-        let endings = folder.endings(&all);
+        let endings = directory.endings(&all);
         // Each ending gets a list of its own.
         count += all.len() * endings.len().max(1);
         if count > APPROVERS {
@@ -81,8 +81,8 @@ pub fn parse(
             return Err(refused(&Place::file(&file), &what));
         }
         for ending in endings {
-            let place = Place::line(&file, folder.line_of(ending));
-            match paths(path, ending, folder.is_flat) {
+            let place = Place::line(&file, directory.line_of(ending));
+            match paths(path, ending, directory.is_flat) {
                 Ok(paths) => lines.push(OwnerLine {
                     place,
                     paths,
@@ -106,30 +106,32 @@ pub fn parse(
     })
 }
 
-/// Returns the path of the file with the owners of a folder.
-pub fn file_in(folder: &str) -> String {
-    if folder.is_empty() {
+/// Returns the path of the file with the owners of a directory.
+pub fn file_in(directory: &str) -> String {
+    if directory.is_empty() {
         OWNERS.to_owned()
     } else {
-        format!("{folder}/{OWNERS}")
+        format!("{directory}/{OWNERS}")
     }
 }
 
-/// Returns the folders above a folder, the nearest first.
-fn folders_above(folder: &str) -> impl Iterator<Item = &str> {
-    let folders = std::iter::successors(Some(folder), |folder| match folder.rsplit_once('/') {
-        Some((above, _)) => Some(above),
-        None if folder.is_empty() => None,
-        None => Some(""),
+/// Returns the directories above a directory, the nearest first.
+fn directories_above(directory: &str) -> impl Iterator<Item = &str> {
+    let directories = std::iter::successors(Some(directory), |directory| {
+        match directory.rsplit_once('/') {
+            Some((above, _)) => Some(above),
+            None if directory.is_empty() => None,
+            None => Some(""),
+        }
     });
-    folders.skip(1)
+    directories.skip(1)
 }
 
-fn paths(folder: &str, ending: &str, is_flat: bool) -> Result<Paths, String> {
-    let start = if folder.is_empty() {
+fn paths(directory: &str, ending: &str, is_flat: bool) -> Result<Paths, String> {
+    let start = if directory.is_empty() {
         String::new()
     } else {
-        format!("{folder}/")
+        format!("{directory}/")
     };
     let below = if is_flat { "" } else { "**/" };
     let path = format!("{start}{below}*{ending}");
@@ -218,7 +220,7 @@ fn read_alias(field: &Field) -> Result<(String, Option<Owner>), SourceError> {
     Ok((name, Some(owner)))
 }
 
-impl Folder {
+impl Directory {
     fn read(
         file: &str,
         text: &str,
@@ -230,16 +232,16 @@ impl Folder {
             Some(Value::Map(options)) => options.as_slice(),
             _ => &[],
         };
-        let mut folder = Self {
+        let mut directory = Self {
             approvers: Vec::new(),
             no_parent_owners: is_on(options, "no_parent_owners"),
             is_flat: is_on(options, "auto_approve_unowned_subfolders"),
         };
         if let Some(field) = named(&fields, "approvers") {
-            folder.add(file, field, "", aliases)?;
+            directory.add(file, field, "", aliases)?;
         }
         let Some(field) = named(&fields, "filters") else {
-            return Ok(folder);
+            return Ok(directory);
         };
         let place = Place::line(file, field.line);
         let mut plain = PLAIN.iter().filter_map(|name| named(&fields, name));
@@ -247,7 +249,7 @@ impl Folder {
             let text =
                 "Prow ignores filters in a file that has approvers, reviewers or labels too.";
             remarks.push(Remark::new(&place, Effect::LeftOut, text));
-            return Ok(folder);
+            return Ok(directory);
         }
         let Value::Map(filters) = &field.value else {
             return Err(refused(&place, "this must be a map of filters"));
@@ -261,14 +263,14 @@ impl Folder {
                 continue;
             };
             match ending_of(&filter.name) {
-                Some(ending) => folder.add(file, approvers, &ending, aliases)?,
+                Some(ending) => directory.add(file, approvers, &ending, aliases)?,
                 None => {
                     let text = "Only filters for endings can be imported, such as '\\.go$'.";
                     remarks.push(Remark::new(&place, Effect::Laxer, text));
                 }
             }
         }
-        Ok(folder)
+        Ok(directory)
     }
 
     fn add(
@@ -303,8 +305,8 @@ impl Folder {
         line.map_or(1, |approver| approver.line)
     }
 
-    /// Returns the endings for which this folder has approvers. Longer ones come later. `all` are
-    /// its approvers with those of the folders above.
+    /// Returns the endings for which this directory has approvers. Longer ones come later. `all`
+    /// are its approvers with those of the directories above.
     fn endings<'a>(&self, all: &'a [Approver]) -> Vec<&'a str> {
         let distinct: BTreeSet<_> = all.iter().map(|one| one.ending.as_str()).collect();
         let mut endings = Vec::from_iter(distinct);
@@ -362,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn approvers_of_the_folders_above_count_unless_a_folder_stands_alone() {
+    fn approvers_of_the_directories_above_count_unless_a_directory_stands_alone() {
         let alone = "options:\n  no_parent_owners: true\napprovers: [carol]\n";
         let files = [
             ("", "approvers: [Alice]\n"),

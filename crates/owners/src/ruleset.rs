@@ -76,7 +76,7 @@ pub fn parse(
         place: Place::line(file, error.line()),
         what: format!("this is no ruleset: {error}"),
     })?;
-    let folder = match ruleset.target.as_deref() {
+    let directory = match ruleset.target.as_deref() {
         None | Some("branch") => "refs/heads/",
         Some("tag") => "refs/tags/",
         Some(target) => {
@@ -96,7 +96,7 @@ pub fn parse(
             wants_owners: false,
         },
     };
-    reader.read_refs(&ruleset.conditions.ref_name, folder, default_branch);
+    reader.read_refs(&ruleset.conditions.ref_name, directory, default_branch);
     if let Some(state) = ruleset.enforcement
         && state != "active"
     {
@@ -132,10 +132,15 @@ impl Reader {
         self.remarks.push(remark);
     }
 
-    fn read_refs(&mut self, names: &RefNames, folder: &str, default_branch: Option<&RefPattern>) {
+    fn read_refs(
+        &mut self,
+        names: &RefNames,
+        directory: &str,
+        default_branch: Option<&RefPattern>,
+    ) {
         for name in &names.include {
             let found = match name.as_str() {
-                "~ALL" => protected(&format!("{folder}**/*")),
+                "~ALL" => protected(&format!("{directory}**/*")),
                 "~DEFAULT_BRANCH" => default_branch.cloned().map(|branch| (branch, false)),
                 name => protected(name),
             };
@@ -246,7 +251,7 @@ fn protected(name: &str) -> Option<(RefPattern, bool)> {
     let (prefix, rest) = name.split_at(wildcard);
     let (pattern, is_wider) = match rest {
         "" => (prefix.to_owned(), false),
-        // Only `**/` as a whole folder stands for folders of any depth.
+        // Only `**/` as a whole directory stands for directories of any depth.
         "**/*" => (format!("{prefix}*"), !prefix.ends_with('/')),
         stars if stars.chars().all(|c| c == '*' || c == '/') => (format!("{prefix}*"), true),
         _ => return None,

@@ -60,7 +60,7 @@ fn measure(changes: &[ChangeRecord<'_>], member: &MemberName, team: usize) -> Re
     }
 }
 
-/// Counts the changes with this fate on which this was the member's last timely answer.
+/// Counts the changes with this fate on which this was the member's last timely verdict.
 fn answered(changes: &[ChangeRecord<'_>], by: &MemberName, fate: Fate, word: Verdict) -> usize {
     count(changes, |change| {
         change.fate == fate && change.last_word(by) == Some(word)

@@ -40,7 +40,7 @@ pub enum Fate {
     Decided,
     /// It was decided, and a member that knew the decision rejected it.
     RejectedLater,
-    /// It was decided, and a later decision took it back.
+    /// It was decided, and a later decision reverted it.
     Reverted,
 }
 
@@ -95,7 +95,7 @@ pub struct Reviewer {
     pub spot_checks: usize,
     /// The authors whose changes it approves more often than chance explains.
     pub favourites: Vec<Favourite>,
-    /// What stands out, in words. These are reasons to look, and no proof.
+    /// What stands out, in words. These are reasons to look closer, not proof.
     pub signs: Vec<String>,
 }
 
@@ -138,12 +138,12 @@ impl<'a> ChangeRecord<'a> {
         reviews.filter(move |review| review.member == member && !review.is_spot_check)
     }
 
-    /// Returns a member's first timely review with this answer.
+    /// Returns a member's first timely review with this verdict.
     fn first(&self, member: &MemberName, verdict: Verdict) -> Option<&ReviewRecord<'a>> {
         self.timely(member).find(|review| review.verdict == verdict)
     }
 
-    /// Returns a member's last timely answer.
+    /// Returns a member's last timely verdict.
     fn last_word(&self, member: &MemberName) -> Option<Verdict> {
         self.timely(member).last().map(|review| review.verdict)
     }

@@ -8,7 +8,7 @@ impl Team {
         Self(names.map(|name| name.parse().unwrap()).to_vec())
     }
 
-    /// A change with reviews, each as the place of its member and its answer.
+    /// A change with reviews, each as the index of its member and its verdict.
     fn change(&self, author: usize, fate: Fate, reviews: &[(usize, Verdict)]) -> ChangeRecord<'_> {
         let reviews = reviews.iter().map(|(member, verdict)| ReviewRecord {
             member: &self.0[*member],

@@ -6,7 +6,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{AllowedSigners, allowed_signers};
 
-/// Print an allowed-signers file, with which stock Git verifies entries.
+/// Print an allowed-signers file, so that plain Git can verify entries.
 ///
 /// It lists the key of every present and former member, for the lanes under refs/quorum/.
 #[derive(Debug, clap::Args)]
@@ -16,7 +16,7 @@ pub const EXAMPLES: Examples = &[
     ("git quorum allowed-signers > signers", "Write the file."),
     (
         "git -c gpg.ssh.allowedSignersFile=signers verify-commit refs/quorum/LEDGER/lane/alice",
-        "Verify an entry with stock Git alone.",
+        "Verify an entry with Git alone.",
     ),
 ];
 

@@ -14,10 +14,10 @@ use crate::ledger::Ask;
 /// Ask the members a question, before anybody builds on a guess.
 ///
 /// Members propose answers, review them, and decide one as they decide a change. A question blocks
-/// nothing. Until it is answered, --reading says how to understand it.
+/// nothing. Until it is answered, --reading says what to assume.
 #[derive(Debug, clap::Args)]
 pub struct AskArgs {
-    /// A short name, as storage: letters a to z, digits and hyphens.
+    /// A short name, such as storage: letters a to z, digits and hyphens.
     slug: String,
     /// The question: one line, at most 200 bytes.
     #[arg(short = 'm', long = "message", value_name = "QUESTION", value_parser = parse_line)]
@@ -28,10 +28,10 @@ pub struct AskArgs {
     /// An answer to choose from. Repeat for each, at most 16. Other answers are possible too.
     #[arg(long, value_name = "TEXT", value_parser = parse_line)]
     option: Vec<String>,
-    /// How to understand the question until it is answered.
+    /// What to assume until the question is answered.
     #[arg(long, value_name = "TEXT", value_parser = parse_line)]
     reading: Option<String>,
-    /// Show what the question would meet, and sign nothing.
+    /// Show whether other questions have this name, and sign nothing.
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]

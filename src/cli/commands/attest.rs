@@ -18,8 +18,8 @@ use crate::quote;
 /// Its property ORG_SOURCE_QUORUM_3_OF_4 says that 3 of 4 members had to agree to the decision.
 /// A decision that rests on an override has ORG_SOURCE_OVERRIDE instead.
 ///
-/// The key must not belong to a member. An attestation says what an auditor has seen. It is no
-/// vote.
+/// The key must not belong to a member. An attestation says what an auditor has seen. It is not
+/// a vote.
 #[derive(Debug, clap::Args)]
 pub struct AttestArgs {
     /// The protected ref, in full or as a branch.
@@ -51,7 +51,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum attest main --key ../keys/auditor -o main.vsa.json --level 3 --verifier https://example.org/audit",
-        "The same by an auditor who has examined the server too.",
+        "Claim level 3, as an auditor who has also examined the server.",
     ),
 ];
 

@@ -28,7 +28,7 @@ pub struct CertificateArgs {
 
 pub const EXAMPLES: Examples = &[(
     "git quorum certificate 1f3a -o release.cert",
-    "Write down that the proposal was decided, and by whom.",
+    "Save proof that the proposal was decided, and by whom.",
 )];
 
 pub const DATA: Data = Data::of::<Certified>();

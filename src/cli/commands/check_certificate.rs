@@ -12,13 +12,13 @@ use crate::client::evidence::certificate::{
 
 /// Check the certificate of a decision.
 ///
-/// Needs no repository and no network. Without --charter the answer is UNPINNED: anybody can make a
+/// Needs no repository and no network. Without --charter the result is UNPINNED: anybody can make a
 /// charter of their own keys. Exit status 7: too few members signed, or UNPINNED.
 #[derive(Debug, clap::Args)]
 pub struct CheckCertificateArgs {
     /// The file, as `git quorum certificate ID -o FILE` writes it.
     file: PathBuf,
-    /// The whole digest of the charter, as you know it from elsewhere.
+    /// The full digest of the charter, from a source that you trust.
     #[arg(long, value_name = "DIGEST")]
     charter: Option<String>,
 }
@@ -66,7 +66,7 @@ fn checked_text(checked: &CheckedCertificate) -> Text {
     ))
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(checked: &CheckedCertificate) -> String {
     format!(
         "A quorum of charter {} signed this, but nothing says that this is the right charter.",

@@ -15,14 +15,14 @@ use crate::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
 /// Needs no repository and no network. The file has the entries that convict the member, and
 /// everything that they build on. The command checks every signature and computes every verdict.
 ///
-/// Without --ledger the answer is UNPINNED, because anybody can create a ledger that gives a
+/// Without --ledger the result is UNPINNED, because anybody can create a ledger that gives a
 /// member's name another key. Exit status 0: the member is convicted. 7: nothing is proved, the
 /// file is about another ledger, or UNPINNED.
 #[derive(Debug, clap::Args)]
 pub struct CheckProofArgs {
     /// The file, as `git quorum faults --prove ID -o FILE` writes it.
     file: PathBuf,
-    /// The full id of the ledger, as you know it from elsewhere.
+    /// The full id of the ledger, from a source that you trust.
     #[arg(long, value_name = "ID")]
     ledger: Option<String>,
     /// The memory limit for the check, in bytes. Entries that join many forks need much memory.
@@ -47,7 +47,7 @@ pub fn run(args: CheckProofArgs) -> CommandResult {
     reply(check_proof(&request)?, checked_text, refusal)
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(checked: &CheckedProof) -> String {
     format!(
         "The proof is valid for ledger {}, but you have not said which ledger you trust.",

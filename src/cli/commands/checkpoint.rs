@@ -9,7 +9,7 @@ use crate::cli::{CommandResult, shell};
 use crate::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
 use crate::quote;
 
-/// Write down what this clone has seen of the ledger.
+/// Save a checkpoint of the ledger.
 ///
 /// The file names the last entries of every lane, and the protected refs with their last decisions.
 /// Keep it, or give it to somebody else. `git quorum compare FILE` later finds out, in any clone,
@@ -27,7 +27,7 @@ pub struct CheckpointArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum checkpoint -o seen.json",
-        "Write down what this clone has seen.",
+        "Save what this clone has seen.",
     ),
     (
         "git quorum compare seen.json",

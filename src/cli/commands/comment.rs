@@ -13,7 +13,7 @@ use crate::client::changes::comment::comment;
 use crate::client::changes::response::ProposalAnswer;
 use crate::ledger::Comment;
 
-/// Say something about a proposal without a verdict, and push.
+/// Comment on a proposal without a verdict, and push.
 ///
 /// While the proposal is open, `git quorum next` shows the comment to its author. A comment of the
 /// author goes to those who reviewed or commented. Needs a ledger of format version 2.

@@ -18,7 +18,7 @@ use crate::wording::broken_slot;
 ///
 /// Checks every signature of both copies, and changes nothing in this clone.
 ///
-/// Entries need time to travel, so a copy that is behind or ahead is no contradiction. A lane is
+/// Entries need time to travel, so a copy that is behind or ahead is not a contradiction. A lane is
 /// forked if each copy has entries of it that the other lacks. The member's key signed both. Two
 /// machines of one member can cause that, and so can a member that shows different people different
 /// things.
@@ -38,15 +38,15 @@ pub struct CompareArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum compare origin",
-        "Whether the server shows what this clone knows.",
+        "Check that the server shows what this clone knows.",
     ),
     (
         "git quorum compare ../bob",
-        "Whether the server showed another clone the same.",
+        "Check that the server showed another clone the same entries.",
     ),
     (
         "git quorum compare seen.json",
-        "Whether the server still shows what a checkpoint names.",
+        "Check that the server still shows what a checkpoint names.",
     ),
 ];
 
@@ -63,7 +63,7 @@ pub fn run(args: CompareArgs) -> CommandResult {
     reply(answer, compared_text, refusal)
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(found: &Comparison) -> String {
     let forked = found
         .lanes

@@ -41,7 +41,7 @@ const ZSH_HEAD: &str =
 /// Print a script that completes command lines in a shell.
 ///
 /// It works for `git-quorum`. Together with Git's own completion for the shell, it also works for
-/// `git quorum`. The fish of Debian 12 needs the script in config.fish for the latter.
+/// `git quorum`. For that, fish on Debian 12 needs the script in config.fish.
 #[derive(Debug, clap::Args)]
 pub struct CompletionsArgs {
     /// The shell: bash, zsh or fish.
@@ -64,7 +64,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum completions zsh > ~/.zfunc/_git-quorum",
-        "For zsh, in a folder of $fpath (in ~/.zshrc, before compinit: fpath+=~/.zfunc).",
+        "For zsh, in a directory of $fpath (in ~/.zshrc, before compinit: fpath+=~/.zfunc).",
     ),
     (
         "git quorum completions fish > ~/.config/fish/completions/git-quorum.fish",

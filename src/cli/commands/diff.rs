@@ -58,7 +58,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
     let session = shell::open_session_to_read(&shell::context())?;
     let pathspecs = Pathspecs {
         patterns: &args.paths,
-        directory: &shell::folder_in_tree(&session.repo),
+        directory: &shell::directory_in_tree(&session.repo),
     };
     let is_whole = args.full || args.patch;
     let options = TextOptions {

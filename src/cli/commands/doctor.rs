@@ -8,20 +8,20 @@ use crate::client::setup::doctor::doctor;
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 
-/// Try whether the gate of this repository holds.
+/// Test that this repository's gate refuses what it should.
 ///
-/// In a bare repository, it tries the server's gate by pushes from the repository to itself. In a
-/// clone, it tries the hooks by ref transactions and a dry run of a push. No ref moves, because
-/// each ref is locked while it is tried. If others push to it at that moment, their push fails. Run
-/// it as the user that receives pushes. Exit status 7: a protection that is needed is missing, or
-/// could not be tried.
+/// In a bare repository, it tests the server's gate with pushes from the repository to itself. In a
+/// clone, it tests the hooks with ref transactions and a dry run of a push. No ref moves, because
+/// each ref is locked during its test. If others push to it at that moment, their push fails. Run
+/// it as the user that receives pushes. Exit status 7: a required protection is missing, or
+/// could not be tested.
 #[derive(Debug, clap::Args)]
 pub struct DoctorArgs {}
 
 pub const EXAMPLES: Examples = &[
     (
         "git quorum doctor",
-        "In a clone or on a server: what holds, what does not, and the command that mends it.",
+        "In a clone or on a server: see what holds, what does not, and the command that fixes it.",
     ),
     (
         "git quorum doctor --json",
@@ -47,9 +47,9 @@ fn refusal(diagnosis: &Diagnosis) -> String {
         .partition(|finding| finding.status == Status::Missing);
     match (missing.len(), untried.len()) {
         (missing, 0) => format!("{} {} missing.", protections(missing), is_or_are(missing)),
-        (0, untried) => format!("{} could not be tried.", protections(untried)),
+        (0, untried) => format!("{} could not be tested.", protections(untried)),
         (missing, untried) => format!(
-            "{} {} missing, and {untried} could not be tried.",
+            "{} {} missing, and {untried} could not be tested.",
             protections(missing),
             is_or_are(missing)
         ),
@@ -58,8 +58,8 @@ fn refusal(diagnosis: &Diagnosis) -> String {
 
 fn protections(count: usize) -> String {
     match count {
-        1 => "1 protection that is needed".to_owned(),
-        count => format!("{count} protections that are needed"),
+        1 => "1 required protection".to_owned(),
+        count => format!("{count} required protections"),
     }
 }
 

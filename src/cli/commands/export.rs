@@ -1,4 +1,4 @@
-//! `git quorum export`: a folder of evidence for somebody who does not have git-quorum.
+//! `git quorum export`: a directory of evidence for somebody who does not have git-quorum.
 
 use std::path::PathBuf;
 
@@ -10,20 +10,20 @@ use crate::cli::{CommandResult, shell};
 use crate::client::evidence::export::{Export, Exported, export};
 use crate::quote;
 
-/// Write a folder of evidence for somebody who does not have git-quorum.
+/// Export evidence for somebody who does not have git-quorum.
 ///
-/// The folder has the report as HTML and CSV, everything that is known about each decision, a
+/// The directory has the report as HTML and CSV, everything that is known about each decision, a
 /// certificate for each decision, all charters, and a Git bundle with the signed entries and the
 /// protected refs. Its script verify.sh checks all that with git, OpenSSL and Python alone.
 ///
-/// The same clone makes the same folder, byte for byte, with the same versions of git and
-/// git-quorum. Give the reader the printed digest of manifest.json in another way than the folder:
-/// whoever changes the folder can change the manifest too.
+/// The same clone makes the same directory, byte for byte, with the same versions of git and
+/// git-quorum. Send the printed digest of manifest.json over a separate channel:
+/// whoever changes the directory can change the manifest too.
 ///
 /// A violation is a part of the evidence, and does not change the exit status.
 #[derive(Debug, clap::Args)]
 pub struct ExportArgs {
-    /// The folder. It must not exist yet, or be empty.
+    /// The directory. It must not exist yet, or be empty.
     #[arg(value_name = "DIR")]
     folder: PathBuf,
 }
@@ -31,11 +31,11 @@ pub struct ExportArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum export ../evidence",
-        "Write down who decided what, with all signatures.",
+        "Export who decided what, with all signatures.",
     ),
     (
         "sh ../evidence/verify.sh LEDGER-ID",
-        "Check the folder, on any machine.",
+        "Check the directory, on any machine.",
     ),
 ];
 

@@ -25,7 +25,7 @@ pub struct FaultsArgs {
     /// Only faults of this member.
     #[arg(long, value_name = "NAME")]
     member: Option<String>,
-    /// Exchange entries with this remote first, and list what it now shows differently.
+    /// Sync with this remote first, and list where it contradicts what it showed before.
     #[arg(long, value_name = "NAME")]
     remote: Option<String>,
     /// Write a proof of the fault with this id, for `git quorum check-proof`; its first digits are
@@ -47,11 +47,11 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum faults --remote origin",
-        "The same with what the remote has now, and what it shows otherwise than before.",
+        "Sync first, and also list lanes that the remote moved back or dropped.",
     ),
     (
         "git quorum faults --prove 1f3a -o dave.proof",
-        "Write one of them down for others.",
+        "Save a proof of one fault, for others to check.",
     ),
 ];
 
@@ -72,7 +72,7 @@ pub fn run(args: FaultsArgs) -> CommandResult {
     reply(faults(repo, &context, &request)?, faults_text, refusal)
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(found: &FaultsView) -> String {
     if found.is_incomplete && found.convicted.is_empty() {
         return "No member is convicted, but some lanes could not be fetched.".to_owned();
@@ -100,7 +100,7 @@ fn faults_text(found: &FaultsView) -> Text {
     for fork in &found.forks {
         let ends: Vec<_> = fork.ends.iter().map(EntryId::short).collect();
         lines.push(Text::from(format!(
-            "the lane of {} is forked, which is no fault: it ends in {}",
+            "the lane of {} is forked, which is not a fault: it ends in {}",
             fork.member,
             ends.join(", ")
         )));

@@ -43,7 +43,7 @@ pub struct IncentivesArgs {
     /// What an approval costs its member if a spot check finds a fault, in the same unit.
     #[arg(long, value_name = "X", default_value_t = 50.0, value_parser = parse_amount)]
     penalty: f64,
-    /// Another quorum than the charter's.
+    /// A quorum to use instead of the charter's.
     #[arg(long, value_name = "Q")]
     quorum: Option<usize>,
     /// A team of this size instead of the charter's. Needs no ledger.

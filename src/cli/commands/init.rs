@@ -1,4 +1,4 @@
-//! `git quorum init`: founds a ledger with its first charter.
+//! `git quorum init`: creates a ledger with its first charter.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -37,12 +37,12 @@ pub struct InitArgs {
         conflicts_with = "charter"
     )]
     members: Vec<String>,
-    /// What members are for which --member names no kind: human, agent or ci [default: a terminal
+    /// The kind of each member whose --member names none: human, agent or ci [default: a terminal
     /// asks who is human, and the others are agents].
     #[arg(long, value_name = "KIND", conflicts_with = "charter", value_parser = ["human", "agent", "ci"], hide_possible_values = true)]
     kind: Option<String>,
-    /// A ref to protect: refs/heads/main, or a prefix that ends in a star, as refs/heads/release/*.
-    /// Repeat for each.
+    /// A ref to protect: refs/heads/main, or a prefix that ends in a star, such as
+    /// refs/heads/release/*. Repeat for each.
     #[arg(
         long,
         value_name = "REF",
@@ -56,13 +56,13 @@ pub struct InitArgs {
     /// Do not count a proposer's approval of its own proposal.
     #[arg(long, conflicts_with = "charter")]
     no_own_approval: bool,
-    /// Ask for new approvals of a proposal after each other decision about its ref.
+    /// Require new approvals of a proposal after each other decision about its ref.
     #[arg(long, conflicts_with = "charter")]
     no_carry_over: bool,
-    /// Allow one fault domain more votes than may fail together.
+    /// Allow one fault domain to hold more votes than may fail together.
     #[arg(long, conflicts_with = "charter")]
     allow_concentrated_domains: bool,
-    /// Ask for a check `tests` with this shell command. Members run it for each other with
+    /// Require a check `tests` with this shell command. Members run it for each other with
     /// `git quorum watch --checks`.
     #[arg(long, value_name = "COMMAND", conflicts_with = "charter")]
     check: Option<String>,
@@ -77,16 +77,16 @@ pub struct InitArgs {
     charter: Option<PathBuf>,
     /// The format version [default: 2, or 3 with --history linear, --lines-except, --lists,
     /// --objections or --override]. Choose 1 while a member or the server has a program that knows
-    /// no other. `git quorum charter upgrade` moves on later.
+    /// no other. `git quorum charter upgrade` raises it later.
     #[arg(long, value_name = "VERSION", value_parser = parse_version)]
     format: Option<Version>,
     /// Continue the pinned ledger, because too few of its members are left to decide anything. WHY
-    /// tells the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
+    /// is the reason. Nobody follows the new ledger before `git quorum switch-ledger`. Without
     /// --charter and --format, it keeps what --history, --lists, --lines-except, --objections and
     /// --override say in the old charter.
     #[arg(long, value_name = "WHY", value_parser = parse_text)]
     succeeds: Option<String>,
-    /// The member that founds the ledger.
+    /// The member that creates the ledger.
     #[arg(long = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
     founder: String,
     /// Its private key file, or with --agent its public key file.
@@ -173,7 +173,7 @@ fn whole_charter(repo: &Repo, args: &InitArgs) -> std::result::Result<Charter, F
     if let Some(command) = &args.check {
         charter = with_tests(&charter, command, parse_paths(&args.lines)?)?;
     }
-    // If the old ledger cannot be opened, founding its successor reports why.
+    // If the old ledger cannot be opened, creating its successor reports why.
     if args.succeeds.is_some()
         && args.charter.is_none()
         && args.format.is_none()
@@ -213,7 +213,7 @@ pub(super) fn parse_version(text: &str) -> std::result::Result<Version, String> 
 
 fn first_charter(args: &InitArgs) -> std::result::Result<Charter, Failure> {
     if let Some(path) = &args.charter {
-        let folder = path.parent().unwrap_or(Path::new("."));
+        let directory = path.parent().unwrap_or(Path::new("."));
         let file = CharterFile::read(path)?;
         if file.follows.is_some() {
             let message = format!(
@@ -223,7 +223,7 @@ fn first_charter(args: &InitArgs) -> std::result::Result<Charter, Failure> {
             return Err(Failure::of_code(Code::BadCharter, message)
                 .hint("delete the line `follows` in the file"));
         }
-        return Ok(file.charter(folder, |_| Vec::new())?);
+        return Ok(file.charter(directory, |_| Vec::new())?);
     }
     let protect = args
         .protect
@@ -329,7 +329,7 @@ pub(super) fn text(founded: &Founded) -> Text {
     ))
 }
 
-/// The answer, and who runs the command that follows it.
+/// The output, and who runs the command that follows it.
 fn text_for_members(founded: &Founded) -> Text {
     let who = match founded.pushed_to {
         Some(_) => "each other member joins in a clone of its own:",

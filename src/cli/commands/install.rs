@@ -31,14 +31,14 @@ pub struct InstallArgs {
     /// that is here.
     #[arg(long, value_name = "ID", requires = "server")]
     genesis: Option<EntryId>,
-    /// With --server: let protected refs move by themselves in the push that decides them.
+    /// With --server: move protected refs automatically in the push that decides them.
     #[arg(long, requires = "server")]
     auto_land: bool,
     /// With --server: the forge that owns the repository: gitea, forgejo, gitlab or gogs. Default:
     /// the one whose files are here. Always name forgejo, which may leave none.
     #[arg(long, value_name = "NAME", requires = "server", value_parser = parse_forge)]
     forge: Option<Forge>,
-    /// With --forge: write the hooks below this folder, as for `gitaly hooks set`.
+    /// With --forge: write the hooks below this directory, as for `gitaly hooks set`.
     #[arg(long, value_name = "DIR", requires = "forge")]
     into: Option<PathBuf>,
     /// With --server: refuse nothing, and record what the gate would refuse.
@@ -53,11 +53,11 @@ pub struct InstallArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum install",
-        "Put the hooks into this clone, and have `git fetch` bring the lanes.",
+        "Install the hooks in this clone, and make `git fetch` fetch the lanes.",
     ),
     (
         "git quorum install --server --auto-land",
-        "Put the gate into this bare repository.",
+        "Install the gate in this bare repository.",
     ),
     (
         "git quorum install --server --shadow",
@@ -121,7 +121,7 @@ fn text(installed: &Installed) -> Text {
     })
 }
 
-/// The answer to `--into`.
+/// The output for `--into`.
 fn files_text(installed: &Installed) -> Text {
     let Installed::Server(gate) = installed else {
         return text(installed);
@@ -136,8 +136,8 @@ fn files_text(installed: &Installed) -> Text {
 fn clone_text(installed: &InstalledClone) -> String {
     let how = match installed.manner {
         Manner::Config => "Git takes them from its settings",
-        Manner::Files => "they lie in the hooks folder",
-        Manner::Folder => "core.hooksPath leads to them, and they pass on to the hooks before",
+        Manner::Files => "they are in the hooks directory",
+        Manner::Folder => "core.hooksPath leads to them, and they call the earlier hooks",
     };
     let head = format!(
         "The hooks are in place in {}: ledger {}; {how}.\n",

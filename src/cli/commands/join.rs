@@ -13,17 +13,17 @@ use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::setup::join::{Join, Joined, join};
 use crate::client::{Code, WriteOptions, parse_name, public_key};
 
-/// Take part in a ledger, or follow it.
+/// Join a ledger as a member or as an observer.
 ///
 /// Pins the ledger id, and remembers the member, the key and the remote of this clone. Without --as
 /// the clone follows the ledger as an observer, which is enough to verify.
 #[derive(Debug, clap::Args)]
 pub struct JoinArgs {
-    /// The ledger id, as its founder gave it to you. Without it, the ledger that is found is
+    /// The ledger id, as its creator gave it to you. Without it, the ledger that is found is
     /// pinned.
     #[arg(long, value_name = "ID")]
     genesis: Option<String>,
-    /// Join nothing yet. Print the command with which a member proposes you as a new member. Needs
+    /// Do not join yet. Print the command with which a member proposes you as a new member. Needs
     /// --as and --key.
     #[arg(long, conflicts_with = "genesis")]
     request: bool,
@@ -54,7 +54,7 @@ fn request(args: &WriteArgs) -> CommandResult {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum join --as bob --key ../keys/bob --genesis ID",
-        "Take part as bob, in the ledger whose id the founder gave.",
+        "Join as bob, with the ledger id that its creator gave you.",
     ),
     (
         "git quorum join --as bob --key bob.pub --agent",

@@ -13,22 +13,22 @@ use crate::client::setup::keygen::{NewKey, keygen};
 use crate::quote;
 use crate::repo::Repo;
 
-/// Make a key pair for a member.
+/// Create a key pair for a member.
 ///
-/// An ed25519 pair in OpenSSH form, NAME and NAME.pub; nothing is ever overwritten. The private key
-/// has no passphrase; `ssh-keygen -p -f FILE` adds one.
+/// Writes an ed25519 pair in OpenSSH form, as NAME and NAME.pub. Never overwrites a file. The
+/// private key has no passphrase; `ssh-keygen -p -f FILE` adds one.
 #[derive(Debug, clap::Args)]
 pub struct KeygenArgs {
     /// The member's name: lower-case letters, digits and hyphens, at most 32, no hyphen first.
     name: String,
-    /// The folder to put the pair into.
+    /// The directory to put the pair into.
     #[arg(long, value_name = "DIR", default_value = ".")]
     dir: PathBuf,
 }
 
 pub const EXAMPLES: Examples = &[(
     "git quorum keygen alice --dir keys",
-    "Make keys/alice and keys/alice.pub.",
+    "Create keys/alice and keys/alice.pub.",
 )];
 
 pub const DATA: Data = Data::of::<NewKey>();
@@ -37,7 +37,7 @@ pub fn run(args: KeygenArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
     let answer = keygen(&args.dir, &name)?;
     let exposed = working_tree_warning(&args.dir, &answer.view);
-    let next = "send the public key to the member that founds the ledger, or adds you to it; keep \
+    let next = "send the public key to the member that creates the ledger, or adds you to it; keep \
                 the private key to yourself";
     // Most members begin with this command, so it also says how to read the help.
     let made = reply(answer, text, never)?.with_next(Some(Hint::words(next)));
@@ -45,8 +45,8 @@ pub fn run(args: KeygenArgs) -> CommandResult {
 }
 
 /// Warns if Git would commit the private key with everything else.
-fn working_tree_warning(folder: &Path, key: &NewKey) -> Option<String> {
-    let repo = Repo::discover(folder).ok()?;
+fn working_tree_warning(directory: &Path, key: &NewKey) -> Option<String> {
+    let repo = Repo::discover(directory).ok()?;
     if repo.is_bare() {
         return None;
     }

@@ -9,7 +9,7 @@ use crate::client::Participant;
 use crate::client::changes::land::{LandAnswer, Landed, Stuck, land};
 use crate::id::EntryId;
 
-/// Move protected refs to their decisions.
+/// Move protected refs to the decided commits.
 ///
 /// Moves refs on the remote, or in this repository with --local. Without an id, every ref moves as
 /// far as decisions lead.

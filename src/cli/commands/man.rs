@@ -23,8 +23,8 @@ const SECTION: &str = "1";
 /// Git turns `git quorum --help` into `man git-quorum`, which works only when the pages are
 /// installed. `git quorum -h` works without them.
 ///
-/// Without --dir the pages go to share/man/man1 beside the folder of this program. `man` looks
-/// there if that folder is on the PATH.
+/// Without --dir the pages go to share/man/man1 beside the directory of this program. `man` looks
+/// there if that directory is on the PATH.
 #[derive(Debug, clap::Args)]
 pub struct ManArgs {
     /// The command whose page to print, such as propose or charter show [default: git-quorum
@@ -34,7 +34,7 @@ pub struct ManArgs {
     /// Install all pages.
     #[arg(long, conflicts_with = "command")]
     install: bool,
-    /// The folder to install them in. `man` finds only folders called man1.
+    /// The directory to install them in. `man` finds only directories called man1.
     #[arg(long, value_name = "DIR", requires = "install")]
     dir: Option<PathBuf>,
 }
@@ -65,7 +65,7 @@ pub fn run(args: ManArgs, command: Command, table: Table) -> CommandResult {
     if args.install {
         let dir = match args.dir {
             Some(dir) => dir,
-            None => default_folder()?,
+            None => default_directory()?,
         };
         return install(&pages, &dir);
     }
@@ -104,10 +104,10 @@ fn page_name(path: &str) -> String {
     format!("git-quorum-{}", path.replace(' ', "-"))
 }
 
-/// The man folder that belongs to the folder of this program.
-fn default_folder() -> Result<PathBuf, Failure> {
+/// The man directory that belongs to the directory of this program.
+fn default_directory() -> Result<PathBuf, Failure> {
     let program = std::env::current_exe().map_err(|e| {
-        Failure::of_code(Code::NoProgram, e.to_string()).hint("name a folder: --dir DIR")
+        Failure::of_code(Code::NoProgram, e.to_string()).hint("name a directory: --dir DIR")
     })?;
     let prefix = program.parent().and_then(Path::parent);
     Ok(prefix
@@ -135,7 +135,7 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
     let note = match (is_found, &found) {
         (true, _) => None,
         (false, Some(other)) => Some(format!(
-            "`man git-quorum` shows another page: {}; remove it, or put the folder first: {}",
+            "`man git-quorum` shows another page: {}; remove it, or put the directory first: {}",
             other.display(),
             manpath(&dir)
         )),
@@ -153,12 +153,12 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
 
 fn write_failed(path: &Path, e: std::io::Error) -> Failure {
     Failure::of_code(Code::WriteFailed, format!("{}: {e}", path.display())).hint(
-        "name a folder that you may write: git quorum man --install --dir ~/.local/share/man/man1",
+        "name a directory that you may write: git quorum man --install --dir ~/.local/share/man/man1",
     )
 }
 
 /// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none,
-/// and Git answers that option itself. Returns `None` if a program asks, with `--json`.
+/// and Git handles that option itself. Returns `None` if a program asks, with `--json`.
 pub fn advice() -> Option<String> {
     if matches!(shell::printer(), Printer::Silent) || installed_page().is_some() {
         return None;

@@ -1,4 +1,4 @@
-//! The commands. Each has a file or a folder here, and a row in the table below.
+//! The commands. Each has a file or a directory here, and a row in the table below.
 
 mod allowed_signers;
 mod answer;
@@ -160,7 +160,7 @@ pub struct Global {
     /// Print one JSON envelope to standard output.
     #[arg(long, global = true, help_heading = HEADING)]
     pub json: bool,
-    /// Run as if started in this folder.
+    /// Run as if started in this directory.
     #[arg(short = 'C', global = true, value_name = "DIR", help_heading = HEADING)]
     pub directory: Option<PathBuf>,
     /// When to use colours: auto, always or never.

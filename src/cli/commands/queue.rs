@@ -14,7 +14,7 @@ use crate::quote;
 /// How many parts of a batch are named.
 const PARTS_SHOWN: usize = 8;
 
-/// Show which changes are in line for each protected ref, and which of them conflict.
+/// Show the queued changes of each protected ref, and which of them conflict.
 ///
 /// Approved changes on other files wait while one is decided. Then they go in together, as one
 /// batch, and nobody reviews them again. If two changes touch the same file, the author of the
@@ -42,7 +42,7 @@ pub fn run(args: QueueArgs) -> CommandResult {
 fn text(queue: &Queue) -> Text {
     let mut lines = Vec::new();
     if queue.refs.is_empty() {
-        lines.push(Text::from("nothing is in line"));
+        lines.push(Text::from("the queue is empty"));
     }
     for line in &queue.refs {
         lines.push(Text::from(line.name.to_string()));

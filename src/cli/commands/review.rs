@@ -56,8 +56,8 @@ pub struct ApprovalArgs {
     /// The objection stays.
     #[arg(long)]
     anyway: bool,
-    /// Answer this member's objection, with the reason in -m. More than f voters must do so. Repeat
-    /// for each.
+    /// Overrule this member's objection, with the reason in -m. More than f voters must do so.
+    /// Repeat for each.
     #[arg(long, value_name = "MEMBER")]
     overrule: Vec<String>,
     /// Replace the approvals of a quorum and end all objections, with the reason in -m. Only for
@@ -110,7 +110,7 @@ pub struct JudgementArgs {
     /// only shows them.
     #[arg(long, value_name = "DIGEST")]
     seen: Option<String>,
-    /// Run this shell command first, as `git quorum try` does, and sign how it ended as evidence.
+    /// Run this shell command first, as `git quorum try` does, and sign its result as evidence.
     /// An approval is signed only if it passes. `review` approves unless you name another verdict.
     #[arg(long, value_name = "COMMAND", value_parser = parse_command)]
     run: Option<String>,

@@ -79,7 +79,7 @@ fn envelope(data: Value) -> Value {
     let retries = [Retry::Never, Retry::Now, Retry::Later].map(Retry::as_str);
     let notes = json!({
         "type": "array", "items": {"type": "string"},
-        "description": "What to know beside the answer. The same is printed to standard error.",
+        "description": "Warnings and remarks. They are also printed to standard error.",
     });
     let next = json!({"type": "string", "description": "The exact next command, if one is due."});
     json!({
@@ -101,7 +101,7 @@ fn envelope(data: Value) -> Value {
             },
             {
                 "type": "object",
-                "description": "The command failed, or the answer is no. A negative answer has the \
+                "description": "The command failed, or its result is negative. A negative result has the \
                     same data as a positive one; a failure may have details of any form.",
                 "properties": {
                     "ok": {"const": false},

@@ -73,7 +73,7 @@ fn since_text(view: &Since, is_rewrite: bool) -> Text {
     let mut text = if view.files.shown.is_empty() {
         format!("{id} proposes the same contents as {old}")
     } else {
-        format!("{id} proposes other contents than {old}:")
+        format!("{id} differs from {old}:")
     };
     if is_rewrite {
         text += "\n    REWRITES HISTORY";

@@ -8,18 +8,19 @@ use crate::cli::{CommandResult, shell};
 use crate::client::evidence::spot_checks::{SpotChecks, spot_checks};
 use crate::client::setup::spot_checks::set_spot_checks;
 
-/// Look again at a share of the decided changes, drawn by lot.
+/// Review a random sample of the decided changes.
 ///
-/// `git quorum next` then offers you each drawn change that you have neither proposed nor reviewed.
-/// The lot covers the last 50 decisions of each ref. Any review of the change ends the task: reject it
-/// if you find a fault, and abstain if not. The share and the seed are settings of this clone.
+/// `git quorum next` then offers you each sampled change that you have neither proposed nor
+/// reviewed. The sample covers the last 50 decisions of each ref. Any review of the change ends the
+/// task: reject it if you find a fault, and abstain if not. The share and the seed are settings of
+/// this clone.
 #[derive(Debug, clap::Args)]
 pub struct SpotChecksArgs {
-    /// The share to draw from now on, from 0 to 100 [default: only list what is due].
+    /// The percentage to sample from now on, from 0 to 100 [default: only list what is due].
     #[arg(value_parser = parse_percent)]
     percent: Option<u8>,
-    /// The seed of the lot, as for `audit --sample`. Keep it from the reviewers [default: the present
-    /// one, or a random one].
+    /// The seed of the sample, as for `audit --sample`. Keep it from the reviewers [default: the
+    /// present one, or a random one].
     #[arg(long, value_name = "S", requires = "percent", value_parser = parse_line)]
     seed: Option<String>,
 }
@@ -27,7 +28,7 @@ pub struct SpotChecksArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum spot-checks 10",
-        "Look again at one change in ten.",
+        "Review one decided change in ten.",
     ),
     ("git quorum spot-checks 0", "End the spot checks."),
 ];
@@ -50,10 +51,10 @@ fn parse_percent(text: &str) -> Result<u8, &'static str> {
 
 fn text(view: &SpotChecks) -> Text {
     if view.percent == 0 {
-        return Text::from("this clone draws no spot checks; to begin: git quorum spot-checks 10");
+        return Text::from("this clone has no spot checks; to begin: git quorum spot-checks 10");
     }
     let mut lines = vec![Text::from(format!(
-        "this clone draws {} % of the decided changes; {} due",
+        "this clone samples {} % of the decided changes; {} due",
         view.percent,
         view.due.shown.len() + view.due.more
     ))];

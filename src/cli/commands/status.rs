@@ -13,7 +13,7 @@ use crate::client::changes::overview::{
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::{Answer, Bounded, SHOWN};
 
-/// Show protected refs and open proposals, or how far one proposal is.
+/// Show protected refs and open proposals, or the progress of one proposal.
 ///
 /// Reads only this clone; `git quorum sync` fetches first. A proposal is in one of these states:
 /// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
@@ -22,7 +22,7 @@ use crate::client::{Answer, Bounded, SHOWN};
 /// that it would bring), stacked (it waits in this clone for the change that it is built on). A
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
-/// The last lines say who owes what, and for how long this clone has seen that.
+/// The last lines say what is pending from each member, and since when this clone has seen that.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough.
@@ -30,7 +30,7 @@ pub struct StatusArgs {
     /// List all open proposals, refs and statements that do not count, not only fifty of each.
     #[arg(long, conflicts_with = "id")]
     all: bool,
-    /// List only your own proposals: open ones, and those that lost.
+    /// List only your own proposals: open, rejected, stale and superseded ones.
     #[arg(long, conflicts_with = "id")]
     mine: bool,
 }
@@ -42,22 +42,22 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum status 1f3a",
-        "How far one proposal is, and whom it waits for.",
+        "The progress of one proposal, and whom it is waiting on.",
     ),
     ("git quorum status --mine", "What became of your proposals."),
     ("git quorum status --json", "The same for a program."),
 ];
 
-/// A view, and what members owe to its proposals.
+/// A view, and what its proposals are waiting on.
 #[derive(Debug, Serialize, JsonSchema)]
-struct WithOwed<V> {
+struct WithPending<V> {
     #[serde(flatten)]
     view: V,
-    /// Who owes what, the longest wait first.
+    /// What is pending from whom, the longest wait first.
     owed: Bounded<Owed>,
 }
 
-pub const DATA: Data = Data::either::<WithOwed<Overview>, WithOwed<ProposalStatus>>();
+pub const DATA: Data = Data::either::<WithPending<Overview>, WithPending<ProposalStatus>>();
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
@@ -65,7 +65,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
-        return reply_with_owed(answer, owed, proposal_status_text);
+        return reply_with_pending(answer, owed, proposal_status_text);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let text = if args.mine {
@@ -75,20 +75,20 @@ pub fn run(args: StatusArgs) -> CommandResult {
     };
     let answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
-    reply_with_owed(answer, owed, text)
+    reply_with_pending(answer, owed, text)
 }
 
-fn reply_with_owed<V: Serialize>(
+fn reply_with_pending<V: Serialize>(
     found: Answer<V>,
     owed: Bounded<Owed>,
     text: fn(&V) -> Text,
 ) -> CommandResult {
     let mut lines = vec![text(&found.view)];
-    lines.extend(owed.shown.iter().map(owed_line));
+    lines.extend(owed.shown.iter().map(pending_line));
     if owed.more > 0 {
         lines.push(Text::of(Role::Faint, format!("… and {} more", owed.more)));
     }
-    let answer = Answer::yes(WithOwed {
+    let answer = Answer::yes(WithPending {
         view: found.view,
         owed,
     });
@@ -99,7 +99,7 @@ fn reply_with_owed<V: Serialize>(
     )
 }
 
-fn owed_line(owed: &Owed) -> Text {
+fn pending_line(owed: &Owed) -> Text {
     let what = match owed.kind {
         OwedKind::Review => "review",
         OwedKind::Check => "check",
@@ -129,7 +129,7 @@ fn proposal_status_text(status: &ProposalStatus) -> Text {
     text
 }
 
-/// Open proposals, and those of the reader that lost.
+/// Open proposals, and the reader's rejected, stale and superseded ones.
 fn proposals_text(view: &Overview) -> Text {
     let mut lines = Vec::new();
     if view.proposals.shown.is_empty() {

@@ -10,9 +10,9 @@ use crate::cli::texts::proposal::names;
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
 
-/// Go on with a new ledger, when too few members are left to decide anything.
+/// Switch to a new ledger when too few members are left to decide anything.
 ///
-/// `git quorum init --succeeds WHY` founds the new ledger. Each clone and each gate accepts it for
+/// `git quorum init --succeeds WHY` creates the new ledger. Each clone and each gate accepts it for
 /// itself. Without --accept the command only says what would change.
 #[derive(Debug, clap::Args)]
 pub struct SwitchLedgerArgs {
@@ -24,7 +24,7 @@ pub struct SwitchLedgerArgs {
     /// The remote that shows the new ledger [default: quorum.remote, or origin, or the only one].
     #[arg(long, value_name = "NAME", conflicts_with = "local")]
     remote: Option<String>,
-    /// Ask no remote.
+    /// Do not contact a remote.
     #[arg(long)]
     local: bool,
 }
@@ -32,7 +32,7 @@ pub struct SwitchLedgerArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum switch-ledger 1f3a",
-        "Who founded the new ledger, why, and whom it leaves out.",
+        "See who created the new ledger, why, and whom it leaves out.",
     ),
     (
         "git quorum switch-ledger 1f3a --accept",

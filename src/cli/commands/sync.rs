@@ -76,13 +76,13 @@ pub fn waiting_text(waiting: &WaitingView) -> String {
     let seconds = waiting.left_ms.div_ceil(1000);
     let what = match &waiting.guide {
         Some(guide) => format!(
-            "the prevote of {guide}, the guide of round {}",
+            "the prevote of {guide}, the leader of round {}",
             waiting.round
         ),
         None => format!("votes of others in round {}", waiting.round),
     };
     format!(
-        "{:#}: waits up to {seconds} s more for {what}; `git quorum sync` goes on then",
+        "{:#}: waits up to {seconds} s more for {what}; then run `git quorum sync`",
         waiting.subject
     )
 }

@@ -12,9 +12,9 @@ use crate::quote;
 
 /// Run a command on a proposal, merged with its branch.
 ///
-/// Your working tree stays as it is. The command runs in a folder that is reused, so ignored files
-/// stay there as caches. It gets your home and your variables, except SSH_AUTH_SOCK and GIT_*.
-/// Nothing is signed. If the command fails, the exit status is 6.
+/// Your working tree stays as it is. The command runs in a directory that is reused, so ignored
+/// files stay there as caches. It gets your home and your variables, except SSH_AUTH_SOCK and
+/// GIT_*. Nothing is signed. If the command fails, the exit status is 6.
 ///
 /// Proposed code can do everything that your user can, and can read your keys. Read it first, use
 /// --confine, or set quorum.runner to a command that starts its arguments in a container.

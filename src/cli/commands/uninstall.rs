@@ -9,7 +9,7 @@ use crate::client::setup::install::{Uninstall, uninstall};
 use crate::install::Uninstalled;
 use crate::quote;
 
-/// Remove the hooks from this repository, and put back what was there before.
+/// Remove the hooks from this repository, and restore the earlier ones.
 ///
 /// The ledger, the keys, the pin and the sign state stay as they are. The command can be run again
 /// at any time.
@@ -25,7 +25,7 @@ pub struct UninstallArgs {
 
 pub const EXAMPLES: Examples = &[(
     "git quorum uninstall",
-    "Take the hooks out of this clone; those before come back.",
+    "Remove the hooks from this clone, and restore the earlier ones.",
 )];
 
 pub const DATA: Data = Data::of::<Uninstalled>();
@@ -43,7 +43,7 @@ pub fn run(args: UninstallArgs) -> CommandResult {
 
 fn text(uninstalled: &Uninstalled, what: &str) -> Text {
     let head = format!(
-        "The {what} of git-quorum: out of {}.\n",
+        "Removed the {what} of git-quorum from {}.\n",
         quote::path(&uninstalled.repository)
     );
     Text::from(head + &change_lines(&uninstalled.changes))

@@ -16,13 +16,13 @@ use crate::wording::override_clause;
 ///
 /// Recomputes every decision from the entries. Uses no network and no cache.
 ///
-/// A branch of this clone may be behind what the remote showed: that is no violation. It may have
-/// commits that have not landed. They are a violation only if you name the branch. origin/main means
-/// only the value that the remote has. A value that `git fetch` brought since the last
+/// A branch of this clone may be behind what the remote showed: that is not a violation. It may
+/// have commits that have not landed. They are a violation only if you name the branch. origin/main
+/// means only the value that the remote has. A value that `git fetch` brought since the last
 /// `git quorum sync` is a violation if no known decision backs it.
 ///
 /// A move without a decision stays listed after a later decision has ratified or undone it. It is
-/// then no violation.
+/// then not a violation.
 ///
 /// Exit status 7: a value that no decision backs; a ref that was moved back; a broken agreement; a
 /// decision whose commits differ from the decided ones, or are missing although the ref has its
@@ -70,7 +70,7 @@ pub fn run(args: VerifyArgs) -> CommandResult {
     reply(verify(repo, &context, &request)?, verified_text, refusal)
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(found: &Verified) -> String {
     let violations = &found.violations;
     if violations.shown.is_empty() {
@@ -92,7 +92,7 @@ fn refusal(found: &Verified) -> String {
 
 fn verified_text(found: &Verified) -> Text {
     let mut lines = Vec::new();
-    // The first line of a positive answer. A negative one must not look like it.
+    // The first line of a positive result. A negative one must not look like it.
     if found.violations.shown.is_empty() && found.pinned {
         lines.push(format!(
             "ledger {}: {} entries, every signature checked",
@@ -174,7 +174,7 @@ fn decision_line(decision: &AuditedDecision) -> String {
     let unchecked = decision.unchecked.as_ref().map_or(String::new(), |why| {
         format!("; not compared with its commits: {}", quote::line(why))
     });
-    let merges = texts::dossier::merge_lines(&decision.merges);
+    let merges = texts::decision_record::merge_lines(&decision.merges);
     let renewed = decision
         .renewed_by
         .as_ref()

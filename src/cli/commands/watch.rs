@@ -18,22 +18,22 @@ use crate::client::runtime::jobs::Checker;
 use crate::client::runtime::watch::{Event, News, Watch, Watched, watch_and_check};
 use crate::interrupt;
 
-/// Exchange entries and vote again and again, and print what happens.
+/// Sync and vote in a loop, and print what happens.
 ///
-/// One line for each proposal, review, comment, question, decision and landing, and for your work
-/// that lost. With --json, each line is an envelope. The command casts the votes that are due, and
-/// never judges a proposal. If the remote is away or the disk is full, it says so once and tries
-/// again. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the background of a
-/// script. Under nohup, SIGHUP does not.
+/// One line for each proposal, review, comment, question, decision and landing, and for your
+/// superseded work. With --json, each line is an envelope. The command casts the votes that are
+/// due, and never judges a proposal. If the remote is unreachable or the disk is full, it says so
+/// once and tries again. SIGINT (Ctrl-C), SIGTERM and SIGHUP end it with exit status 0, also in the
+/// background of a script. Under nohup, SIGHUP does not.
 #[derive(Debug, clap::Args)]
 pub struct WatchArgs {
-    /// The longest pause between two exchanges, in seconds. After news, pauses are shorter.
+    /// The longest pause between two syncs, in seconds. After news, pauses are shorter.
     #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     interval: u64,
-    /// Move protected refs to their decisions. Needs no member, and goes on after a refusal.
+    /// Move protected refs to the decided commits. Needs no member, and goes on after a refusal.
     #[arg(long)]
     land: bool,
-    /// Exchange once, print what is new, and end.
+    /// Sync once, print what is new, and exit.
     #[arg(long)]
     once: bool,
     /// Run the commands that the charter names for checks, in turns with the other members, and
@@ -65,7 +65,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum watch --once",
-        "What is new since the last exchange.",
+        "What is new since the last sync.",
     ),
 ];
 

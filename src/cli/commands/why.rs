@@ -56,7 +56,7 @@ pub fn run(args: WhyArgs) -> CommandResult {
     let session = shell::open_session_to_read(&context)?;
     let request = Why {
         asked: args.asked,
-        folder: shell::folder_in_tree(&session.repo),
+        folder: shell::directory_in_tree(&session.repo),
         name: args.name,
     };
     reply(
@@ -78,7 +78,7 @@ fn with_change_ids(session: &Session, found: &WhyView) -> WhyView {
     named
 }
 
-/// Why the answer is no.
+/// Why the result is negative.
 fn refusal(found: &WhyView) -> String {
     let Some(name) = &found.name else {
         return "The proposal is not decided.".to_owned();
@@ -112,7 +112,12 @@ fn why_text(found: &WhyView) -> Text {
         lines.push(Text::of(Role::Faint, more));
     }
     let decisions = &found.decisions.shown;
-    lines.extend(decisions.iter().take(IN_FULL).map(texts::dossier::lines));
+    lines.extend(
+        decisions
+            .iter()
+            .take(IN_FULL)
+            .map(texts::decision_record::lines),
+    );
     lines.extend(decisions.iter().skip(IN_FULL).map(|dossier| {
         let rest = format!("  {:#}  {}", dossier.subject, dossier.title);
         Text::of(Role::Id, dossier.proposal.short()).with(Role::Plain, rest)

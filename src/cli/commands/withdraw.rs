@@ -32,12 +32,9 @@ pub struct WithdrawArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum withdraw 1f3a -m 'No longer needed.'",
-        "Take back a proposal of your own.",
+        "Withdraw your proposal.",
     ),
-    (
-        "git quorum withdraw storage",
-        "Take back a question of your own.",
-    ),
+    ("git quorum withdraw storage", "Withdraw your question."),
 ];
 
 pub const DATA: Data = Data::of::<ProposalAnswer>();

@@ -44,13 +44,13 @@ pub fn usual(code: Code) -> Hint {
             Hint::words("`git quorum propose -h` and `git quorum review -h` list the limits")
         }
         Code::BadName => Hint::words(
-            "a name is such as alice or ci-bot-2; `git quorum charter show` lists the members",
+            "a name looks like alice or ci-bot-2; `git quorum charter show` lists the members",
         ),
         Code::BadPath => {
             Hint::words("put the program, the key and the repository where the path is plain text")
         }
         Code::BadRef => Hint::words(
-            "name a branch, as main, or a full ref, as refs/heads/main or refs/heads/release/*",
+            "name a branch, such as main, or a full ref, such as refs/heads/main or refs/heads/release/*",
         ),
         Code::BadLedger => Hint::both(
             "repair the ledger first: git quorum verify",
@@ -66,7 +66,7 @@ pub fn usual(code: Code) -> Hint {
             "git quorum sync",
         ),
         Code::CannotWrite => Hint::words(
-            "make room there or correct the permissions, and run the command again; what was signed is kept and published then",
+            "free disk space there or correct the permissions, and run the command again; what was signed is kept and published then",
         ),
         Code::ForeignHook => Hint::words(
             "there can be one proc-receive hook: move it away if it is not needed, or keep this ledger on another server",
@@ -75,10 +75,10 @@ pub fn usual(code: Code) -> Hint {
             "nothing was changed; `git config --show-origin --get-all core.hooksPath` and `git config --show-origin --get-regexp '^hook[.]'` show what is in the way",
         ),
         Code::HooksPath => Hint::words(
-            "unset it for this repository, or set it to this repository's own hooks folder",
+            "unset it for this repository, or set it to this repository's own hooks directory",
         ),
         Code::LinkedHooks => Hint::words(
-            "replace the link by a folder of this repository, with links to the hooks that are needed",
+            "replace the link by a directory of this repository, with links to the hooks that are needed",
         ),
         Code::NotBare => Hint::words("run it in the bare repository that people push to"),
         Code::NotExecutable => Hint::words("the file system must keep executable bits"),
@@ -88,7 +88,7 @@ pub fn usual(code: Code) -> Hint {
             "this is a bug of git-quorum: please report it with the command that was run",
         ),
         Code::Io => Hint::words(
-            "check that the file can be read and that its folder can be written, then run the command again",
+            "check that the file can be read and that its directory can be written, then run the command again",
         ),
         Code::Key => Hint::words(
             "--key FILE names another key, --agent signs with an ssh-agent; `git quorum keygen NAME` makes a key",
@@ -122,7 +122,7 @@ pub fn usual(code: Code) -> Hint {
             Hint::words("use a newer git-quorum, or a repository in the format sha1 or sha256")
         }
         Code::OtherLedger => {
-            Hint::words("ask its founder which id is right; `git quorum status` shows the one here")
+            Hint::words("ask its creator which id is right; `git quorum status` shows the one here")
         }
         Code::RemoteNotTrusted => Hint::both(
             "compare the key or the certificate with what the remote's operator says, and accept it: git fetch",
@@ -135,9 +135,9 @@ pub fn usual(code: Code) -> Hint {
         Code::BadGenesis => Hint::words(
             "the refs under refs/quorum/ were tampered with, or another ledger is pinned in quorum.ledger",
         ),
-        Code::SignState => {
-            Hint::words("nothing was signed; GIT_QUORUM_STATE names the folder of the sign state")
-        }
+        Code::SignState => Hint::words(
+            "nothing was signed; GIT_QUORUM_STATE names the directory of the sign state",
+        ),
         Code::Stale => Hint::words(
             "`git quorum verify` lists the decisions on the chain; propose again if it is still wanted",
         ),
@@ -153,11 +153,11 @@ pub fn usual(code: Code) -> Hint {
         Code::UnknownHook => Hint::words("this command is for hooks only"),
         Code::Usage => Hint::words("git quorum -h"),
         Code::WouldNotCount => {
-            Hint::words("`git quorum show ID` tells who proposed it and how far it is")
+            Hint::words("`git quorum show ID` shows who proposed it, and its progress")
         }
         Code::WrongKey => Hint::words("give the right one with --key FILE"),
         _ => Hint::words(
-            "`git quorum help` lists the commands, `git quorum status` tells what is known here",
+            "`git quorum help` lists the commands, `git quorum status` shows what is known here",
         ),
     }
 }

@@ -34,7 +34,7 @@ impl Hint {
         }
     }
 
-    /// Advice of the rooms below, which know no hints. A command in it comes last, after a colon.
+    /// Advice of the modules below, which know no hints. A command in it comes last, after a colon.
     pub(super) fn remedy(text: &str) -> Self {
         let programs = ["git ", "ssh-add ", "ssh-keygen ", "chmod "];
         let starts = programs

@@ -215,7 +215,7 @@ pub fn step(next: &NextStep) -> Hint {
         )),
         NextStep::Verify => Hint::command("git quorum verify"),
         NextStep::VerifyGenesis(ledger) => Hint::both(
-            format!("ask its founder for the id, then: git quorum verify --genesis {ledger}"),
+            format!("ask its creator for the id, then: git quorum verify --genesis {ledger}"),
             format!("git quorum verify --genesis {ledger}"),
         ),
         NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
@@ -258,7 +258,7 @@ pub fn step(next: &NextStep) -> Hint {
         }
         NextStep::FinishRemoval { member, proposal } => Hint::both(
             format!(
-                "the members judge and vote in their folders: git quorum next --wait\nafter the \
+                "the members judge and vote in their directories: git quorum next --wait\nafter the \
                  decision: git quorum team remove {member}"
             ),
             format!("{}; git quorum team remove {member}", wait_for(proposal)),
@@ -271,7 +271,7 @@ pub fn step(next: &NextStep) -> Hint {
             )
         }
         NextStep::JoinOrInit => Hint::both(
-            "`git quorum join --as NAME --key FILE` takes part in the remote's ledger; `git quorum init -h` says how to found one",
+            "`git quorum join --as NAME --key FILE` joins the remote's ledger; `git quorum init -h` says how to create one",
             "git quorum join --as NAME --key FILE",
         ),
         NextStep::TellMembers(ledger) => Hint::both(
@@ -288,7 +288,7 @@ pub fn step(next: &NextStep) -> Hint {
             ))
         }
         NextStep::AskFounder => {
-            Hint::words("ask the ledger's founder for its id, and whether this is the right remote")
+            Hint::words("ask the ledger's creator for its id, and whether this is the right remote")
         }
         NextStep::Unpin => Hint::both(
             "git config --unset quorum.ledger, if that is really meant",
@@ -298,7 +298,7 @@ pub fn step(next: &NextStep) -> Hint {
             let commands = format!(
                 "git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join"
             );
-            Hint::both(format!("to take part in it: {commands}"), commands)
+            Hint::both(format!("to join it: {commands}"), commands)
         }
         NextStep::DeleteOnRemote { remote, name } => Hint::command(format!(
             "git push {} --delete {}",
@@ -306,7 +306,7 @@ pub fn step(next: &NextStep) -> Hint {
             shell_word(name)
         )),
         NextStep::Found => Hint::both(
-            "if there is one elsewhere, name that remote: git quorum join --remote NAME; else found one",
+            "if there is one elsewhere, name that remote: git quorum join --remote NAME; otherwise create one",
             "git quorum init --as NAME --key FILE --protect main --member NAME=FILE.pub",
         ),
         NextStep::Observe => observe("git config --unset quorum.member".to_owned()),
@@ -331,7 +331,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::ChooseRemote(name) => {
             let command = format!("git config quorum.remote {}", shell_word(name));
             Hint::both(
-                format!("choose one for good: {command}; or for this command: --remote NAME"),
+                format!("choose a default: {command}; or for this command: --remote NAME"),
                 command,
             )
         }
@@ -375,7 +375,7 @@ pub fn step(next: &NextStep) -> Hint {
             "git config quorum.patience 10",
         ),
         NextStep::SpreadDomains => {
-            Hint::words("spread the votes over domains, or say --allow-concentrated-domains")
+            Hint::words("spread the votes over domains, or pass --allow-concentrated-domains")
         }
         NextStep::UseExistingKey => Hint::words(
             "`--key FILE` uses the key that exists; `ssh-keygen -y -f FILE > FILE.pub` makes a public key that is missing",
@@ -396,7 +396,7 @@ pub fn step(next: &NextStep) -> Hint {
             shell_path(file)
         )),
         NextStep::CheckProof { file, ledger: None } => Hint::both(
-            "ask a founder or a clone for the id, then: git quorum check-proof FILE --ledger ID",
+            "get the id from a member or a clone, then: git quorum check-proof FILE --ledger ID",
             format!("git quorum check-proof {} --ledger ID", shell_path(file)),
         ),
         NextStep::AllowMoreMemory { file } => Hint::both(
@@ -432,7 +432,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::AskForProof => Hint::words(
             "ask for the file again, as `git quorum faults --prove ID -o FILE` writes it",
         ),
-        NextStep::DistrustFile => Hint::words("believe nothing that was said about this file"),
+        NextStep::DistrustFile => Hint::words("do not trust any claim about this file"),
         NextStep::DistrustLedger => {
             Hint::words("it says nothing about members of your ledger, whatever their names are")
         }
@@ -518,7 +518,7 @@ fn merge_command(commit: Oid, onto: Oid) -> String {
     format!("git switch --detach {commit}; git merge {onto}")
 }
 
-/// The command that proposes something in place of a proposal that lost.
+/// The command that proposes something in place of a rejected, stale or superseded proposal.
 pub fn repeat_command(repeat: Repeat) -> String {
     let id = repeat.proposal.short();
     match repeat.with {

@@ -32,7 +32,7 @@ pub fn summary(entry: &EntryView) -> String {
     if !said.is_empty() {
         said.join("; ")
     } else if entry.seq == 0 {
-        "founds the ledger".to_owned()
+        "creates the ledger".to_owned()
     } else if entry.own_parents > 1 {
         "joins a fork".to_owned()
     } else {

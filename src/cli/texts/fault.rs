@@ -14,7 +14,7 @@ pub fn lines(faults: &Bounded<FaultView>) -> Vec<Text> {
         lines.push(Text::of(Role::Faint, more));
     }
     if !faults.shown.is_empty() {
-        let how = "`git quorum faults` tells by which entries";
+        let how = "`git quorum faults` lists the entries that prove it";
         lines.push(Text::of(Role::Faint, how));
     }
     lines

@@ -1,7 +1,7 @@
 //! Views that several commands show, as text for people.
 
 pub mod bypass;
-pub mod dossier;
+pub mod decision_record;
 pub mod entry;
 pub mod event;
 pub mod fault;

@@ -198,7 +198,7 @@ fn condition_line(condition: &ConditionReport) -> String {
     let taken_back = if condition.taken_back.is_empty() {
         String::new()
     } else {
-        format!("; taken back by {}", names(&condition.taken_back))
+        format!("; retracted by {}", names(&condition.taken_back))
     };
     format!("\n    {kind}{name}: {state}{taken_back}")
 }
@@ -239,12 +239,12 @@ pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
     texts
 }
 
-/// The user's lost proposals, in a line each: which, why, and what to do.
+/// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
 pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
     let mut texts: Vec<_> = lost.shown.iter().map(lost_line).collect();
     if lost.more > 0 {
         let more = format!(
-            "… and {} more that lost: git quorum status --all",
+            "… and {} more that are rejected, stale or superseded: git quorum status --all",
             lost.more
         );
         texts.push(Text::of(Role::Faint, more));
@@ -259,7 +259,7 @@ fn lost_line(lost: &LostProposal) -> Text {
         _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),
         _ if !lost.reason.is_empty() => format!("cannot be decided ({})", lost.reason),
         Some(winner) if lost.state != ProposalState::Stale => format!(
-            "lost to {} \"{}\" by {}",
+            "was superseded by {} \"{}\" by {}",
             winner.change_id.short(),
             winner.title,
             winner.proposer

@@ -18,7 +18,7 @@ const TEXT_CHARS: usize = 600;
 const SUPPORT_CHARS: usize = 240;
 
 /// An entry, or the proposal that it makes. `is_full` leaves nothing out. `is_diff_next` says that
-/// the answer ends with the command that prints the patch.
+/// the output ends with the command that prints the patch.
 pub fn shown_text(shown: &Shown, is_full: bool, is_diff_next: bool) -> Text {
     let Some(about) = &shown.about else {
         return Text::from(entry::lines(&shown.entry));
@@ -182,7 +182,7 @@ impl Page {
             | Statement::Precommit(_) => return,
         };
         let mark = if judgement.is_taken_back {
-            "taken back: "
+            "retracted: "
         } else {
             ""
         };

@@ -1,4 +1,4 @@
-//! The notes that every daily command adds to its answer.
+//! The notes that every daily command adds to its output.
 
 use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::MemberName;

@@ -107,7 +107,7 @@ pub(crate) fn attention(
 }
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
-fn need_of_change(
+pub(crate) fn need_of_change(
     session: &Session,
     owner: &MemberName,
     view: &ProposalView,

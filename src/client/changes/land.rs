@@ -70,7 +70,7 @@ struct Landings {
 /// Moves protected refs to their decisions: on the remote, or here if there is none. `proposal`
 /// gives the first digits of one decision; without it, every ref moves as far as it can.
 ///
-/// The answer is no when decisions of a ref cannot move it. The other refs have moved then.
+/// The result is negative when decisions of a ref cannot move it. The other refs have moved then.
 pub fn land(participant: &mut Participant, proposal: Option<&str>) -> Result<Answer<LandAnswer>> {
     participant.check_whole()?;
     let found = move_refs(participant, proposal)?;
@@ -338,8 +338,8 @@ fn land_here(participant: &Participant, landings: &[Landing]) -> Result<()> {
             let message = format!("{} is the checked-out branch of this clone.", update.name);
             (message, NextStep::FastForward(update.value))
         } else {
-            let folder = worktree.display();
-            let message = format!("{} is checked out in {folder}.", update.name);
+            let directory = worktree.display();
+            let message = format!("{} is checked out in {directory}.", update.name);
             let next = NextStep::FastForwardIn(worktree.clone(), update.value);
             (message, next)
         };

@@ -29,7 +29,7 @@ pub(crate) fn check_may_still_count(
     let short = session.change_id(id).short();
     let what = match check {
         Some(name) => format!("reported twice that {name} fails on {short} after it had passed"),
-        None => format!("taken back your approval of {short} twice"),
+        None => format!("retracted your approval of {short} twice"),
     };
     let message = format!(
         "You have {what}. That is final, so nothing was signed. Only a new version of the change can \

@@ -1,4 +1,5 @@
-//! What the author of a change that has lost needs to know: why it lost, and how to propose it again.
+//! What the author of a rejected, stale or superseded change needs to know: why it stopped, and how
+//! to propose it again.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +18,13 @@ use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
 
-/// For how many lost proposals an answer tries the merge. Each costs some milliseconds.
+/// For how many lost proposals a response tries the merge. Each costs some milliseconds.
 pub(super) const MERGES_TRIED: usize = 4;
 
 /// How many places of conflicts a lost proposal names.
 const PLACES_SHOWN: usize = 12;
 
-/// A proposal that lost.
+/// A proposal that is rejected, stale or superseded.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct LostProposal {
     /// The id.
@@ -72,7 +73,7 @@ pub struct ConflictingLines {
 }
 
 impl LostProposal {
-    /// What its author must mend, as words that follow "the proposal". `None` if nothing is known.
+    /// What its author must fix, as words that follow "the proposal". `None` if nothing is known.
     pub fn obstacle(&self) -> Option<String> {
         match &self.lacks_answer_for {
             Some(name) => Some(format!(
@@ -100,7 +101,7 @@ impl LostProposal {
             }
         }
         if lines.more > 0 {
-            places.push(format!("and {} more places", lines.more));
+            places.push(format!("and {} more conflicts", lines.more));
         }
         if places.is_empty() {
             None
@@ -132,7 +133,8 @@ pub struct Winner {
 }
 
 impl Session {
-    /// Proposals of a member that lost, until the member withdraws or replaces them.
+    /// A member's rejected, stale and superseded proposals, until the member withdraws or replaces
+    /// them.
     pub fn lost_proposals(
         &self,
         author: &MemberName,

@@ -120,7 +120,7 @@ impl Session {
         let mut conditions = report.conditions.iter();
         let taken_back = conditions.find_map(|condition| condition.taken_back.first());
         taken_back.map_or(String::new(), |member| {
-            format!("{member} took back the approval for good")
+            format!("{member} retracted the approval for good")
         })
     }
 

@@ -49,9 +49,10 @@ pub struct Overview {
     pub stacked: Vec<ProposalView>,
     /// How many questions have no answer yet.
     pub questions: usize,
-    /// Proposals of this clone's member that lost, until the member replaces or withdraws them.
+    /// This member's rejected, stale and superseded proposals, until the member replaces or
+    /// withdraws them.
     pub lost: Bounded<LostProposal>,
-    /// Proposals of other members that lost, and wait for their authors.
+    /// Rejected, stale and superseded proposals of other members. They wait for their authors.
     pub waiting_for_authors: Bounded<ProposalView>,
     /// What members did against the rules.
     pub faults: Bounded<FaultView>,

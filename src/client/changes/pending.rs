@@ -28,13 +28,13 @@ pub enum OwedKind {
     Check,
     /// The author's answer to a rejection, a failed check or a conflict.
     Revision,
-    /// A vote, which any exchange of the member casts.
+    /// A vote, which any sync of the member casts.
     Vote,
-    /// A renewal, which an exchange of the author makes.
+    /// A renewal, which a sync of the author makes.
     Renewal,
 }
 
-/// Everything of one kind that a member owes.
+/// Everything of one kind that is pending from a member.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Owed {
     /// The member.
@@ -52,18 +52,18 @@ pub struct Owed {
     pub others: usize,
 }
 
-/// One thing that a member owes to one change.
+/// One action that a change is waiting on, from one member.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-struct Debt {
+struct PendingAction {
     member: MemberName,
     kind: OwedKind,
     change_id: EntryId,
 }
 
-/// When this clone first saw each debt, in seconds since 1970.
-type FirstSeen = BTreeMap<Debt, u64>;
+/// When this clone first saw each pending action, in seconds since 1970.
+type FirstSeen = BTreeMap<PendingAction, u64>;
 
-/// Records what members owe to these proposals, and returns it with the longest wait first.
+/// Records what these proposals are waiting on, and returns it with the longest wait first.
 pub fn record_owed<'a>(
     session: &Session,
     clock: &dyn Clock,
@@ -71,7 +71,7 @@ pub fn record_owed<'a>(
 ) -> Bounded<Owed> {
     let path = session.repo.git_dir().join("quorum").join("owed.json");
     let stored = std::fs::read(&path).unwrap_or_default();
-    let pairs: Vec<(Debt, u64)> = serde_json::from_slice(&stored).unwrap_or_default();
+    let pairs: Vec<(PendingAction, u64)> = serde_json::from_slice(&stored).unwrap_or_default();
     let before = FirstSeen::from_iter(pairs);
 
     let now = clock.entry_time();
@@ -79,17 +79,17 @@ pub fn record_owed<'a>(
     let mut after = FirstSeen::new();
     for proposal in proposals {
         listed.insert(proposal.change_id);
-        for debt in debts(proposal) {
-            let since = before.get(&debt).map_or(now, |since| now.min(*since));
-            after.insert(debt, since);
+        for action in actions(proposal) {
+            let since = before.get(&action).map_or(now, |since| now.min(*since));
+            after.insert(action, since);
         }
     }
     let owed = by_member(&after, now);
 
     // The caller may list only some of the open proposals.
-    for (debt, since) in &before {
-        if !listed.contains(&debt.change_id) && can_go_on(session, debt.change_id) {
-            after.insert(debt.clone(), *since);
+    for (action, since) in &before {
+        if !listed.contains(&action.change_id) && can_go_on(session, action.change_id) {
+            after.insert(action.clone(), *since);
         }
     }
     if after != before
@@ -108,8 +108,8 @@ fn can_go_on(session: &Session, change: EntryId) -> bool {
     matches!(state, Some(State::Open | State::Approved)) || tally.slot_for_renewal(change).is_some()
 }
 
-fn debts(proposal: &ProposalView) -> impl Iterator<Item = Debt> {
-    proposal.status.turns.iter().map(|turn| Debt {
+fn actions(proposal: &ProposalView) -> impl Iterator<Item = PendingAction> {
+    proposal.status.turns.iter().map(|turn| PendingAction {
         member: turn.member.clone(),
         kind: match turn.duty {
             Duty::Review => OwedKind::Review,
@@ -122,20 +122,20 @@ fn debts(proposal: &ProposalView) -> impl Iterator<Item = Debt> {
     })
 }
 
-fn by_member(debts: &FirstSeen, now: u64) -> Vec<Owed> {
-    let mut oldest_first = Vec::from_iter(debts);
+fn by_member(actions: &FirstSeen, now: u64) -> Vec<Owed> {
+    let mut oldest_first = Vec::from_iter(actions);
     oldest_first.sort_by_key(|(_, since)| **since);
     let mut all: Vec<Owed> = Vec::new();
-    for (debt, since) in oldest_first {
+    for (action, since) in oldest_first {
         let same = all
             .iter_mut()
-            .find(|owed| owed.member == debt.member && owed.kind == debt.kind);
+            .find(|owed| owed.member == action.member && owed.kind == action.kind);
         match same {
             Some(owed) => owed.others += 1,
             None => all.push(Owed {
-                member: debt.member.clone(),
-                kind: debt.kind,
-                change_id: debt.change_id,
+                member: action.member.clone(),
+                kind: action.kind,
+                change_id: action.change_id,
                 since: rfc3339(*since),
                 seconds: now.saturating_sub(*since),
                 others: 0,

@@ -208,7 +208,7 @@ impl Session {
         let (Some(proposal), Some(in_ledger)) = (tally.proposal(id), tally.state(id)) else {
             return false;
         };
-        // The state of an old proposal takes a look at objects, so the ledger is asked first.
+        // The state of an old proposal reads objects, so the ledger is asked first.
         let is_in_play = matches!(in_ledger, State::Open | State::Approved | State::Decided)
             || (tally.slot_for_renewal(id).is_some() && self.loaded.current_version(id) == id);
         // Several members can renew a change at once, and one can do so wrongly.
@@ -228,8 +228,8 @@ impl Session {
         }
     }
 
-    /// Changes that have lost and wait for their authors, the oldest first. Each stays until its
-    /// author replaces or withdraws it. With `author`, only those of that member.
+    /// Rejected, stale and superseded changes that wait for their authors, the oldest first. Each
+    /// stays until its author replaces or withdraws it. With `author`, only those of that member.
     pub fn waiting_for_authors(
         &self,
         author: Option<&MemberName>,

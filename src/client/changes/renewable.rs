@@ -202,7 +202,7 @@ impl Session {
     ///
     /// Each file of the change must have the contents that the change gave it. If the value also
     /// contains the commit, others may have gone on from there. Then it is enough that the file is
-    /// not as it was before the change: that would mean that somebody took the change back.
+    /// not as it was before the change: that would mean that somebody reverted the change.
     fn brings_nothing(&self, change: &RefProposal, value: Oid) -> Result<bool, RepoError> {
         let objects = self.loaded.objects();
         // A rewrite removes history, so it never counts as contained.

@@ -205,7 +205,7 @@ pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<
     };
     let entry = tally.dag().entry(index);
     let said = Statement::from(review.clone());
-    // A withdrawal takes approvals back, so the member has to approve again.
+    // A withdrawal retracts approvals, so the member has to approve again.
     let is_taken_back = review.verdict == Verdict::Approve
         && tally.is_withdrawn(review.proposal)
         && !approval_stands(writer, review.proposal);

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::charter::{MemberName, RefName};
 use crate::client::error::{Error, Result};
-use crate::client::file::{folder_of, json_line};
+use crate::client::file::{directory_of, json_line};
 use crate::client::session::Session;
 use crate::id::{Digest, EntryId, Oid};
 use crate::repo::{Expect, FileKind, RefEdit, Sharing};
@@ -213,7 +213,7 @@ impl<'a> StackFiles<'a> {
 }
 
 fn write_durably(sharing: Sharing, path: &Path, text: &str) -> io::Result<()> {
-    let directory = folder_of(path);
+    let directory = directory_of(path);
     sharing.create_folder(directory)?;
     let mut file = sharing.temporary(directory, ".tmp", FileKind::Plain)?;
     file.write_all(text.as_bytes())?;

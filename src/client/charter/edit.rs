@@ -47,7 +47,7 @@ pub enum CharterEdit {
         carry_over: Option<bool>,
         /// Whether one fault domain may hold more votes than may fail together.
         allow_concentrated_domains: Option<bool>,
-        /// The unit of patience, in seconds.
+        /// The round timeout, in seconds.
         patience_seconds: Option<u64>,
     },
     /// Sets the shell command of a check.

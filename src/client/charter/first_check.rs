@@ -37,7 +37,7 @@ pub fn with_tests(charter: &Charter, command: &str, lines: Vec<PathPattern>) -> 
     let not_author = domains.len() > count;
     if !not_author && !lines.is_empty() {
         let message = format!(
-            "Somebody else than the author must test merged lines. That needs {} fault domains, \
+            "Somebody other than the author must test merged lines. That needs {} fault domains, \
              and this team has {}.",
             count + 1,
             domains.len()
@@ -78,7 +78,7 @@ pub(crate) fn with_policy_edits(charter: Charter, edits: &[CharterEdit]) -> Resu
     let has_lists = edit.includes(|it| matches!(it, CharterEdit::Lists(_)));
     if has_lists && !may_merge_lines(&charter) {
         let message =
-            "--lists merges lines, and somebody else than the author must test merged lines.";
+            "--lists merges lines, and somebody other than the author must test merged lines.";
         let remedy = if !charter.rules().carry_over {
             "leave out --no-carry-over or --lists"
         } else if charter.rules().checks.is_empty() {
@@ -101,11 +101,11 @@ fn may_merge_lines(charter: &Charter) -> bool {
     rules.carry_over && rules.checks.iter().any(|check| check.not_author)
 }
 
-/// How many folders a note suggests.
+/// How many directories a note suggests.
 const SUGGESTED: usize = 8;
 
-/// Suggests the folders of `HEAD` for `lines`. Returns `None` if the charter from [`with_tests`]
-/// lists paths already, or cannot list any.
+/// Suggests the directories of `HEAD` for `lines`. Returns `None` if the charter from
+/// [`with_tests`] lists paths already, or cannot list any.
 pub fn note_on_lines(repo: &Repo, charter: &Charter) -> Result<Option<Note>> {
     if !may_merge_lines(charter) || !charter.workflow().lines.is_empty() {
         return Ok(None);
@@ -115,16 +115,16 @@ pub fn note_on_lines(repo: &Repo, charter: &Charter) -> Result<Option<Note>> {
         .objects()?
         .changed_paths(None, repo.resolve("HEAD")?)
         .unwrap_or_default();
-    let mut folders = BTreeSet::new();
+    let mut directories = BTreeSet::new();
     for path in paths {
-        // Hidden folders hold settings such as CODEOWNERS, in which the order of lines matters.
-        if let Some((folder, _)) = String::from_utf8_lossy(&path).split_once('/')
-            && !folder.starts_with('.')
+        // Hidden directories hold settings such as CODEOWNERS, in which the order of lines matters.
+        if let Some((directory, _)) = String::from_utf8_lossy(&path).split_once('/')
+            && !directory.starts_with('.')
         {
-            folders.insert(format!("/{folder}/"));
+            directories.insert(format!("/{directory}/"));
         }
     }
     Ok(Some(Note::NoLines(
-        folders.into_iter().take(SUGGESTED).collect(),
+        directories.into_iter().take(SUGGESTED).collect(),
     )))
 }

@@ -17,7 +17,7 @@ use crate::client::session::Session;
 use crate::client::{Code, NextStep, Note};
 use crate::wording::with_commas;
 
-/// What mends a charter under which no change gets its approvals.
+/// What fixes a charter under which no change gets its approvals.
 const REMEDY: &str =
     "let the author's approval count, ask for a smaller quorum, or add a voting member";
 
@@ -53,7 +53,7 @@ pub struct FlowCheck {
 }
 
 /// Shows the choreography of the charter whose id begins with these digits. `None` means the charter
-/// in force. A check that finds a dead step answers no.
+/// in force. A check that finds a dead step has a negative result.
 pub fn flow(
     session: &Session,
     typed: Option<&str>,
@@ -63,13 +63,13 @@ pub fn flow(
     Ok(flow_of(&charter, request)?.notes(session.notes.clone()))
 }
 
-/// Shows the choreography of a charter file. Its key files are looked up from `folder`.
+/// Shows the choreography of a charter file. Its key files are looked up from `directory`.
 pub fn flow_of_file(
     file: &CharterFile,
-    folder: &Path,
+    directory: &Path,
     request: &ShowFlow,
 ) -> Result<Answer<FlowView>> {
-    let charter = file.charter(folder, |_| Vec::new())?;
+    let charter = file.charter(directory, |_| Vec::new())?;
     let warnings = all_charter_warnings(&charter).into_iter();
     Ok(flow_of(&charter, request)?.notes(warnings.map(Note::Charter)))
 }
@@ -115,7 +115,7 @@ fn dead_step(findings: &[Finding]) -> Option<&Finding> {
 
 /// Refuses a charter with a step that nobody can take.
 ///
-/// Such a charter is valid, and ends its ledger: even the change that would mend it needs that step.
+/// Such a charter is valid, and ends its ledger: even the change that would fix it needs that step.
 pub(crate) fn refuse_dead_steps(charter: &Charter) -> Result<()> {
     let findings = Flow::of(charter).findings();
     let Some(dead) = dead_step(&findings) else {

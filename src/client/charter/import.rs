@@ -33,9 +33,9 @@ const OWNERS_BYTES: usize = 1 << 16;
 /// Each pattern is compared with all others, in proportion to the product of their lengths.
 const LINES: usize = 1000;
 const PATTERN_BYTES: usize = 1 << 16;
-/// The most files and folders of a tree that are looked at.
+/// The most files and directories of a tree that are looked at.
 const TREE_ENTRIES: usize = 1_000_000;
-/// The deepest folder that is looked at.
+/// The deepest directory that is looked at.
 const TREE_DEPTH: usize = 128;
 
 /// A file that says who must approve what.
@@ -45,7 +45,7 @@ pub enum Source {
     GitHub(PathBuf),
     /// `CODEOWNERS` of GitLab.
     GitLab(PathBuf),
-    /// The top folder of a tree with `OWNERS` files, as Prow reads them.
+    /// The top directory of a tree with `OWNERS` files, as Prow reads them.
     Prow(PathBuf),
     /// A ruleset of GitHub, in JSON.
     Ruleset(PathBuf),
@@ -221,15 +221,15 @@ fn default_branch(repo: &Repo) -> Result<Option<RefPattern>> {
     let Some(remote) = usual_remote(repo)? else {
         return Ok(None);
     };
-    let folder = format!("refs/remotes/{remote}/");
-    let head = format!("{folder}HEAD");
+    let directory = format!("refs/remotes/{remote}/");
+    let head = format!("{directory}HEAD");
     if !valid_ref_name(&head) {
         return Ok(None);
     }
     let target = repo.read_value(&head)?.and_then(|value| value.symbolic);
     let branch = target
         .as_deref()
-        .and_then(|name| name.strip_prefix(&folder));
+        .and_then(|name| name.strip_prefix(&directory));
     Ok(branch.and_then(|name| format!("refs/heads/{name}").parse().ok()))
 }
 
@@ -252,8 +252,8 @@ fn complete_first_charter(draft: &mut Draft, branch: Option<RefPattern>) {
 fn read(source: &Source, repo: Option<&Repo>, branch: Option<&RefPattern>) -> Result<Ownership> {
     let (Source::GitHub(path) | Source::GitLab(path) | Source::Prow(path) | Source::Ruleset(path)) =
         source;
-    if let Source::Prow(folder) = source {
-        return read_tree(folder, repo);
+    if let Source::Prow(directory) = source {
+        return read_tree(directory, repo);
     }
     let name = path.display().to_string();
     let text = read_source(path, &name, FILE_BYTES)?;
@@ -290,12 +290,12 @@ fn read_tree(top: &Path, repo: Option<&Repo>) -> Result<Ownership> {
     let mut files = BTreeMap::new();
     let mut aliases = None;
     let mut count = 0;
-    // Folders that are still to be looked at, by their names below the top.
+    // Directories that are still to be looked at, by their names below the top.
     let mut pending = vec![(top.to_owned(), String::new())];
-    while let Some((path, folder)) = pending.pop() {
-        if folder.split('/').count() > TREE_DEPTH {
+    while let Some((path, directory)) = pending.pop() {
+        if directory.split('/').count() > TREE_DEPTH {
             return Err(too_large(&format!(
-                "has more than {TREE_DEPTH} folders in one another"
+                "has more than {TREE_DEPTH} nested directories"
             )));
         }
         let failed = |error| Error::file(&path, error);
@@ -306,15 +306,15 @@ fn read_tree(top: &Path, repo: Option<&Repo>) -> Result<Ownership> {
             if count > TREE_ENTRIES {
                 return Err(too_large(&format!("has more than {TREE_ENTRIES} files")));
             }
-            // What is not UTF-8 becomes a wildcard. That covers the folder too.
+            // What is not UTF-8 becomes a wildcard. That covers the directory too.
             let name = entry.file_name().to_string_lossy().replace('\u{fffd}', "*");
             if kind.is_dir() && name != ".git" {
-                let below = format!("{folder}/{name}");
+                let below = format!("{directory}/{name}");
                 pending.push((entry.path(), below.trim_start_matches('/').to_owned()));
             } else if kind.is_file() && name == prow::OWNERS {
-                let text = read_source(&entry.path(), &prow::file_in(&folder), OWNERS_BYTES)?;
-                files.insert(folder.clone(), text);
-            } else if kind.is_file() && name == prow::ALIASES && folder.is_empty() {
+                let text = read_source(&entry.path(), &prow::file_in(&directory), OWNERS_BYTES)?;
+                files.insert(directory.clone(), text);
+            } else if kind.is_file() && name == prow::ALIASES && directory.is_empty() {
                 aliases = Some(read_source(&entry.path(), prow::ALIASES, FILE_BYTES)?);
             }
         }
@@ -329,21 +329,21 @@ fn read_tree(top: &Path, repo: Option<&Repo>) -> Result<Ownership> {
     Ok(prow::parse(&files, aliases.as_deref())?)
 }
 
-/// Refuses a folder in the middle of a working tree. Patterns of a charter begin at the top.
-fn check_top(folder: &Path, repo: Option<&Repo>) -> Result<()> {
+/// Refuses a directory in the middle of a working tree. Patterns of a charter begin at the top.
+fn check_top(directory: &Path, repo: Option<&Repo>) -> Result<()> {
     let Some(repo) = repo.filter(|repo| !repo.is_bare()) else {
         return Ok(());
     };
-    let found = canonical(folder)?;
+    let found = canonical(directory)?;
     let top = canonical(repo.work_dir())?;
     if found == top || !found.starts_with(&top) {
         return Ok(());
     }
     let message = format!(
-        "{} is not the top folder of its working tree, where the patterns of a charter begin.",
-        folder.display()
+        "{} is not the top directory of its working tree, where the patterns of a charter begin.",
+        directory.display()
     );
-    let remedy = format!("name the top folder: {}", top.display());
+    let remedy = format!("name the top directory: {}", top.display());
     Err(Error::new(Code::BadOwners, message).remedied(Some(remedy)))
 }
 

@@ -150,7 +150,7 @@ fn players(names: &[MemberName], finds: f64, given: &GivenNumbers) -> Result<Vec
             && !names.contains(name)
         {
             let next = NextStep::Do(format!("name one of {}", with_commas(names)));
-            let message = format!("{name} is no voting member.");
+            let message = format!("{name} is not a voting member.");
             return Err(Error::new(Code::NoSuchMember, message).next(next));
         }
         for player in &mut players {

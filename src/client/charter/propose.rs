@@ -36,7 +36,7 @@ pub enum NextCharter {
     File {
         /// The charter file.
         file: CharterFile,
-        /// The folder from which key files of the charter file are looked up.
+        /// The directory from which key files of the charter file are looked up.
         folder: PathBuf,
     },
     /// The charter in force with one change.
@@ -159,7 +159,7 @@ fn next_charter(session: &Session, next: &NextCharter) -> Result<Charter> {
     }?;
     let charter = in_version(edited, in_force.version())?;
     if charter == *in_force {
-        let message = "The charter in force is the same already.";
+        let message = "The proposed charter equals the one in force.";
         return Err(Error::new(Code::NothingToPropose, message).next(NextStep::ShowCharter));
     }
     refuse_dead_steps(&charter)?;

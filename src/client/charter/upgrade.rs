@@ -23,7 +23,7 @@ pub struct ProposeUpgrade {
     pub text: String,
     /// Whether the proposer approves the proposal at once.
     pub approve: bool,
-    /// Whether to go on although no gate answers the probe.
+    /// Whether to go on although no gate responds to the probe.
     pub confirmed: bool,
 }
 

@@ -35,7 +35,7 @@ const LISTED: usize = 5;
 /// Warns about patterns of paths with letters that have several spellings in Unicode.
 ///
 /// A pattern ignores the case of ASCII letters only (`ledger-spec/patterns.md`). So `/ä/` does not
-/// cover the folder that some file systems also find as `Ä`, or as `a` with a mark.
+/// cover the directory that some file systems also find as `Ä`, or as `a` with a mark.
 pub fn spelling_warning<'a>(
     patterns: impl IntoIterator<Item = &'a PathPattern>,
 ) -> Option<CharterWarning> {

@@ -217,7 +217,7 @@ fn check_level(asked: u8, highest: u8, name: &RefName) -> Result<()> {
 /// Reads a URI of the caller. Readers compare it letter by letter, so it gets its normal form.
 fn named_uri(text: &str, flag: &str) -> Result<String> {
     normal_uri(text).ok_or_else(|| {
-        let message = format!("{text:?} is no URI, because it does not begin with a scheme.");
+        let message = format!("{text:?} is not a URI, because it does not begin with a scheme.");
         let next = format!("write it as in {flag} https://example.org/audit");
         Error::new(Code::Usage, message).next(NextStep::Do(next))
     })

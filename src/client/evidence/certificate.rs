@@ -137,12 +137,13 @@ fn pem(key: &[u8; 32]) -> String {
     format!("-----BEGIN PUBLIC KEY-----\n{body}\n-----END PUBLIC KEY-----\n")
 }
 
-/// Checks a certificate. Needs no repository. Answers no if the caller does not name the charter.
+/// Checks a certificate. Needs no repository. The result is negative if the caller does not name
+/// the charter.
 pub fn check_certificate(request: &CheckCertificate) -> Result<Answer<CheckedCertificate>> {
     let asked = request.charter.as_deref().map(parse_digest).transpose()?;
     let text = read_json(&request.file)?;
     let certificate: Certificate = serde_json::from_str(&text)
-        .map_err(|error| bad_proof(format!("this is no certificate: {error}")))?;
+        .map_err(|error| bad_proof(format!("this is not a certificate: {error}")))?;
     let agreed = check(&certificate).map_err(|error| bad_proof(error.to_string()))?;
     if let Some(asked) = asked
         && asked != agreed.charter

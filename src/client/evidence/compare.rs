@@ -31,7 +31,7 @@ use crate::store::{LoadError, read_other_copy};
 pub struct Compare {
     /// A configured remote, the path or address of a repository, or a checkpoint file.
     pub other: String,
-    /// The folder from which a relative path starts.
+    /// The directory from which a relative path starts.
     pub folder: PathBuf,
     /// How many faults the view has.
     pub limit: usize,
@@ -129,7 +129,7 @@ enum Other {
 }
 
 /// Compares this clone's copy of the ledger with another one. Checks every signature of both, and
-/// changes nothing here. Answers no if the copies contradict each other.
+/// changes nothing here. The result is negative if the copies contradict each other.
 pub fn compare(repo: Repo, context: &Context, request: &Compare) -> Result<Answer<Comparison>> {
     check_whole(&repo)?;
     match find_other(&repo, request)? {
@@ -241,7 +241,8 @@ fn checkpoint_error(error: CheckpointError) -> Error {
     }
 }
 
-/// Finds out what the caller means: first a remote, then a file or a folder, and last an address.
+/// Finds out what the caller means: first a remote, then a file or a directory, and last an
+/// address.
 fn find_other(repo: &Repo, request: &Compare) -> Result<Other> {
     let other = &request.other;
     if repo.remote_exists(other)? {
@@ -259,8 +260,8 @@ fn find_other(repo: &Repo, request: &Compare) -> Result<Other> {
     }
 }
 
-/// Reads an envelope. Returns `None` for what Git can read: a folder, a bundle, and the file that a
-/// linked worktree has instead of a folder.
+/// Reads an envelope. Returns `None` for what Git can read: a directory, a bundle, and the file
+/// that a linked worktree has instead of a directory.
 fn read_envelope(path: &Path) -> Result<Option<Envelope>> {
     if !path.is_file() {
         return Ok(None);
@@ -270,7 +271,7 @@ fn read_envelope(path: &Path) -> Result<Option<Envelope>> {
         Ok(text) => match serde_json::from_str(&text) {
             Ok(envelope) => Ok(Some(envelope)),
             Err(error) => {
-                let message = format!("{} is no checkpoint: {error}.", path.display());
+                let message = format!("{} is not a checkpoint: {error}.", path.display());
                 Err(Error::new(Code::BadProof, message).next(NextStep::DistrustFile))
             }
         },

@@ -89,7 +89,7 @@ pub struct Dossier {
 }
 
 impl Dossier {
-    /// Whether a review is an approval, and the last answer of its member is another one.
+    /// Whether a review is an approval, and the last verdict of its member is another one.
     pub fn is_taken_back(&self, review: &ReviewFact) -> bool {
         let mut reviews = self.reviews.iter();
         let last = reviews.rfind(|other| other.member.name == review.member.name);
@@ -142,7 +142,7 @@ impl Dossier {
         members.into_values().collect()
     }
 
-    /// Returns the members that took back their approval, each once.
+    /// Returns the members that retracted their approval, each once.
     pub fn taken_back_by(&self) -> Vec<&Signer> {
         let mut members = BTreeMap::new();
         for review in &self.reviews {
@@ -252,7 +252,7 @@ pub struct VoteFact {
     pub entry: EntryId,
 }
 
-/// The dossier of a valid proposal. `None` if there is no such proposal.
+/// The decision record of a valid proposal. `None` if there is no such proposal.
 pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<Dossier> {
     let proposal = tally.proposal(id)?;
     let content = tally.content(proposal);

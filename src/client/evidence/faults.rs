@@ -25,7 +25,7 @@ use crate::store::{KeptRemotes, LaneEvent, lane_regressions};
 pub struct Faults {
     /// Only what is about this member.
     pub member: Option<String>,
-    /// Exchange entries with this remote first.
+    /// Sync with this remote first.
     pub remote: Option<String>,
     /// How many items of each list the view has.
     pub limit: usize,
@@ -111,7 +111,7 @@ pub struct ForkEnds {
     pub ends: Vec<EntryId>,
 }
 
-/// Lists faults. Checks every signature again. Answers no if something was found.
+/// Lists faults. Checks every signature again. The result is negative if something was found.
 pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<FaultsView>> {
     check_whole(&repo)?;
     let mut session = Session::open_afresh(repo, context, None)?;
@@ -168,7 +168,7 @@ pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<
     Ok(answer.notes(session.notes).notes(former))
 }
 
-/// Exchanges entries with a remote, and returns the irregularities that the exchange found.
+/// Syncs with a remote, and returns the irregularities that the sync found.
 fn ask(session: &mut Session, remote: &str) -> Result<Vec<Observation>> {
     let exchanged = session.exchange_with(remote)?;
     let refs = &session.loaded.refs;

@@ -99,7 +99,8 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
     Ok(Answer::yes(view).next(next).notes(session.notes))
 }
 
-/// Checks a proof. Needs no repository. Answers no if the caller does not name the ledger.
+/// Checks a proof. Needs no repository. The result is negative if the caller does not name the
+/// ledger.
 pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
     let asked = match &request.ledger {
         Some(text) => Some(parse_ledger(text)?),

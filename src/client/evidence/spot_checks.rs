@@ -1,4 +1,5 @@
-//! Spot checks: a lot draws decided changes, and a member that did not review one looks at it.
+//! Spot checks: decided changes are sampled at random, and a member that did not review one reviews
+//! it.
 //!
 //! The seed is a setting of the clone, and not a part of the charter. A careless reviewer that knew
 //! it could take care with just the changes that will be drawn.
@@ -19,7 +20,7 @@ use crate::id::EntryId;
 /// The setting with the percentage of decided changes that are drawn.
 pub(crate) const PERCENT_KEY: &str = "quorum.spotChecks";
 
-/// The setting with the seed of the lot.
+/// The setting with the seed of the sample.
 pub(crate) const SEED_KEY: &str = "quorum.spotSeed";
 
 /// How many of the last decisions of each ref take part. So `next` stays fast in a long ledger.
@@ -35,7 +36,7 @@ pub struct SpotChecks {
     pub due: Bounded<Drawn>,
 }
 
-/// A decided change that the lot has drawn.
+/// A decided change that is in the sample.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Drawn {
     /// The proposal that was decided, itself or in a batch.

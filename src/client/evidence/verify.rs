@@ -239,8 +239,8 @@ impl From<&LaneProblem> for LaneProblemView {
     }
 }
 
-/// Verifies protected refs. Answers no if there is a violation, or if nothing says that this is the
-/// right ledger.
+/// Verifies protected refs. The result is negative if there is a violation, or if nothing says that
+/// this is the right ledger.
 pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<Verified>> {
     check_whole(&repo)?;
     let pin = pinned_ledger(&repo)?;
@@ -422,7 +422,7 @@ fn ref_of_remote(session: &Session, asked: &str) -> Result<Option<(String, RefNa
     Ok(None)
 }
 
-/// Returns the known values that a ref has at one remote: as the last exchange showed it, and as Git
+/// Returns the known values that a ref has at one remote: as the last sync showed it, and as Git
 /// fetched it since.
 fn values_at(
     session: &Session,

@@ -28,7 +28,7 @@ use crate::repo::{BlamedLine, FileLines, Objects};
 pub struct Why {
     /// `PATH`, `PATH:LINE`, `PATH:LINE,LINE`, a commit, or the first digits of a proposal's id.
     pub asked: String,
-    /// The folder of the working tree that paths are relative to. Empty for the top folder.
+    /// The directory of the working tree that paths are relative to. Empty for the top directory.
     pub folder: String,
     /// The protected ref, as a full name or as a branch. `None` means the protected branch that
     /// HEAD belongs to, or the first ref that exists.
@@ -43,7 +43,7 @@ pub struct WhyView {
     pub name: Option<RefName>,
     /// The value of the ref, as the remote showed it last.
     pub value: Option<Oid>,
-    /// The file that was asked about, from the top folder. `None` if no file was.
+    /// The file that was asked about, from the top directory. `None` if no file was.
     pub path: Option<String>,
     /// The commits that were asked about, or that the lines come from.
     pub origins: Bounded<Origin>,
@@ -108,7 +108,8 @@ enum Asked {
     File(String, Option<LineRange>),
 }
 
-/// Explains lines of a file, a commit or a proposal. Answers no if a part of it was not decided.
+/// Explains lines of a file, a commit or a proposal. The result is negative if a part of it was not
+/// decided.
 pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
     check_whole(&session.repo)?;
     if let Some(id) = proposal_called(session, &request.asked)? {
@@ -356,7 +357,7 @@ fn implied_ref(session: &Session) -> Result<(RefName, Oid)> {
 /// The first protected ref that exists, in the order of the charter, and its value.
 fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
     let (_, charter) = session.charter()?;
-    // Only a pattern needs a look at all refs.
+    // Only a pattern needs a listing of all refs.
     let named: Vec<_> = charter
         .protected()
         .iter()
@@ -426,7 +427,7 @@ fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
     Ok(Some((path, LineRange { first, last })))
 }
 
-/// The path from the top folder of the working tree.
+/// The path from the top directory of the working tree.
 fn in_tree(folder: &str, path: &str) -> String {
     let mut names: Vec<&str> = Vec::new();
     for name in folder.split('/').chain(path.split('/')) {
@@ -600,7 +601,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_read_in_the_folder_of_the_caller() {
+    fn a_path_is_read_in_the_directory_of_the_caller() {
         assert_eq!(in_tree("", "./a//b"), "a/b");
         assert_eq!(in_tree("src/cli", "../lib.rs"), "src/lib.rs");
     }

@@ -83,7 +83,7 @@ pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<
     let tally = &session.loaded.tally;
     let question = proposal.question;
     let Some(asked) = tally.question(question) else {
-        return Err(Error::internal("A question was found and lost."));
+        return Err(Error::internal("A listed question could not be read."));
     };
     let supersedes = if proposal.base == question {
         None

@@ -1,4 +1,4 @@
-//! What a member owes between an upgrade and its first entry of the new version
+//! What a member must do between an upgrade and its first entry of the new version
 //! (`ledger-spec/versions.md`, "Closing a lane"). Signs and pushes nothing.
 
 use crate::charter::{MemberName, Version};
@@ -11,7 +11,7 @@ use crate::store::{Home, Upgrade};
 
 /// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {
-    /// Nothing is owed.
+    /// Nothing is pending.
     Done,
     /// The lane needs an empty entry of the old version that knows the upgrade.
     Sign {

@@ -1,4 +1,4 @@
-//! Who exchanges entries with a remote: a member that casts the votes that are due, or an observer
+//! Who syncs with a remote: a member that casts the votes that are due, or an observer
 //! without a key. An observer can do whatever needs no signature: watch, and land what is decided.
 
 use std::collections::BTreeMap;
@@ -62,7 +62,7 @@ impl Participant {
         }
     }
 
-    /// Fetches again if the last push may have landed a decision, so that answers show it.
+    /// Fetches again if the last push may have landed a decision, so that the output shows it.
     pub fn fetch_landings(&mut self) -> Result<()> {
         match self {
             Participant::Member(writer) => writer.fetch_landings(),
@@ -78,7 +78,7 @@ impl Participant {
         }
     }
 
-    /// Whether there is a remote to exchange entries with.
+    /// Whether there is a remote to sync with.
     pub fn has_remote(&self) -> bool {
         match self {
             Participant::Member(writer) => writer.remote().is_some(),

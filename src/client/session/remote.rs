@@ -19,7 +19,7 @@ use crate::store::{
 /// How often a push is tried again because something moved on the remote.
 pub(crate) const PUSH_TRIES: usize = 8;
 
-/// Another place that holds the ledger. `W` is the workspace that exchanges entries with it.
+/// Another place that holds the ledger. `W` is the workspace that syncs with it.
 pub trait Remote<W: Workspace> {
     /// Its name, for messages.
     fn name(&self) -> &str;
@@ -164,7 +164,7 @@ impl Remote<MemberClone> for GitRemote {
                 return;
             }
         }
-        // The next exchange reports a remote that cannot be reached.
+        // The next sync reports a remote that cannot be reached.
         let stuck = push_kept(repo, loaded, &self.name, &mut self.refs).unwrap_or_default();
         for (name, why) in stuck {
             let remote = self.name.clone();

@@ -52,7 +52,7 @@ impl TimerFile {
             ledger,
             member: member.clone(),
         };
-        // The charter sets the unit of patience. A setting overrides it in this clone, for trials.
+        // The charter sets the round timeout. A setting overrides it in this clone, for trials.
         let setting = repo.config("quorum.patience")?;
         let unit = setting.as_deref().map(parse_unit).transpose()?;
         let mut started = BTreeMap::new();
@@ -71,8 +71,9 @@ impl TimerFile {
         // Members in other working trees write the same file. Without the lock, the last one would
         // undo what the others have written since it read the file. A file system without locks
         // costs them a wait at most.
-        let folder = self.path.parent().unwrap_or(&self.path);
-        let _lock = File::open(folder).and_then(|folder| folder.lock().map(|()| folder));
+        let directory = self.path.parent().unwrap_or(&self.path);
+        let _lock =
+            File::open(directory).and_then(|directory| directory.lock().map(|()| directory));
         let mut all: Vec<_> = timers
             .started()
             .iter()
@@ -111,9 +112,11 @@ impl TimerFile {
         if all.is_empty() && !self.path.exists() {
             return Ok(());
         }
-        let folder = self.path.parent().unwrap_or(&self.path);
-        self.sharing.create_folder(folder)?;
-        let mut file = self.sharing.temporary(folder, ".timers", FileKind::Plain)?;
+        let directory = self.path.parent().unwrap_or(&self.path);
+        self.sharing.create_folder(directory)?;
+        let mut file = self
+            .sharing
+            .temporary(directory, ".timers", FileKind::Plain)?;
         file.write_all(&serde_json::to_vec(all)?)?;
         fault::check("timers.persist")?;
         file.persist(&self.path)?;

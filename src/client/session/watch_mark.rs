@@ -28,7 +28,7 @@ fn path(repo: &Repo, member: &MemberName, mark: Mark) -> PathBuf {
 
 /// Sets the mark until the file is dropped. Returns `None` for an observer, for a watch with
 /// `--local` or `--remote`, and where files cannot be locked. With these options, the watch might
-/// not exchange entries with the default remote.
+/// not sync with the default remote.
 pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> Option<File> {
     if options.local || options.remote.is_some() {
         return None;

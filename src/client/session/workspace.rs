@@ -81,7 +81,7 @@ pub trait Workspace {
     /// Stores the timers.
     fn save_timers(&mut self, timers: &Timers) -> Result<()>;
 
-    /// Tells the caller something beside the answer.
+    /// Tells the caller something beside the result.
     fn note(&mut self, note: Note);
 }
 

@@ -7,8 +7,8 @@ use crate::client::{Code, NextStep};
 use crate::doctor::{Diagnosis, examine_clone, examine_server};
 use crate::repo::Repo;
 
-/// Examines a server or a clone. The answer is no if a protection that is needed is missing, or
-/// could not be tested.
+/// Examines a server or a clone. The result is negative if a protection that is needed is missing,
+/// or could not be tested.
 pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
     let remote = usual_remote(repo);
     // A protection must hold without the settings that were made for this command.

@@ -1,4 +1,4 @@
-//! Founding a ledger with its first charter.
+//! Creating a ledger with its first charter.
 
 use std::path::PathBuf;
 
@@ -27,9 +27,9 @@ use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 pub struct Init {
     /// The first charter. The ledger gets its format version: see [`Charter::upgraded`].
     pub charter: Charter,
-    /// The member that founds the ledger.
+    /// The member that creates the ledger.
     pub founder: MemberName,
-    /// The founder's key file: the private key, or the public key if an ssh-agent signs. Absolute.
+    /// The creator's key file: the private key, or the public key if an ssh-agent signs. Absolute.
     pub key: PathBuf,
     /// Whether the ssh-agent signs.
     pub agent: bool,
@@ -42,12 +42,12 @@ pub struct Init {
     pub nonce: LedgerNonce,
 }
 
-/// What was founded.
+/// What was created.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Founded {
     /// The id of the ledger.
     pub ledger: EntryId,
-    /// Whether an earlier run had founded the ledger.
+    /// Whether an earlier run had created the ledger.
     pub existing: bool,
     /// How many members vote.
     pub n: usize,
@@ -57,7 +57,7 @@ pub struct Founded {
     pub q: usize,
     /// What is protected.
     pub protect: Vec<RefPattern>,
-    /// The founder's public key.
+    /// The creator's public key.
     pub key: PublicKey,
     /// The remote that has the genesis entry. `None` if nothing was pushed.
     pub pushed_to: Option<String>,
@@ -65,7 +65,7 @@ pub struct Founded {
     pub warnings: Vec<CharterWarning>,
 }
 
-/// Founds a ledger, pins it, remembers the founder and its key, and pushes. Continues a run that
+/// Creates a ledger, pins it, remembers the creator and its key, and pushes. Continues a run that
 /// was interrupted: it signs no second genesis.
 pub fn init(repo: &Repo, context: &Context, request: &Init) -> Result<Answer<Founded>> {
     let membership = Membership {
@@ -83,13 +83,13 @@ pub(crate) fn init_as(
     request: &Init,
     membership: Option<Membership<'_>>,
 ) -> Result<Answer<Founded>> {
-    // Asked first, so that nothing is founded that cannot be published.
+    // Asked first, so that nothing is created that cannot be published.
     let remote = if request.local {
         None
     } else {
         choose_remote(repo, request.remote.as_deref())?
     };
-    let founder = Founder::open(context, request)?;
+    let founder = Creator::open(context, request)?;
     let here = find_ledgers(repo)?;
     let ledger = match here.as_slice() {
         [] => {
@@ -112,7 +112,7 @@ pub(crate) fn init_as(
         && let Err(mut error) = publish(repo, ledger, remote)
     {
         error.message = format!(
-            "Ledger {ledger} is founded here but was not pushed. {}",
+            "Ledger {ledger} was created here but was not pushed. {}",
             error.message
         );
         return Err(error);
@@ -130,7 +130,7 @@ pub(crate) fn init_as(
 /// Builds the view of a new ledger.
 pub(crate) fn founded(
     request: &Init,
-    founder: &Founder<'_>,
+    founder: &Creator<'_>,
     ledger: EntryId,
     existing: bool,
     pushed_to: Option<String>,
@@ -149,19 +149,19 @@ pub(crate) fn founded(
     }
 }
 
-/// The member that founds a ledger, with its key and signer.
-pub(crate) struct Founder<'a> {
+/// The member that creates a ledger, with its key and signer.
+pub(crate) struct Creator<'a> {
     name: &'a MemberName,
     key: PublicKey,
     signer: Signer,
 }
 
-impl<'a> Founder<'a> {
+impl<'a> Creator<'a> {
     pub(crate) fn open(context: &Context, request: &'a Init) -> Result<Self> {
         let name = &request.founder;
         let Some(member) = request.charter.member(name) else {
             let message =
-                format!("{name} founds the ledger, but its charter does not list {name}.");
+                format!("{name} creates the ledger, but its charter does not list {name}.");
             return Err(Error::new(Code::NotAMember, message).next(NextStep::AddMember));
         };
         let signer = if request.agent {
@@ -228,17 +228,17 @@ fn bad_charter(reject: Reject) -> Error {
     Error::new(Code::BadCharter, reject.to_string())
 }
 
-/// Whether the ledger here has the founder and the charter of this request. An older program may
-/// have founded it in an older format version.
+/// Whether the ledger here has the creator and the charter of this request. An older program may
+/// have created it in an older format version.
 fn matches_request(repo: &Repo, ledger: EntryId, request: &Init) -> Result<bool> {
     let loaded = load(repo, ledger, Trust::Cache)?;
     let dag = loaded.tally.dag();
     let genesis = dag.find(ledger);
-    let same_founder = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
+    let same_creator = genesis.is_some_and(|index| dag.entry(index).member == request.founder);
     let same_charter = dag.charter(ledger).is_some_and(|node| {
         node.charter == request.charter || node.charter.upgraded() == request.charter
     });
-    Ok(same_founder && same_charter)
+    Ok(same_creator && same_charter)
 }
 
 /// Fails if the remote has a ledger. A second one here would be pushed later, and confuse everybody.

@@ -136,10 +136,11 @@ pub enum Uninstall {
 
 /// Removes the hooks, and restores what was there before.
 pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>> {
-    let folder = repo.git_dir().display();
+    let directory = repo.git_dir().display();
     let removed = match request {
         Uninstall::Clone if repo.is_bare() => {
-            let message = format!("{folder} has no working tree, so it is a server or a mirror.");
+            let message =
+                format!("{directory} has no working tree, so it is a server or a mirror.");
             return Err(
                 Error::new(Code::NoWorkTree, message).next(NextStep::ConfirmUninstallServer)
             );
@@ -147,7 +148,7 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
         Uninstall::Clone => install::uninstall_clone(repo)?,
         Uninstall::Server { confirmed: false } => {
             let message =
-                format!("Without the gate of {folder}, any push can move protected refs.");
+                format!("Without the gate of {directory}, any push can move protected refs.");
             return Err(
                 Error::new(Code::NotConfirmed, message).next(NextStep::ConfirmUninstallServer)
             );
@@ -157,7 +158,7 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
     Ok(Answer::yes(removed))
 }
 
-/// Hooks run in other folders, so they can call a program by an absolute path only.
+/// Hooks run in other directories, so they can call a program by an absolute path only.
 fn checked_program_path(program: &std::path::Path) -> Result<PathBuf> {
     crate::client::error::path_setting(program)?;
     Ok(program.to_owned())

@@ -22,10 +22,10 @@ pub struct NewKey {
     pub key: String,
 }
 
-/// Makes an ed25519 key pair without a passphrase, in the files `name` and `name.pub` of a folder.
-/// Overwrites nothing.
-pub fn keygen(folder: &Path, name: &MemberName) -> Result<Answer<NewKey>> {
-    let pair = signer::keygen(folder, name.as_str(), None).map_err(|error| match error {
+/// Makes an ed25519 key pair without a passphrase, in the files `name` and `name.pub` of a
+/// directory. Overwrites nothing.
+pub fn keygen(directory: &Path, name: &MemberName) -> Result<Answer<NewKey>> {
+    let pair = signer::keygen(directory, name.as_str(), None).map_err(|error| match error {
         SignerError::Exists(_) => {
             Error::new(Code::KeyExists, error.to_string()).next(NextStep::UseExistingKey)
         }

@@ -48,7 +48,7 @@ pub(crate) fn remember(
     Ok(repo.set_config_of_worktree(&settings)?)
 }
 
-/// Stores the remote that the caller named, so that later runs exchange entries with it.
+/// Stores the remote that the caller named, so that later runs sync with it.
 pub(crate) fn remember_remote(repo: &Repo, asked: Option<&str>) -> Result<()> {
     let Some(remote) = asked else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Setting how many decided changes a clone draws for spot checks.
+//! Setting how many decided changes a clone samples for spot checks.
 
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -16,7 +16,7 @@ pub fn set_spot_checks(
 ) -> Result<Answer<SpotChecks>> {
     if percent > 100 {
         let next = NextStep::Do("give a percentage from 0 to 100".to_owned());
-        let message = format!("No lot can draw {percent} % of the changes.");
+        let message = format!("A sample cannot have {percent} % of the changes.");
         return Err(Error::new(Code::Usage, message).next(next));
     }
     let repo = &session.repo;

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::init::{Founded, Founder, Init, founded};
+use super::init::{Creator, Founded, Init, founded};
 use super::settings::remember;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::client::answer::Answer;
@@ -30,7 +30,7 @@ const PROPOSED: &str = "refs/quorum-successor/";
 pub struct Succeed {
     /// The id of the ledger, or its first digits.
     pub ledger: String,
-    /// Whether to change anything. Otherwise the answer only says what would change.
+    /// Whether to change anything. Otherwise the action only reports what would change.
     pub accept: bool,
     /// The remote that shows the new ledger. `None` means the usual remote.
     pub remote: Option<String>,
@@ -49,9 +49,9 @@ pub struct Successor {
     pub accepted: bool,
     /// Whether this goes back to a ledger that had a successor.
     pub goes_back: bool,
-    /// Who founded it.
+    /// Who created it.
     pub founder: MemberName,
-    /// Why, in the words of its founder.
+    /// Why, in the words of its creator.
     pub text: String,
     /// Voting members whose keys vote in both ledgers.
     pub staying: BTreeSet<MemberName>,
@@ -91,8 +91,8 @@ pub fn found_successor(
         text: why.to_owned(),
     };
     check_succession(&session, &succession, &request.charter)?;
-    let founder = Founder::open(context, request)?;
-    // An interrupted run may have founded the successor already.
+    let founder = Creator::open(context, request)?;
+    // An interrupted run may have created the successor already.
     let known = Geneses::find(repo, None)?;
     let existing = known.0.iter().find(|(_, found)| {
         let genesis = &found.payload;
@@ -146,7 +146,7 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
     }
     let found = geneses.0.get(&ledger);
     let Genesis { commit, payload } =
-        found.ok_or_else(|| Error::internal("A genesis was found and lost."))?;
+        found.ok_or_else(|| Error::internal("A listed genesis could not be read."))?;
     let goes_back = session
         .succession()?
         .is_some_and(|succession| succession.ledger == ledger);

@@ -1,4 +1,4 @@
-//! Answers which commits contain which other ones.
+//! Finds out which commits contain which other ones.
 //!
 //! Reads raw objects only. Ignores replace refs, grafts, commit graphs and shallow boundaries.
 

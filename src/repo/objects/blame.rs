@@ -109,15 +109,18 @@ impl Objects {
     /// Returns the blob of a file or symbolic link. Returns `None` if the commit has none with this
     /// path.
     fn find_file(&self, commit: Oid, path: &str) -> Result<Option<Oid>, RepoError> {
-        let mut folder = self.tree_of(self.peel(commit)?)?;
+        let mut directory = self.tree_of(self.peel(commit)?)?;
         let mut names = path.split('/').peekable();
         while let Some(name) = names.next() {
-            let raw = self.expect(folder, ObjectKind::Tree)?;
-            let entries = tree::parse_tree(&raw, folder.format())
-                .map_err(|why| RepoError::Malformed { oid: folder, why })?;
+            let raw = self.expect(directory, ObjectKind::Tree)?;
+            let entries =
+                tree::parse_tree(&raw, directory.format()).map_err(|why| RepoError::Malformed {
+                    oid: directory,
+                    why,
+                })?;
             let found = entries.iter().find(|entry| entry.name == name.as_bytes());
             match (found, names.peek()) {
-                (Some(entry), Some(_)) if entry.is_tree() => folder = entry.oid,
+                (Some(entry), Some(_)) if entry.is_tree() => directory = entry.oid,
                 (Some(entry), None) if !entry.is_tree() && entry.mode != GITLINK => {
                     return Ok(Some(entry.oid));
                 }
@@ -143,7 +146,7 @@ impl Repo {
         first: usize,
         last: usize,
     ) -> Result<Vec<BlamedLine>, RepoError> {
-        // Neither a list of commits to ignore nor a converter for people may change the answer.
+        // Neither a list of commits to ignore nor a converter for people may change the result.
         let options = [
             "-M",
             "-C",

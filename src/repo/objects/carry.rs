@@ -20,7 +20,7 @@ pub struct Carried {
     pub to: Oid,
 }
 
-/// One name in a folder, in three trees. `None` means that the tree lacks the name.
+/// One name in a directory, in three trees. `None` means that the tree lacks the name.
 #[derive(Default, Clone, Copy)]
 struct Sides<'a> {
     before: Option<Entry<'a>>,
@@ -28,7 +28,7 @@ struct Sides<'a> {
     onto: Option<Entry<'a>>,
 }
 
-/// A folder or file in the new tree, without its name. `None` means that there is none.
+/// A directory or file in the new tree, without its name. `None` means that there is none.
 type Item = Option<(u32, Oid)>;
 
 /// Files that both sides changed, merged, by their paths.
@@ -94,7 +94,7 @@ impl Carry<'_> {
             .map(|commit| self.objects.tree_of(self.objects.peel(commit)?));
         let [before, after, onto] = trees;
         let (before, after, onto) = (Some(before?), Some(after?), Some(onto?));
-        let Some(tree) = self.carry_folder(b"", [before, after, onto])? else {
+        let Some(tree) = self.carry_directory(b"", [before, after, onto])? else {
             return Ok(None);
         };
         match tree {
@@ -103,12 +103,12 @@ impl Carry<'_> {
         }
     }
 
-    /// Merges one folder. The outer `None` means that both sides changed a path, and the inner one
-    /// that the folder is empty.
+    /// Merges one directory. The outer `None` means that both sides changed a path, and the inner
+    /// one that the directory is empty.
     ///
-    /// Goes only into folders that both sides changed. So the limits on the size of a change also
-    /// limit this work.
-    fn carry_folder(
+    /// Goes only into directories that both sides changed. So the limits on the size of a change
+    /// also limit this work.
+    fn carry_directory(
         &self,
         prefix: &[u8],
         [before, after, onto]: [Option<Oid>; 3],
@@ -170,8 +170,8 @@ impl Carry<'_> {
                 .map(|file| Some((file.mode, file.oid))));
         }
         let trees = here.map(|entry| entry.map(|entry| entry.oid));
-        let folder = self.carry_folder(&[path, b"/"].concat(), trees)?;
-        Ok(folder.map(|tree| tree.map(|oid| (tree::TREE, oid))))
+        let directory = self.carry_directory(&[path, b"/"].concat(), trees)?;
+        Ok(directory.map(|tree| tree.map(|oid| (tree::TREE, oid))))
     }
 }
 
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn a_new_file_stays_where_its_author_put_it_when_others_rename_the_folder() {
+    fn a_new_file_stays_where_its_author_put_it_when_others_rename_the_directory() {
         let base = [("old/1", "one\ntwo\n"), ("old/2", "three\n")];
         let renamed = [("new/1", "one\ntwo\n"), ("new/2", "three\n")];
         let added = [base[0], base[1], ("old/3", "four\n")];
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_disappears_with_its_last_file() {
+    fn a_directory_disappears_with_its_last_file() {
         let base = [("d/x", "1"), ("d/y", "1")];
         let (one, two) = ([("d/x", "1")], [("d/y", "1")]);
         assert_eq!(carried(&base, &one, &two).unwrap(), [""; 0]);

@@ -15,8 +15,8 @@ use crate::repo::RepoError;
 
 /// The largest number of components of a path.
 pub const MAX_DEPTH: usize = 128;
-/// The largest number of paths that a change may touch, and of pairs of folders that are compared
-/// to find these paths. It is smaller in the tests of this crate, so that they reach it.
+/// The largest number of paths that a change may touch, and of pairs of directories that are
+/// compared to find these paths. It is smaller in the tests of this crate, so that they reach it.
 pub const MAX_PATHS: usize = if cfg!(test) { 4_000 } else { 4_000_000 };
 /// The largest number of bytes of all paths of a change together.
 pub const MAX_PATH_BYTES: usize = if cfg!(test) { 1 << 22 } else { 1 << 30 };
@@ -201,8 +201,8 @@ type Sink<'a> = &'a mut dyn FnMut(Change<'_>) -> Result<(), RepoError>;
 
 /// A walk through two trees at once.
 ///
-/// Git sorts a folder as if its name ended with a slash, so the walk visits paths in the order of
-/// their bytes.
+/// Git sorts a directory as if its name ended with a slash, so the walk visits paths in the order
+/// of their bytes.
 struct Walk<'a> {
     objects: &'a Objects,
     sink: Sink<'a>,
@@ -213,13 +213,13 @@ struct Walk<'a> {
     paths: usize,
     /// The bytes of all changed paths so far.
     bytes: usize,
-    /// The number of compared pairs of folders so far. A few trees that contain each other many
-    /// times have more folders than any program can walk through. So this number has a limit.
+    /// The number of compared pairs of directories so far. A few trees that contain each other many
+    /// times have more directories than any program can walk through. So this number has a limit.
     folders: usize,
 }
 
 impl Walk<'_> {
-    /// Compares two folders, and everything in them. `None` stands for an absent folder.
+    /// Compares two directories, and everything in them. `None` stands for an absent directory.
     fn trees(&mut self, old: Option<Oid>, new: Option<Oid>) -> Result<(), RepoError> {
         if old == new {
             return Ok(());
@@ -228,7 +228,7 @@ impl Walk<'_> {
         let Some(oid) = new.or(old) else {
             return Ok(());
         };
-        check_limit(oid, self.folders, MAX_PATHS, "changed folders")?;
+        check_limit(oid, self.folders, MAX_PATHS, "changed directories")?;
         let (old_raw, new_raw) = (self.raw(old)?, self.raw(new)?);
         let old_entries = parse(old, &old_raw)?;
         let new_entries = parse(new, &new_raw)?;
@@ -275,11 +275,11 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Compares two folders below the current path. `oid` names one of them in errors.
+    /// Compares two directories below the current path. `oid` names one of them in errors.
     fn folder(&mut self, oid: Oid, old: Option<Oid>, new: Option<Oid>) -> Result<(), RepoError> {
         self.path.push(b'/');
         self.depth += 1;
-        // A folder has at least one more component below it.
+        // A directory has at least one more component below it.
         check_limit(oid, self.depth + 1, MAX_DEPTH, "components in a path")?;
         self.trees(old, new)?;
         self.depth -= 1;
@@ -394,7 +394,7 @@ mod tests {
             };
             let (old, new) = (content(words[0], words[2]), content(words[1], words[3]));
             let text = format!("{} {} {old} {new}\n", words[0], words[1]);
-            // Git lists each path once. A file that becomes a folder gives two different paths.
+            // Git lists each path once. A file that becomes a directory gives two different paths.
             assert!(lines.insert(pair[1].to_vec(), text).is_none());
         }
         let mut bytes = Vec::new();
@@ -407,7 +407,7 @@ mod tests {
     }
 
     /// Returns files at random paths. There are few names, so that a name is a file in one commit
-    /// and a folder in another one.
+    /// and a directory in another one.
     fn random_files(dice: &mut Dice) -> BTreeMap<Vec<u8>, (&'static str, Vec<u8>)> {
         const NAMES: [&[u8]; 7] = [b"a", b"a-b", b"a.b", b"a0", b"\xff\xfe", b"line\nend", b"z"];
         let mut files: BTreeMap<Vec<u8>, (&str, Vec<u8>)> = BTreeMap::new();
@@ -582,7 +582,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_folders_are_not_read_and_the_empty_tree_can_be_missing() {
+    fn equal_directories_are_not_read_and_the_empty_tree_can_be_missing() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");
         let objects = repo.objects().unwrap();
@@ -630,7 +630,7 @@ mod tests {
         let blob = store(&sandbox, &repo, "blob", b"x");
         let long = "x".repeat(1 << 20);
         let file = store(&sandbox, &repo, "tree", &tree_entry("100644", "f", blob));
-        // Trees without a file, trees with a file in each folder, and trees with long paths.
+        // Trees without a file, trees with a file in each directory, and trees with long paths.
         for (inner, name, levels) in [
             (EMPTY_TREE, "d", 5),
             (file, "d", 5),

@@ -21,7 +21,7 @@ pub const MAX_BYTES: u64 = if cfg!(test) { 1 << 20 } else { 1 << 26 };
 pub enum ObjectKind {
     /// The content of a file.
     Blob,
-    /// A folder.
+    /// A directory.
     Tree,
     /// A commit.
     Commit,
@@ -192,24 +192,24 @@ impl Objects {
             return self.write_through_git(kind, raw);
         };
         let repository = writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let folder = self.repo.git_dir().join("objects");
+        let directory = self.repo.git_dir().join("objects");
         let written = repository
             .odb()
             .and_then(|odb| odb.write(raw_kind(kind), raw))
-            .map_err(|error| database(&format!("write to {}", folder.display()), &error))?;
+            .map_err(|error| database(&format!("write to {}", directory.display()), &error))?;
         let oid = from_git2(written)?;
-        self.share(&folder, oid)?;
+        self.share(&directory, oid)?;
         Ok(oid)
     }
 
-    /// Gives the file of a new object, and its folder, the permissions that git would give them.
-    /// libgit2 uses only the umask, so other users could not add objects to the folder.
+    /// Gives the file of a new object, and its directory, the permissions that git would give them.
+    /// libgit2 uses only the umask, so other users could not add objects to the directory.
     fn share(&self, objects: &Path, oid: Oid) -> Result<(), RepoError> {
         let sharing = self.repo.sharing()?;
         let name = oid.to_string();
         let (start, rest) = name.split_at(2);
-        let folder = objects.join(start);
-        for path in [folder.join(rest), folder] {
+        let directory = objects.join(start);
+        for path in [directory.join(rest), directory] {
             let Err(source) = sharing.adjust(&path) else {
                 continue;
             };
@@ -269,15 +269,15 @@ impl Objects {
 
 /// Opens a database to read from.
 ///
-/// The folders are added as alternates, so that libgit2 need not understand the configuration of
-/// the repository.
+/// The directories are added as alternates, so that libgit2 need not understand the configuration
+/// of the repository.
 fn reader(repo: &Repo) -> Result<Odb<'static>, RepoError> {
     let format = git2_format(repo.object_format());
     let odb = Odb::new_ext(format).map_err(|e| database("open", &e))?;
     let own = std::iter::once(repo.git_dir().join("objects"));
     let scratch = repo.scratch_objects().map(Path::to_owned);
-    for folder in own.chain(repo.quarantine()).chain(scratch) {
-        let path = utf8(folder)?;
+    for directory in own.chain(repo.quarantine()).chain(scratch) {
+        let path = utf8(directory)?;
         odb.add_disk_alternate(&path)
             .map_err(|e| database(&format!("open {path}"), &e))?;
     }

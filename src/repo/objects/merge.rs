@@ -115,8 +115,8 @@ impl Repo {
         })
     }
 
-    /// Runs `git merge-tree`. Git writes the merged files, so it gets a temporary folder for them.
-    /// Returns the repository with that folder, and what Git printed.
+    /// Runs `git merge-tree`. Git writes the merged files, so it gets a temporary directory for
+    /// them. Returns the repository with that directory, and what Git printed.
     fn merge_aside(&self, ours: Oid, theirs: Oid) -> Result<(Repo, Output), RepoError> {
         let aside = self.with_scratch_objects()?;
         let empty = self.empty_repository()?;
@@ -126,8 +126,8 @@ impl Repo {
                 "GIT_ALTERNATE_OBJECT_DIRECTORIES",
                 quoted(&self.common_dir.join("objects")),
             );
-        if let Some(folder) = aside.scratch_objects() {
-            command = command.env("GIT_OBJECT_DIRECTORY", folder);
+        if let Some(directory) = aside.scratch_objects() {
+            command = command.env("GIT_OBJECT_DIRECTORY", directory);
         }
         let output = pinned(command, self.object_format())
             .args(["--write-tree", "-z", "--name-only", "--no-messages"])

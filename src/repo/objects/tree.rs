@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::id::{ObjectFormat, Oid};
 
-/// The mode of a folder.
+/// The mode of a directory.
 pub(super) const TREE: u32 = 0o040_000;
 /// The mode of a submodule's commit.
 pub(super) const GITLINK: u32 = 0o160_000;
@@ -32,7 +32,8 @@ impl Entry<'_> {
         self.mode == TREE
     }
 
-    /// Returns the bytes that Git sorts entries by: a folder's name counts as if a slash followed.
+    /// Returns the bytes that Git sorts entries by: a directory's name counts as if a slash
+    /// followed.
     pub fn key(&self) -> impl Iterator<Item = u8> + '_ {
         self.name
             .iter()

@@ -8,7 +8,7 @@
 pub(in crate::repo) enum Cause {
     /// A setting has a value that git cannot use.
     Setting(BadSetting),
-    /// The repository in this folder belongs to another user, so git does not use it.
+    /// The repository in this directory belongs to another user, so git does not use it.
     Owner(String),
 }
 
@@ -27,7 +27,7 @@ impl Cause {
         if let Some(setting) = bad_setting(message) {
             return Some(Self::Setting(setting));
         }
-        foreign_folder(message).map(Self::Owner)
+        directory_of_other_user(message).map(Self::Owner)
     }
 }
 
@@ -66,8 +66,8 @@ fn bad_setting(message: &str) -> Option<BadSetting> {
     Some(BadSetting::File(file.to_owned()))
 }
 
-/// Returns the folder of a repository that git refuses, because it belongs to another user.
-fn foreign_folder(message: &str) -> Option<String> {
+/// Returns the directory of a repository that git refuses, because it belongs to another user.
+fn directory_of_other_user(message: &str) -> Option<String> {
     let folder = between(
         message,
         "detected dubious ownership in repository at '",
@@ -112,7 +112,7 @@ pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
     let known: [(&[&str], &str); 3] = [
         (
             &["No space left on device", "Disk quota exceeded"],
-            "make room on that disk, and run the command again; what was signed is kept",
+            "free space on that disk, and run the command again; what was signed is kept",
         ),
         (
             &["Read-only file system"],
@@ -120,7 +120,7 @@ pub fn remedy_of_failed_write(message: &str) -> Option<&'static str> {
         ),
         (
             &["Permission denied", "insufficient permission"],
-            "run the command as the owner of that folder, or let this user write there; what was \
+            "run the command as the owner of that directory, or let this user write there; what was \
              signed is kept",
         ),
     ];
@@ -374,7 +374,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_names_the_folder_of_another_user() {
+    fn a_message_names_the_directory_of_another_user() {
         let new = "fatal: detected dubious ownership in repository at '/srv/it's'\nTo add an \
                    exception for this directory, call:\n\n\tgit config ...";
         let old = "fatal: unsafe repository ('/srv/a' is owned by someone else)";
@@ -460,7 +460,7 @@ mod tests {
     #[test]
     fn each_obstacle_to_writing_has_its_own_remedy() {
         for (message, remedy) in [
-            ("fatal: write error: No space left on device", "make room"),
+            ("fatal: write error: No space left on device", "free space"),
             (
                 "error: unable to create temporary file: Read-only file system",
                 "mount",

@@ -60,7 +60,7 @@ impl Environment {
     }
 
     /// Returns the given variables without those that could redirect `git`, and with those that
-    /// make its answers predictable.
+    /// make its output predictable.
     pub fn scrubbed(vars: impl IntoIterator<Item = (OsString, OsString)>) -> Self {
         let (vars, dropped) = vars.into_iter().partition(|(name, _)| is_kept(name));
         let mut env = Self {
@@ -87,8 +87,8 @@ impl Environment {
 
     /// Returns the variables with which the caller adds to Git's configuration files.
     ///
-    /// The caller's own git commands heed them, and so they decide which hooks run then. Commands
-    /// of this program get only what `caller.rs` chooses.
+    /// The caller's own git commands respect them, and so they decide which hooks run then.
+    /// Commands of this program get only what `caller.rs` chooses.
     pub(in crate::repo) fn dropped_settings(&self) -> impl Iterator<Item = (&str, &OsStr)> {
         let named = self
             .dropped
@@ -112,8 +112,8 @@ impl Environment {
     /// which takes longer the more memory it holds.
     pub(super) fn find(&self, program: &str) -> OsString {
         let path = self.get("PATH").unwrap_or_default();
-        let folders = std::env::split_paths(path).filter(|folder| folder.is_absolute());
-        let mut places = folders.map(|folder| folder.join(program));
+        let directories = std::env::split_paths(path).filter(|directory| directory.is_absolute());
+        let mut places = directories.map(|directory| directory.join(program));
         let found = places.find(|path| cfg!(unix) && is_executable(path));
         found.map_or_else(|| program.into(), OsString::from)
     }

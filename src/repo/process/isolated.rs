@@ -15,7 +15,7 @@ use crate::id::Oid;
 use crate::repo::objects::export::whole::Lacking;
 use crate::repo::{Objects, RepoError, StartError};
 
-/// The files of a commit in a temporary folder, ready for a command. Dropping the value removes
+/// The files of a commit in a temporary directory, ready for a command. Dropping the value removes
 /// them.
 #[derive(Debug)]
 pub struct Prepared {
@@ -31,7 +31,7 @@ pub struct Prepared {
 }
 
 impl Objects {
-    /// Writes the files of a commit for a command, into a new folder in `parent`.
+    /// Writes the files of a commit for a command, into a new directory in `parent`.
     ///
     /// # Errors
     /// If an object is missing, or a file cannot be written.
@@ -41,8 +41,8 @@ impl Objects {
         let home = scratch.path().join("home");
         let temporary = scratch.path().join("tmp");
         let cache = scratch.path().join("cache");
-        for folder in [&files, &home, &temporary, &cache] {
-            std::fs::create_dir(folder).map_err(RepoError::io(folder))?;
+        for directory in [&files, &home, &temporary, &cache] {
+            std::fs::create_dir(directory).map_err(RepoError::io(directory))?;
         }
         let lacking = self.export_whole(commit, &files)?;
         Ok(Prepared {
@@ -89,7 +89,7 @@ impl Prepared {
             variables: &[
                 ("HOME", self.home.as_os_str()),
                 ("TMPDIR", self.temporary.as_os_str()),
-                // Without these, git would look for a repository in the folders above.
+                // Without these, git would look for a repository in the directories above.
                 ("GIT_CEILING_DIRECTORIES", self.scratch.0.path().as_os_str()),
                 ("GIT_CONFIG_NOSYSTEM", "1".as_ref()),
             ],

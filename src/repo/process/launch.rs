@@ -35,12 +35,12 @@ pub struct IsolatedCommand {
     /// The program and its arguments.
     pub command: Vec<OsString>,
     /// All environment variables that the command gets, except `HOME`, `TMPDIR` and those that keep
-    /// Git away from repositories around the folder. `SSH_AUTH_SOCK` and `GIT_QUORUM_*` are
+    /// Git away from repositories around the directory. `SSH_AUTH_SOCK` and `GIT_QUORUM_*` are
     /// never passed on.
     pub environment: Vec<(OsString, OsString)>,
     /// How long the command may run.
     pub time_limit: Duration,
-    /// The folder in which a temporary folder for the files is made.
+    /// The directory in which a temporary directory for the files is made.
     pub scratch: PathBuf,
 }
 

@@ -1,7 +1,7 @@
-//! The folder in which a member tries commits. Ignored files that commands wrote stay there as
+//! The directory in which a member tries commits. Ignored files that commands wrote stay there as
 //! caches.
 //!
-//! Commands write to the folder, so nothing in it is trusted. No link in it is followed, and its
+//! Commands write to the directory, so nothing in it is trusted. No link in it is followed, and its
 //! `.git` is made anew before git reads it.
 
 use std::collections::BTreeSet;
@@ -19,13 +19,13 @@ use super::runner;
 use crate::id::{Digest, Oid};
 use crate::repo::{Lacking, Repo, RepoError, StartError};
 
-/// The file that names the objects which the folder's repository borrows.
+/// The file that names the objects which the directory's repository borrows.
 const ALTERNATES: &str = ".git/objects/info/alternates";
 
 /// The user's variables that a runner should pass on to its container. Others may be secrets.
 const PASSED_ON: [&str; 4] = ["LANG", "LC_ALL", "TERM", "TZ"];
 
-/// The folder, locked for this process.
+/// The directory, locked for this process.
 #[derive(Debug)]
 pub struct ReusedFolder {
     repo: Repo,
@@ -49,10 +49,11 @@ impl Repo {
         Some(caches.join("git-quorum"))
     }
 
-    /// Creates and returns the user's cache folder for this working tree.
+    /// Creates and returns the user's cache directory for this working tree.
     ///
     /// It lies outside the repository, because build tools look for settings and packages in the
-    /// folders above their own. Only a user without a home gets a folder in the git directory.
+    /// directories above their own. Only a user without a home gets a directory in the git
+    /// directory.
     pub fn cache_folder(&self) -> Result<PathBuf, RepoError> {
         let own = self.worktree_git_dir();
         let mut name = Digest::of(own.as_os_str().as_encoded_bytes()).to_string();
@@ -73,8 +74,8 @@ impl Repo {
 
     /// Checks a commit out in the user's working tree, with a detached HEAD.
     ///
-    /// Runs no hook from a folder, because `core.hooksPath` can name files of the commit. Overwrites
-    /// no local change and no ignored file.
+    /// Runs no hook from a directory, because `core.hooksPath` can name files of the commit.
+    /// Overwrites no local change and no ignored file.
     pub fn switch_to(&self, commit: Oid) -> Result<(), RepoError> {
         self.git("switch")
             .config("core.hooksPath", "/dev/null")
@@ -86,7 +87,7 @@ impl Repo {
 }
 
 impl ReusedFolder {
-    /// Locks the folder of a working tree. Returns `None` if another process uses it.
+    /// Locks the directory of a working tree. Returns `None` if another process uses it.
     pub fn lock(repo: &Repo) -> Result<Option<Self>, RepoError> {
         let parent = repo.cache_folder()?;
         let path = parent.join("try.lock");
@@ -104,7 +105,7 @@ impl ReusedFolder {
         }
     }
 
-    /// Returns the top folder of the files. It does not exist before the first use.
+    /// Returns the top directory of the files. It does not exist before the first use.
     pub fn path(&self) -> &Path {
         &self.files
     }
@@ -115,7 +116,7 @@ impl ReusedFolder {
         remove(&self.files).map_err(RepoError::io(&self.files))
     }
 
-    /// Makes the folder a working tree of a commit. Returns what this clone lacks for that.
+    /// Makes the directory a working tree of a commit. Returns what this clone lacks for that.
     ///
     /// Unchanged files keep their times, so that build tools skip them.
     pub fn fill(&self, commit: Oid) -> Result<Lacking, RepoError> {
@@ -168,7 +169,8 @@ impl ReusedFolder {
         .run(output)
     }
 
-    /// Gives the folder's repository its own copy of the history, so that git works in a container.
+    /// Gives the directory's repository its own copy of the history, so that git works in a
+    /// container.
     ///
     /// Why no mount of the clone's objects: they include commits that the member never published.
     pub(crate) fn copy_history(&self) -> Result<(), RepoError> {
@@ -234,7 +236,7 @@ impl ReusedFolder {
         Ok(())
     }
 
-    /// `git clean` would not look into the folders of submodules.
+    /// `git clean` would not look into the directories of submodules.
     fn remove_unless_ignored(&self, paths: &[PathBuf]) -> Result<(), RepoError> {
         let mut input = Vec::new();
         for path in paths {

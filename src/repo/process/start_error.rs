@@ -26,10 +26,10 @@ pub struct StartError {
 
 impl StartError {
     /// Finds out why the system did not start a program in this working directory.
-    pub(super) fn new(program: &OsStr, folder: &Path, source: io::Error) -> Self {
+    pub(super) fn new(program: &OsStr, directory: &Path, source: io::Error) -> Self {
         Self {
             program: shown(program),
-            why: why(program, folder, &source),
+            why: why(program, directory, &source),
             source: Some(source),
         }
     }
@@ -54,19 +54,19 @@ fn shown(program: &OsStr) -> String {
     text.chars().take(MAX_NAME_CHARS).collect()
 }
 
-fn why(program: &OsStr, folder: &Path, source: &io::Error) -> String {
-    let path = folder.join(program);
+fn why(program: &OsStr, directory: &Path, source: &io::Error) -> String {
+    let path = directory.join(program);
     let is_path = program.as_encoded_bytes().contains(&b'/');
     let why = match source.kind() {
         ErrorKind::NotFound if !is_path && path.is_file() => {
-            "no folder in PATH has it; to run the proposed file of this name, write ./ before it"
+            "no directory in PATH has it; to run the proposed file of this name, write ./ before it"
         }
-        ErrorKind::NotFound if !is_path => "no folder in PATH has a program of this name",
+        ErrorKind::NotFound if !is_path => "no directory in PATH has a program of this name",
         ErrorKind::NotFound if path.is_file() => {
             "the file exists, but not the interpreter that its first line names"
         }
         ErrorKind::NotFound => "there is no such file",
-        ErrorKind::PermissionDenied if is_path && path.is_dir() => "it is a folder",
+        ErrorKind::PermissionDenied if is_path && path.is_dir() => "it is a directory",
         ErrorKind::PermissionDenied if !is_path || !is_executable(&path) => {
             "the file lacks its executable bit"
         }

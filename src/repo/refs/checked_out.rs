@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError};
 
-/// For each branch that is checked out, by its full name: the top folder of a working tree.
+/// For each branch that is checked out, by its full name: the top directory of a working tree.
 pub type CheckedOut = BTreeMap<String, PathBuf>;
 
 /// What `HEAD` names in a repository with reftable, where it is no ref.
@@ -45,7 +45,7 @@ impl Repo {
         Ok(output.stdout.trim_ascii() == b"true")
     }
 
-    /// Returns the top folder of the working tree with this git directory.
+    /// Returns the top directory of the working tree with this git directory.
     fn top_of(&self, git_dir: &Path) -> PathBuf {
         // In a linked working tree, this file names the file `.git` at the top.
         let named = fs::read_to_string(git_dir.join("gitdir")).unwrap_or_default();

@@ -44,7 +44,7 @@ impl Repo {
             let name = prefix.trim_end_matches('/');
             let kind = fs::symlink_metadata(self.git_dir().join(name)).map(|meta| meta.file_type());
             match kind {
-                // With a slash at its end, the prefix stands for a folder only.
+                // With a slash at its end, the prefix stands for a directory only.
                 Ok(kind) if kind.is_file() && name != *prefix => {}
                 Ok(kind) => reading.add(self.git_dir(), name, kind)?,
                 Err(error) if is_gone(&error) => {}
@@ -65,7 +65,7 @@ struct Reading {
 }
 
 impl Reading {
-    /// Adds the ref with this name, or all refs below this folder.
+    /// Adds the ref with this name, or all refs below this directory.
     fn add(&mut self, git_dir: &Path, name: &str, kind: fs::FileType) -> Option<()> {
         let path = git_dir.join(name);
         if kind.is_file() {
@@ -138,7 +138,7 @@ impl Reading {
     }
 }
 
-/// Returns whether a name is the prefix itself, or is in the folder that the prefix names.
+/// Returns whether a name is the prefix itself, or is in the directory that the prefix names.
 fn matches_prefix(name: &[u8], prefix: &str) -> bool {
     match name.strip_prefix(prefix.as_bytes()) {
         Some([] | [b'/', ..]) => true,
@@ -153,7 +153,7 @@ fn value_of(bytes: &[u8]) -> Option<Oid> {
     text.strip_suffix('\n').unwrap_or(text).parse().ok()
 }
 
-/// Returns whether there is certainly no file. A folder in the place of a file is none of these
+/// Returns whether there is certainly no file. A directory in the place of a file is none of these
 /// cases: another process has just put it there, so git must be asked.
 fn is_gone(error: &std::io::Error) -> bool {
     matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory)

@@ -1,7 +1,7 @@
 //! Finds files among the refs that hold no ref.
 //!
-//! Cloud drives, file managers and virus scanners put files into every folder. Git takes each file
-//! below `refs/` for a ref, and then stops when it fetches or receives anything.
+//! Cloud drives, file managers and virus scanners put files into every directory. Git takes each
+//! file below `refs/` for a ref, and then stops when it fetches or receives anything.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,9 +25,9 @@ impl Repo {
     }
 }
 
-/// Adds the stray files of a folder, in the order of their names.
-fn add_stray(git_dir: &Path, folder: &str, found: &mut Vec<PathBuf>) {
-    let Ok(listing) = fs::read_dir(git_dir.join(folder)) else {
+/// Adds the stray files of a directory, in the order of their names.
+fn add_stray(git_dir: &Path, directory: &str, found: &mut Vec<PathBuf>) {
+    let Ok(listing) = fs::read_dir(git_dir.join(directory)) else {
         return;
     };
     let mut entries: Vec<_> = listing.flatten().collect();
@@ -38,7 +38,7 @@ fn add_stray(git_dir: &Path, folder: &str, found: &mut Vec<PathBuf>) {
         if found.len() >= MOST_FILES || part.starts_with('.') || part.ends_with(".lock") {
             continue;
         }
-        let name = format!("{folder}/{part}");
+        let name = format!("{directory}/{part}");
         match entry.file_type() {
             Ok(kind) if kind.is_dir() => add_stray(git_dir, &name, found),
             Ok(kind) if kind.is_file() && !is_ref(&name, &entry.path()) => found.push(entry.path()),

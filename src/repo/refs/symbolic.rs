@@ -34,7 +34,7 @@ impl Repo {
                 continue;
             }
             let target = match &mut storage {
-                Storage::Files(folders) => self.read_loose(raw, folders)?,
+                Storage::Files(directories) => self.read_loose(raw, directories)?,
                 Storage::Tables(symbolic) => symbolic.get(&name).cloned(),
                 Storage::Unknown => self.ask_for_target(raw)?,
             };
@@ -45,21 +45,21 @@ impl Repo {
         Ok(found)
     }
 
-    /// Returns the symbolic refs below a folder of refs.
+    /// Returns the symbolic refs below a directory of refs.
     ///
     /// In a repository with an unknown storage of refs, leaves out symbolic refs whose target does
     /// not exist.
-    pub fn symbolic_below(&self, folder: &str) -> Result<BTreeMap<String, Target>, RepoError> {
+    pub fn symbolic_below(&self, directory: &str) -> Result<BTreeMap<String, Target>, RepoError> {
         match self.ref_storage()? {
-            Storage::Files(_) => self.loose_below(folder),
+            Storage::Files(_) => self.loose_below(directory),
             Storage::Tables(mut symbolic) => {
-                let folder = format!("{}/", folder.trim_end_matches('/'));
-                symbolic.retain(|name, _| name.starts_with(&folder));
+                let directory = format!("{}/", directory.trim_end_matches('/'));
+                symbolic.retain(|name, _| name.starts_with(&directory));
                 Ok(symbolic)
             }
             Storage::Unknown => {
                 let mut found = BTreeMap::new();
-                for (name, value) in self.list_values(&[folder])? {
+                for (name, value) in self.list_values(&[directory])? {
                     if let Some(target) = value.symbolic {
                         found.insert(name, valid_target(&target));
                     }
@@ -69,25 +69,25 @@ impl Repo {
         }
     }
 
-    /// Returns the symbolic refs below a folder, in a repository that stores refs in files.
-    fn loose_below(&self, folder: &str) -> Result<BTreeMap<String, Target>, RepoError> {
+    /// Returns the symbolic refs below a directory, in a repository that stores refs in files.
+    fn loose_below(&self, directory: &str) -> Result<BTreeMap<String, Target>, RepoError> {
         let mut found = BTreeMap::new();
-        let mut open = vec![folder.trim_end_matches('/').to_owned()];
-        while let Some(folder) = open.pop() {
-            let path = self.loose_path(folder.as_bytes());
+        let mut open = vec![directory.trim_end_matches('/').to_owned()];
+        while let Some(directory) = open.pop() {
+            let path = self.loose_path(directory.as_bytes());
             for entry in entries(&path)? {
                 let entry = entry.map_err(|source| RepoError::Io {
                     path: path.clone(),
                     source,
                 })?;
-                let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
+                let name = format!("{directory}/{}", entry.file_name().to_string_lossy());
                 let path = entry.path();
                 if !path.is_dir() {
                     if let Some(target) = read_file(&path)? {
                         found.insert(name, target);
                     }
                 } else if is_link(&path) {
-                    // A linked folder gives one file two names.
+                    // A linked directory gives one file two names.
                     found.insert(name, None);
                 } else {
                     open.push(name);
@@ -105,7 +105,7 @@ impl Repo {
 
     fn ref_storage(&self) -> Result<Storage, RepoError> {
         Ok(match self.config("extensions.refStorage")?.as_deref() {
-            None | Some("files") => Storage::Files(Folders::default()),
+            None | Some("files") => Storage::Files(Directories::default()),
             Some("reftable") => Storage::Tables(self.read_tables()?),
             Some(_) => Storage::Unknown,
         })
@@ -137,13 +137,17 @@ impl Repo {
     }
 
     /// Reads the file of a ref. Returns `None` if the ref is not symbolic or does not exist.
-    fn read_loose(&self, name: &[u8], folders: &mut Folders) -> Result<Option<Target>, RepoError> {
+    fn read_loose(
+        &self,
+        name: &[u8],
+        directories: &mut Directories,
+    ) -> Result<Option<Target>, RepoError> {
         let path = self.loose_path(name);
-        // The folders below `refs`. The git directory itself may be a link.
+        // The directories below `refs`. The git directory itself may be a link.
         let slashes = name.iter().filter(|byte| **byte == b'/').count();
         let mut parents = path.ancestors().skip(1).take(slashes.saturating_sub(1));
-        if parents.any(|folder| folders.is_link(folder)) {
-            // A linked folder gives one file two names.
+        if parents.any(|directory| directories.is_link(directory)) {
+            // A linked directory gives one file two names.
             return Ok(Some(None));
         }
         read_file(&path)
@@ -169,10 +173,10 @@ impl Repo {
 /// How a repository stores refs.
 enum Storage {
     /// Each symbolic ref has a file. Other refs can be in `packed-refs`.
-    Files(Folders),
+    Files(Directories),
     /// The refs are in tables. These are the symbolic ones.
     Tables(BTreeMap<String, Target>),
-    /// This program does not know the storage, or the refs are in another folder.
+    /// This program does not know the storage, or the refs are in another directory.
     Unknown,
 }
 
@@ -180,20 +184,20 @@ enum Storage {
 pub(super) fn is_of_worktree(name: &[u8]) -> bool {
     let own: [&[u8]; 4] = [b"HEAD", b"refs/bisect", b"refs/worktree", b"refs/rewritten"];
     own.into_iter()
-        .any(|folder| matches!(name.strip_prefix(folder), Some([] | [b'/', ..])))
+        .any(|directory| matches!(name.strip_prefix(directory), Some([] | [b'/', ..])))
 }
 
-/// A cache of which folders are symbolic links.
+/// A cache of which directories are symbolic links.
 #[derive(Default)]
-struct Folders(BTreeMap<PathBuf, bool>);
+struct Directories(BTreeMap<PathBuf, bool>);
 
-impl Folders {
-    fn is_link(&mut self, folder: &Path) -> bool {
-        if let Some(known) = self.0.get(folder) {
+impl Directories {
+    fn is_link(&mut self, directory: &Path) -> bool {
+        if let Some(known) = self.0.get(directory) {
             return *known;
         }
-        let is_link = is_link(folder);
-        self.0.insert(folder.to_owned(), is_link);
+        let is_link = is_link(directory);
+        self.0.insert(directory.to_owned(), is_link);
         is_link
     }
 }
@@ -203,15 +207,15 @@ fn is_link(path: &Path) -> bool {
         .is_ok_and(|meta| meta.file_type().is_symlink())
 }
 
-/// Lists a folder. An absent folder is empty.
+/// Lists a directory. An absent directory is empty.
 fn entries(
-    folder: &Path,
+    directory: &Path,
 ) -> Result<Box<dyn Iterator<Item = std::io::Result<fs::DirEntry>>>, RepoError> {
-    match fs::read_dir(folder) {
+    match fs::read_dir(directory) {
         Ok(entries) => Ok(Box::new(entries)),
         Err(error) if is_absent(&error) => Ok(Box::new(std::iter::empty())),
         Err(source) => Err(RepoError::Io {
-            path: folder.to_owned(),
+            path: directory.to_owned(),
             source,
         }),
     }

@@ -21,21 +21,21 @@ pub(super) type SymbolicRefs = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// Returns all symbolic refs in the tables of a git directory.
 pub(super) fn read_symbolic(git_dir: &Path) -> Result<SymbolicRefs, RepoError> {
-    let folder = git_dir.join("reftable");
+    let directory = git_dir.join("reftable");
     for _ in 1..TRIES {
-        match read_tables(&folder) {
+        match read_tables(&directory) {
             Err(RepoError::Io { source, .. }) if source.kind() == ErrorKind::NotFound => {}
             result => return result,
         }
     }
-    read_tables(&folder)
+    read_tables(&directory)
 }
 
-fn read_tables(folder: &Path) -> Result<SymbolicRefs, RepoError> {
-    let list = read(&folder.join("tables.list"))?;
+fn read_tables(directory: &Path) -> Result<SymbolicRefs, RepoError> {
+    let list = read(&directory.join("tables.list"))?;
     let mut found = SymbolicRefs::new();
     for name in String::from_utf8_lossy(&list).lines() {
-        let path = folder.join(name);
+        let path = directory.join(name);
         let table = read(&path)?;
         if add_table(&mut found, &table).is_none() {
             let source = Error::new(ErrorKind::InvalidData, "it is not a table of refs");

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::repo::{Repo, RepoError};
 
-/// The folder of Git's remote-tracking refs.
+/// The directory of Git's remote-tracking refs.
 const TRACKING: &str = "refs/remotes/";
 
 /// A ref in which `git fetch` keeps a ref of a remote.
@@ -122,7 +122,7 @@ impl Repo {
         })
     }
 
-    /// Returns the values of a setting of a remote. An empty value takes back the ones before.
+    /// Returns the values of a setting of a remote. An empty value clears the ones before.
     fn remote_values(&self, remote: &str, variable: &str) -> Result<Vec<String>, RepoError> {
         let key = format!("remote.{remote}.{variable}");
         let settings = self.settings()?;

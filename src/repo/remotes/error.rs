@@ -79,7 +79,7 @@ pub enum TransportError {
         /// Git's message.
         message: String,
     },
-    /// The remote names its objects by another hash function, so nothing can be exchanged.
+    /// The remote names its objects by another hash function, so nothing can be synced.
     #[error(
         "{remote} names its objects by {theirs}, and this repository names them by {ours}",
         theirs = ours.other()

@@ -29,7 +29,7 @@ pub struct RefPush {
     pub rewrite: bool,
 }
 
-/// The folder of refs that exist during a push only. Each worktree has its own.
+/// The directory of refs that exist during a push only. Each worktree has its own.
 const OUTGOING: &str = "refs/worktree/git-quorum-push/";
 
 impl RefPush {
@@ -182,21 +182,21 @@ struct InTheWay {
 /// Refs that a push with a pattern sends. Dropping the value removes them.
 struct Outgoing<'a> {
     repo: &'a Repo,
-    /// Keeps other processes from using the folder.
+    /// Keeps other processes from using the directory.
     _lock: File,
 }
 
 impl<'a> Outgoing<'a> {
     fn create(repo: &'a Repo, refs: &[RefPush]) -> Result<Self, TransportError> {
-        // The folder itself is locked: every user who shares the repository can open it.
+        // The directory itself is locked: every user who shares the repository can open it.
         let path = repo.worktree_git_dir();
-        let folder = File::open(path).map_err(RepoError::io(path))?;
-        folder.lock().map_err(RepoError::io(path))?;
+        let directory = File::open(path).map_err(RepoError::io(path))?;
+        directory.lock().map_err(RepoError::io(path))?;
         let outgoing = Self {
             repo,
-            _lock: folder,
+            _lock: directory,
         };
-        // A process that was killed may have left refs in the folder.
+        // A process that was killed may have left refs in the directory.
         outgoing.clear()?;
         let mut edits = Vec::new();
         for pushed in refs {

@@ -193,9 +193,9 @@ impl Repo {
         let Some(cause) = RemoteCause::of(&message) else {
             return git::failed(command, output).into();
         };
-        // If the remote is a local folder, this user can mark it as safe without anybody's help.
+        // If the remote is a local directory, this user can mark it as safe without anybody's help.
         if let Some(Cause::Owner(folder)) = Cause::of(&message)
-            && self.folder_of(remote).is_some()
+            && self.directory_of(remote).is_some()
         {
             return GitError::Owner { folder }.into();
         }
@@ -208,8 +208,8 @@ impl Repo {
             RemoteCause::NoRepository if !is_configured && !remote.contains(['/', ':']) => {
                 TransportError::NoRemote { remote }
             }
-            // A folder that is gone may come back, for example with the disk that holds it.
-            RemoteCause::NoRepository if self.is_missing_folder(&remote) => {
+            // A directory that is gone may come back, for example with the disk that holds it.
+            RemoteCause::NoRepository if self.is_missing_directory(&remote) => {
                 TransportError::Unreachable { remote, message }
             }
             RemoteCause::NoRepository => TransportError::NoRepository { remote, message },
@@ -224,14 +224,14 @@ impl Repo {
         }
     }
 
-    /// Returns whether the remote is a folder of this machine that does not exist.
-    fn is_missing_folder(&self, remote: &str) -> bool {
-        self.folder_of(remote)
+    /// Returns whether the remote is a directory of this machine that does not exist.
+    fn is_missing_directory(&self, remote: &str) -> bool {
+        self.directory_of(remote)
             .is_some_and(|folder| !folder.exists())
     }
 
-    /// Returns the folder of a remote on this machine. Returns `None` for other addresses.
-    fn folder_of(&self, remote: &str) -> Option<PathBuf> {
+    /// Returns the directory of a remote on this machine. Returns `None` for other addresses.
+    fn directory_of(&self, remote: &str) -> Option<PathBuf> {
         let url = match self.config(&format!("remote.{remote}.url")) {
             Ok(Some(url)) => url,
             Ok(None) | Err(_) => remote.to_owned(),

@@ -57,8 +57,8 @@ impl Repo {
 
     /// Returns a path that a setting holds. Returns `None` if the setting has no value.
     ///
-    /// `~` stands for a home directory, as in git. A relative path counts from the folder that
-    /// contains the git directory, so that it means the same in all worktrees and subfolders.
+    /// `~` stands for a home directory, as in git. A relative path counts from the directory that
+    /// contains the git directory, so that it means the same in all worktrees and subdirectories.
     pub fn config_path(&self, key: &str) -> Result<Option<PathBuf>, RepoError> {
         let Some(text) = self.config(key)? else {
             return Ok(None);
@@ -71,11 +71,11 @@ impl Repo {
         } else {
             PathBuf::from(text)
         };
-        let folder = match self.common_dir.parent() {
+        let directory = match self.common_dir.parent() {
             Some(parent) if self.common_dir.ends_with(".git") => parent,
             _ => &self.work_dir,
         };
-        Ok(Some(folder.join(path)))
+        Ok(Some(directory.join(path)))
     }
 
     /// Returns whether a boolean setting is on. A value that is not a known form of "off" counts as
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_in_a_setting_means_the_same_in_every_folder() {
+    fn a_path_in_a_setting_means_the_same_in_every_directory() {
         let sandbox = Sandbox::new();
         let repo = sandbox.with_worktree("r");
         let top = repo.git_dir().parent().unwrap().to_owned();

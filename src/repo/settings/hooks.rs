@@ -8,7 +8,7 @@ use crate::repo::process::git::{self, GitCommand};
 use crate::repo::sharing::{FileKind, Sharing};
 use crate::repo::{Repo, RepoError};
 
-/// The setting that names another folder for hooks.
+/// The setting that names another directory for hooks.
 pub const HOOKS_PATH: &str = "core.hooksPath";
 
 /// The exit status of `git config` if a setting has no value.
@@ -38,8 +38,8 @@ impl Repo {
     pub fn fetch_runs_hook_for_each_ref(&self) -> Result<bool, RepoError> {
         let parent = self.env.temp_dir();
         let failed = RepoError::io(&parent);
-        let folder = tempfile::tempdir_in(&parent).map_err(failed)?;
-        let path = folder.path();
+        let directory = tempfile::tempdir_in(&parent).map_err(failed)?;
+        let path = directory.path();
         GitCommand::new(&self.env, path, "init")
             .args(["--quiet", "--bare", "--template="])
             .arg(path)
@@ -62,7 +62,7 @@ impl Repo {
         let fetch = git("fetch").config(HOOKS_PATH, &path.to_string_lossy());
         let refspecs = ["refs/probe/a:refs/probe/b", "refs/probe/a:refs/probe/c"];
         fetch.args(["--quiet", "."]).args(refspecs).run()?;
-        // There is no file if the system runs no scripts in this folder.
+        // There is no file if the system runs no scripts in this directory.
         let calls = std::fs::read_to_string(calls).unwrap_or_default();
         Ok(calls.lines().count() > 1)
     }
@@ -102,15 +102,15 @@ impl Repo {
 
     /// Returns the git directories of all working trees, the main one first.
     pub(in crate::repo) fn worktrees(&self) -> Result<Vec<PathBuf>, RepoError> {
-        let folder = self.git_dir().join("worktrees");
-        let read = match std::fs::read_dir(&folder) {
+        let directory = self.git_dir().join("worktrees");
+        let read = match std::fs::read_dir(&directory) {
             Ok(entries) => entries.map(|entry| Ok(entry?.path())).collect(),
-            // Without the folder there are no linked working trees.
+            // Without the directory there are no linked working trees.
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
             Err(error) => Err(error),
         };
         let mut linked: Vec<_> = read.map_err(|source| RepoError::Io {
-            path: folder,
+            path: directory,
             source,
         })?;
         linked.retain(|path| path.join("HEAD").exists());

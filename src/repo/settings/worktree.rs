@@ -15,7 +15,7 @@ const FILE: &str = "quorum.config";
 
 const EXTENSION: &str = "extensions.worktreeConfig";
 
-/// The start of each inclusion. Git replaces the dot by the folder of the settings file.
+/// The start of each inclusion. Git replaces the dot by the directory of the settings file.
 const HEADER: &str = "[includeIf \"gitdir:./worktrees/";
 
 impl Repo {

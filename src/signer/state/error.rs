@@ -96,7 +96,9 @@ impl StateError {
     /// Returns what the user can do next. `None` if the error itself says all there is to say.
     pub fn remedy(&self) -> Option<String> {
         let remedy = match self {
-            Self::Io { .. } => "make room or correct its permissions, and try again".to_owned(),
+            Self::Io { .. } => {
+                "free disk space or correct its permissions, and try again".to_owned()
+            }
             Self::Busy { .. } => "wait for the other process, or find it and end it; do not \
                 remove the lock file, because the lock ends with its process"
                 .to_owned(),

@@ -396,8 +396,8 @@ mod tests {
     /// A file that is open for reading only takes neither a write nor the cut that would undo it.
     #[test]
     fn nothing_is_recorded_after_a_failed_write_that_could_not_be_undone() {
-        let folder = tempfile::tempdir().unwrap();
-        let path = folder.path().join("signed.log");
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("signed.log");
         let (mut log, _) = Log::open(&path).unwrap();
         let writable = std::mem::replace(&mut log.file, File::open(&path).unwrap());
         let failed = log.write_record(&record(1));

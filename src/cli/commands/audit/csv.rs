@@ -1,7 +1,7 @@
 //! Tables with commas (RFC 4180): one row for each decision, or for each reviewer.
 
 use crate::analysis::reviewers::Reviewer;
-use crate::cli::texts::dossier::{
+use crate::cli::texts::decision_record::{
     check_marks, objection_words, override_words, overruling_words, signers,
 };
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};

@@ -93,8 +93,8 @@ pub fn page(report: &Report) -> String {
         report.decisions.iter().map(decision),
     );
     for row in &report.decisions {
-        let merges = row.merges().iter().map(texts::dossier::merge_words);
-        let all = texts::dossier::exception_words(&row.dossier)
+        let merges = row.merges().iter().map(texts::decision_record::merge_words);
+        let all = texts::decision_record::exception_words(&row.dossier)
             .into_iter()
             .chain(merges);
         page.items(all.map(|words| format!("No. {}: {words}", row.number)));
@@ -107,11 +107,11 @@ pub fn page(report: &Report) -> String {
         let (count, of) = (sample.drawn.len(), sample.of);
         let seed = escaped(&sample.seed);
         page.line(&format!(
-            "{count} of {of} decisions, drawn with the seed {seed}."
+            "{count} of {of} decisions, sampled with the seed {seed}."
         ));
         let rows = report.decisions.iter();
         for row in rows.filter(|row| sample.drawn.contains(&row.dossier.proposal)) {
-            let text = texts::dossier::lines(&row.dossier).plain();
+            let text = texts::decision_record::lines(&row.dossier).plain();
             // Lines with four spaces in front are plain text. No text in them can end the block.
             let lines = text.lines().map(|line| format!("    {}\n", clean(line)));
             page.line(lines.collect::<String>().trim_end_matches('\n'));

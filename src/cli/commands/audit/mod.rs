@@ -47,14 +47,14 @@ enum Format {
 /// It checks every signature again, like `git quorum verify`. A violation is a part of the report,
 /// and does not change the exit status.
 ///
-/// A date begins and ends in UTC, by the times that members claim. An id means the place in the
-/// history of entries, which nobody can claim.
+/// A date begins and ends in UTC, by the times that members claim. An id means a position in the
+/// history of entries, which nobody can fake.
 #[derive(Debug, clap::Args)]
 pub struct AuditArgs {
     /// The start of the period: a date such as 2026-01-31, or the id of an entry.
     #[arg(long, value_name = "DATE|ID")]
     from: Option<String>,
-    /// The end of the period, which belongs to it.
+    /// The end of the period, inclusive.
     #[arg(long, value_name = "DATE|ID")]
     to: Option<String>,
     /// Only decisions about this protected ref.
@@ -69,10 +69,10 @@ pub struct AuditArgs {
         hide_possible_values = true
     )]
     format: Format,
-    /// Draw this many decisions by lot, and show each with its reviews and votes.
+    /// Sample this many decisions at random, and show each with its reviews and votes.
     #[arg(long, value_name = "N", requires = "seed")]
     sample: Option<usize>,
-    /// What the lot depends on. The same seed draws the same decisions.
+    /// The seed of the sample. The same seed gives the same decisions.
     #[arg(long, value_name = "S", requires = "sample")]
     seed: Option<String>,
     /// Measure each member as a reviewer: how soon it approves, with what words, and what it missed.
@@ -92,7 +92,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum audit --sample 25 --seed 4711",
-        "25 decisions that nobody chose, each with its reviews and votes.",
+        "25 random decisions, each with its reviews and votes.",
     ),
     (
         "git quorum audit --reviewers",

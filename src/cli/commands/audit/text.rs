@@ -7,7 +7,7 @@ use crate::audit::provenance::Provenance;
 use crate::cli::commands::verify;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
-use crate::cli::texts::dossier::signers;
+use crate::cli::texts::decision_record::signers;
 use crate::client::SHOWN;
 use crate::client::evidence::audit::report::{
     ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
@@ -44,7 +44,7 @@ pub fn report_text(report: &Report) -> Text {
     }
     if let Some(sample) = &report.sample {
         let drawn = format!(
-            "Sample: {} of {} decisions, drawn with the seed {}",
+            "Sample: {} of {} decisions, sampled with the seed {}",
             sample.drawn.len(),
             sample.of,
             quote::line(&sample.seed)
@@ -54,7 +54,7 @@ pub fn report_text(report: &Report) -> Text {
             .decisions
             .iter()
             .filter(|row| sample.drawn.contains(&row.dossier.proposal));
-        lines.extend(rows.map(|row| texts::dossier::lines(&row.dossier)));
+        lines.extend(rows.map(|row| texts::decision_record::lines(&row.dossier)));
     }
     let limits: Vec<_> = report
         .not_shown
@@ -226,11 +226,14 @@ fn decision(row: &DecisionRow) -> Text {
     if let Some(batch) = row.batch() {
         text.push_str(&format!(", in batch {}", batch.short()));
     }
-    for words in texts::dossier::exception_words(dossier) {
+    for words in texts::decision_record::exception_words(dossier) {
         text = text.with(Role::Bad, format!("\n        {}", quote::line(&words)));
     }
     for fact in row.merges() {
-        text.push_str(&format!("\n        {}", texts::dossier::merge_words(fact)));
+        text.push_str(&format!(
+            "\n        {}",
+            texts::decision_record::merge_words(fact)
+        ));
     }
     for words in programs(row) {
         text.push_str(&format!("\n        {words}"));
@@ -271,7 +274,7 @@ pub fn author(row: &DecisionRow) -> String {
     }
 }
 
-/// The members whose approvals counted, those that overrode, and those that took theirs back.
+/// The members whose approvals counted, those that overrode, and those that retracted theirs.
 pub fn approved_by(row: &DecisionRow) -> String {
     let mut approved = signers(row.approvers());
     if approved.is_empty() {
@@ -281,13 +284,13 @@ pub fn approved_by(row: &DecisionRow) -> String {
         row.dossier
             .decision
             .as_ref()
-            .map(texts::dossier::grounds_clause),
+            .map(texts::decision_record::grounds_clause),
     );
     let taken_back = row.dossier.taken_back_by();
     if taken_back.is_empty() {
         return approved;
     }
-    format!("{approved}; taken back by {}", signers(taken_back))
+    format!("{approved}; retracted by {}", signers(taken_back))
 }
 
 /// The time from proposals to decisions, in words.

@@ -26,7 +26,7 @@ pub struct AddMemberArgs {
     /// A role. Repeat for each.
     #[arg(long, value_name = "ROLE")]
     role: Vec<String>,
-    /// The fault domain, which members share that can fail together [default: the name].
+    /// The fault domain. Members that can fail together share one [default: the name].
     #[arg(long, value_name = "NAME")]
     domain: Option<String>,
     #[command(flatten)]
@@ -36,11 +36,11 @@ pub struct AddMemberArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum charter add-member erin erin.pub",
-        "Let erin take part and vote.",
+        "Add erin as a voting member.",
     ),
     (
         "git quorum charter add-member robot robot.pub --kind ci --no-vote --dry-run",
-        "What would change if a member joined that only reports checks.",
+        "Preview the addition of a member that only reports checks.",
     ),
 ];
 

@@ -116,7 +116,7 @@ impl ConditionArgs {
         if let Some(kind) = &self.of_kind {
             return Ok(Holders::Kind(kind_of(kind)));
         }
-        let message = "Nobody is named who could satisfy it.";
+        let message = "No member, role or kind is named that could satisfy it.";
         Err(Failure::of_code(Code::Usage, message).hint("name a --role, a --kind or a --member"))
     }
 

@@ -6,7 +6,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{CharterDiff, charter_diff};
 
-/// Say in words what one charter changes against another.
+/// Describe the differences between two charters.
 #[derive(Debug, clap::Args)]
 pub struct DiffArgs {
     /// The id of a charter or of a charter proposal.

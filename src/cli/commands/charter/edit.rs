@@ -24,7 +24,7 @@ use crate::repo::Repo;
 ///
 /// The editor is the one that git starts for a commit message. Members that you delete are removed.
 /// An unchanged file proposes nothing. If the charter cannot be proposed, your file is kept in this
-/// folder, and the answer names it.
+/// directory, and the output names it.
 #[derive(Debug, clap::Args)]
 pub struct EditCharterArgs {
     /// A title for reviewers: one line, at most 200 bytes.
@@ -82,7 +82,7 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
     }
     let kept = file.keep()?;
     let note = format!(
-        "Your file is kept. To go on with it: git quorum charter propose --file {} -m TITLE",
+        "Your file is kept. To propose it: git quorum charter propose --file {} -m TITLE",
         shell_path(&kept)
     );
     match answer {
@@ -129,7 +129,7 @@ impl EditedFile {
 /// Opens a file in the editor, and waits until the editor ends.
 fn open_editor(repo: &Repo, file: &Path) -> Result<(), Failure> {
     let Some(editor) = repo.editor()? else {
-        return Err(no_editor("Git knows no editor.".to_owned()));
+        return Err(no_editor("Git has no editor configured.".to_owned()));
     };
     progress::clear();
     let mut shell = Command::new("sh");

@@ -13,7 +13,7 @@ pub struct HistoryArgs {}
 
 pub const EXAMPLES: Examples = &[(
     "git quorum charter history",
-    "Who could decide at which time.",
+    "See who could decide, and when.",
 )];
 
 pub const DATA: Data = Data::of::<CharterHistory>();

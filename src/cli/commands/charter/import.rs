@@ -16,7 +16,7 @@ use crate::quote;
 /// each group of owners, with a role that stands for them. Comments in the draft name the roles
 /// that nobody has yet, and the lines that it does not express exactly. Nothing is proposed.
 ///
-/// In files of owners the last line that matches a path decides. A charter has no exceptions: all
+/// In these files the last line that matches a path decides. A charter has no exceptions: all
 /// requirements that match apply. So if a later line names other owners, the draft asks for both.
 #[derive(Debug, clap::Args)]
 #[command(group = clap::ArgGroup::new("source").required(true).multiple(true)
@@ -28,7 +28,7 @@ pub struct ImportCharterArgs {
     /// A CODEOWNERS file of GitLab.
     #[arg(long, value_name = "FILE")]
     gitlab_codeowners: Option<PathBuf>,
-    /// The top folder of a tree with OWNERS files, as Prow reads them.
+    /// The top directory of a tree with OWNERS files, as Prow reads them.
     #[arg(long, value_name = "DIR")]
     owners: Option<PathBuf>,
     /// A ruleset of GitHub, as its API exports it. Repeat for each.
@@ -53,7 +53,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum charter import --owners . --exact",
-        "Leave out folders whose approvers a folder below replaces.",
+        "Leave out directories whose approvers are replaced in a subdirectory.",
     ),
 ];
 

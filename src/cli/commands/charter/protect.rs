@@ -11,7 +11,7 @@ use crate::client::charter::propose::CharterPlan;
 /// Propose to protect a ref.
 #[derive(Debug, clap::Args)]
 pub struct ProtectArgs {
-    /// A branch, a full ref name, or a prefix that ends in a star, as refs/heads/release/*.
+    /// A branch, a full ref name, or a prefix that ends in a star, such as refs/heads/release/*.
     #[arg(value_name = "REF")]
     name: String,
     #[command(flatten)]

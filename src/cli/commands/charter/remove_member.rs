@@ -8,7 +8,7 @@ use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
-/// Propose to remove a member. Its name and key never come back.
+/// Propose to remove a member. Its name and key can never be used again.
 #[derive(Debug, clap::Args)]
 pub struct RemoveMemberArgs {
     /// The member.
@@ -17,10 +17,7 @@ pub struct RemoveMemberArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum charter remove-member dave",
-    "End dave's membership.",
-)];
+pub const EXAMPLES: Examples = &[("git quorum charter remove-member dave", "Remove dave.")];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 

@@ -29,7 +29,7 @@ pub struct RequireArgs {
 
 pub const EXAMPLES: Examples = &[(
     "git quorum charter require crypto --role security --path src/crypto/ --not-author",
-    "Ask somebody with the role security about each change of src/crypto.",
+    "Require approval by the role security for each change in src/crypto.",
 )];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();

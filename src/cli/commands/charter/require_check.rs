@@ -7,7 +7,7 @@ use crate::client::changes::propose::Proposed;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::CharterPlan;
 
-/// Propose to ask for a check, which members report with `git quorum check`.
+/// Propose to require a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]
 pub struct RequireCheckArgs {
     #[command(flatten)]
@@ -23,7 +23,7 @@ pub struct RequireCheckArgs {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum charter require-check tests --kind ci",
-        "Ask a CI member for a report on every change.",
+        "Require a CI member's report on every change.",
     ),
     (
         "git quorum charter require-check tests --run 'cargo test'",

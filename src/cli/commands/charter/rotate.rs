@@ -9,7 +9,7 @@ use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
-/// Propose another key for a member, as after a loss or a theft.
+/// Propose a new key for a member whose key was lost or stolen.
 ///
 /// A name belongs to one key for ever, so the member gets a new name too. Everything else stays:
 /// vote, roles, kind, domain, and the rules that name the member.
@@ -29,7 +29,7 @@ pub struct RotateArgs {
 
 pub const EXAMPLES: Examples = &[(
     "git quorum charter rotate dave new.pub",
-    "Replace dave's lost key. He goes on as dave-2.",
+    "Replace dave's lost key. His new name is dave-2.",
 )];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();

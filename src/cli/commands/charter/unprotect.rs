@@ -8,7 +8,7 @@ use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::propose::CharterPlan;
 
-/// Propose to end the protection of a ref.
+/// Propose to stop protecting a ref.
 #[derive(Debug, clap::Args)]
 pub struct UnprotectArgs {
     /// The branch, ref name or prefix, as the charter lists it.

@@ -17,10 +17,7 @@ pub struct UnrequireArgs {
     edit: EditArgs,
 }
 
-pub const EXAMPLES: Examples = &[(
-    "git quorum charter unrequire tests",
-    "No longer ask for it.",
-)];
+pub const EXAMPLES: Examples = &[("git quorum charter unrequire tests", "Stop requiring it.")];
 
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 

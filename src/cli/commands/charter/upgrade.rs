@@ -23,7 +23,7 @@ pub struct UpgradeArgs {
     /// The format version to reach. Each run proposes the next version on the way.
     #[arg(long, value_name = "VERSION", value_parser = parse_version, default_value = "2")]
     format: Version,
-    /// Go on although no gate answers, as on a host that runs no hooks.
+    /// Continue even if no gate responds, as on a host that runs no hooks.
     #[arg(long)]
     yes: bool,
     #[command(flatten)]

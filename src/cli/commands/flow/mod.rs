@@ -75,8 +75,8 @@ pub fn run(args: FlowArgs) -> CommandResult {
             return Err(Error::new(Code::Usage, message).into());
         }
         (Some(path), None) => {
-            let folder = path.parent().unwrap_or(Path::new("."));
-            flow_of_file(&CharterFile::read(&path)?, folder, &request)?
+            let directory = path.parent().unwrap_or(Path::new("."));
+            flow_of_file(&CharterFile::read(&path)?, directory, &request)?
         }
         (None, id) => {
             let session = shell::open_session_to_read(&shell::context())?;

@@ -1,4 +1,4 @@
-//! The hooks of a clone: reads what Git sends, and answers with a ruling.
+//! The hooks of a clone: reads what Git sends, and responds with a ruling.
 
 use std::path::Path;
 
@@ -52,17 +52,17 @@ fn input() -> Result<Vec<u8>, Failure> {
     let mut bytes = Vec::new();
     let read = std::io::Read::read_to_end(&mut std::io::stdin().lock(), &mut bytes);
     read.map_err(|error| {
-        Failure::of_code(Code::Io, format!("cannot read what Git says: {error}"))
+        Failure::of_code(Code::Io, format!("cannot read the input from Git: {error}"))
     })?;
     Ok(bytes)
 }
 
 fn strange(line: StrangeLine) -> Failure {
     Failure::of_code(Code::UnknownForm, line.to_string())
-        .hint("install a newer git-quorum; `git quorum uninstall` takes the hooks away")
+        .hint("install a newer git-quorum; `git quorum uninstall` removes the hooks")
 }
 
-/// Judges what Git is about to do, and answers. Input must be read before: the judgement may be
+/// Judges what Git is about to do, and responds. Input must be read before: the judgement may be
 /// repeated.
 fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
     let repo = repo()?;

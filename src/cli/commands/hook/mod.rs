@@ -59,7 +59,7 @@ pub fn run(args: HookArgs) -> CommandResult {
         "pre-push" => clone::pre_push(&args.args),
         name => Err(Failure::of_code(
             Code::UnknownHook,
-            format!("{name} is no hook of git-quorum"),
+            format!("{name} is not a hook of git-quorum"),
         )),
     }
 }
@@ -83,7 +83,7 @@ mod tests {
             let args: Vec<_> = args.map(OsString::from).collect();
             let read = HookArgs::of_script(&args).unwrap();
             let Command::Hook(expected) = Cli::try_parse_from(&args).unwrap().command else {
-                panic!("{line} is no hook");
+                panic!("{line} is not a hook");
             };
             assert_eq!((read.name, read.args), (expected.name, expected.args));
         }

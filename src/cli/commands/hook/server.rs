@@ -1,4 +1,4 @@
-//! The hooks of a server: reads what Git sends, and answers in the form that Git expects.
+//! The hooks of a server: reads what Git sends, and responds in the form that Git expects.
 
 use std::ffi::OsString;
 use std::io::{BufReader, BufWriter, Read as _};
@@ -27,7 +27,7 @@ const PUSHER: [&str; 5] = [
     "REMOTE_USER",
 ];
 
-/// Answers by the exit status. People read standard error.
+/// Responds with the exit status. People read standard error.
 ///
 /// The first argument is the id of the process that receives the push. The default is the parent.
 pub fn pre_receive(args: &[OsString]) -> CommandResult {
@@ -101,13 +101,13 @@ pub fn proc_receive() -> CommandResult {
     if let Ok(messages) = &messages {
         print(messages);
     }
-    // The refs have moved, even if Git did not get the answer.
+    // The refs have moved, even if Git did not get the response.
     print(&run_hooks_after(&server, &landed, options.as_deref()));
     messages.map_err(unavailable)?;
     Reply::new((), "")
 }
 
-/// The repository that Git starts the hook in. Git names it relative to that folder.
+/// The repository that Git starts the hook in. Git names it relative to that directory.
 fn server(receiver: Option<u32>) -> ServerRepository {
     let git_dir = std::env::var_os("GIT_DIR");
     let namespace = std::env::var_os("GIT_NAMESPACE");
@@ -129,7 +129,7 @@ fn parent_pid() -> Option<u32> {
 
 fn unavailable(error: impl ToString) -> Failure {
     Failure::of_code(Code::GateUnavailable, error.to_string())
-        .hint("the gate took nothing; the server's operator must look into it")
+        .hint("the gate accepted nothing; the server's operator must look into it")
 }
 
 fn print(messages: &[String]) {

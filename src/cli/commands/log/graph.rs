@@ -409,7 +409,8 @@ mod tests {
 
     #[test]
     fn lanes_are_columns_and_citations_are_joined_to_them() {
-        // Newest first: bob cites alice, alice cites bob, carol cites both, alice founds.
+        // Newest first: bob cites alice, alice cites bob, carol cites both, alice creates the
+        // ledger.
         let nodes = [
             node(1, &[2, 1]),
             node(0, &[3, 2]),

@@ -55,7 +55,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum log --proposal 1f3a",
-        "What was said about one proposal.",
+        "All entries about one proposal.",
     ),
     (
         "git quorum log --decisions",

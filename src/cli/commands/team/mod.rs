@@ -6,7 +6,7 @@ mod remove;
 use crate::cli::CommandResult;
 use crate::cli::table::{Commands as _, Data, Examples, command_table};
 
-/// Make a team of agents on this machine, or remove a member.
+/// Create a team of agents on this machine, or remove a member.
 #[derive(Debug, clap::Args)]
 pub struct TeamArgs {
     #[command(subcommand)]

@@ -1,4 +1,4 @@
-//! `git quorum team new`: makes keys, a ledger, and a folder for each member.
+//! `git quorum team new`: makes keys, a ledger, and a directory for each member.
 
 use std::path::PathBuf;
 
@@ -13,19 +13,19 @@ use crate::client::charter::workflow::{parse_names, parse_paths};
 use crate::client::setup::team::{NewTeam, Team, new_team_with_hooks};
 use crate::quote;
 
-/// Make keys, a ledger, and a worktree for each member.
+/// Create keys, a ledger, and a worktree for each member.
 ///
-/// Run it in a clone. The keys go to the folder of the sign state, and have no passphrase. The
+/// Run it in a clone. The keys go to the directory of the sign state, and have no passphrase. The
 /// hooks of `git quorum install` are installed too.
 ///
-/// After a failure, run the same command again: it keeps what is made. To make a deleted worktree
-/// again, name only its member.
+/// After a failure, run the same command again: it keeps what exists. To restore a deleted
+/// worktree, name only its member.
 #[derive(Debug, clap::Args)]
 pub struct NewArgs {
     /// The members. With four, one may be faulty.
     #[arg(value_name = "NAME", required = true)]
     names: Vec<String>,
-    /// Make clones instead of worktrees, for containers.
+    /// Create clones instead of worktrees, for containers.
     #[arg(long)]
     clones: bool,
     /// Put each member into DIR/NAME [default: CLONE-NAME, beside this clone].
@@ -34,7 +34,7 @@ pub struct NewArgs {
     /// The branch to protect [default: the remote's default branch].
     #[arg(long, value_name = "BRANCH")]
     protect: Option<String>,
-    /// Ask for a check `tests` with this shell command. Members run it for each other.
+    /// Require a check `tests` with this shell command. Members run it for each other.
     #[arg(long, value_name = "COMMAND")]
     check: Option<String>,
     /// Paths whose changes keep their approvals when lines are merged and the tests pass, as in
@@ -109,6 +109,6 @@ fn text(team: &Team) -> Text {
         let folder = quote::shell_path(&member.folder);
         lines.push(format!("  git -C {folder} quorum watch --land{checks}").into());
     }
-    lines.push("then start an agent in each folder; its first command is `prime`:".into());
+    lines.push("then start an agent in each directory; its first command is `prime`:".into());
     Text::lines(lines)
 }

@@ -8,16 +8,16 @@ use crate::client::parse_name;
 use crate::client::setup::team::{Departure, RemoveFromTeam, remove_from_team};
 use crate::quote;
 
-/// End a membership by a decision, then delete the worktree and the key.
+/// Remove a member by a decision, then delete the worktree and the key.
 ///
 /// The first run proposes the removal, and ends with status 6. Run it again after the decision. It
 /// deletes nothing while the worktree has changed, untracked or ignored files. Branches and stashes
 /// stay, and other commits are kept under refs/removed/NAME/. A clone is never deleted.
 #[derive(Debug, clap::Args)]
 pub struct RemoveArgs {
-    /// The member. Its name and key never come back.
+    /// The member. Its name and key can never be used again.
     name: String,
-    /// The member that proposes and approves the removal [default: the one of this folder].
+    /// The member that proposes and approves the removal [default: the one of this directory].
     #[arg(long = "as", value_name = "NAME", env = "GIT_QUORUM_MEMBER")]
     proposer: Option<String>,
 }

@@ -9,7 +9,7 @@ use super::status::{label, step_words};
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{ago, duration, hint, line, notice, prose, seconds};
 use crate::cli::hints;
-use crate::cli::texts::{self, dossier};
+use crate::cli::texts::{self, decision_record};
 use crate::client::dashboard::Reader;
 use crate::client::dashboard::change::Change;
 use crate::client::dashboard::progress::StepKind;
@@ -51,10 +51,10 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
 
 fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
     let record = &change.record;
-    let voters = dossier::signers(decision.votes.iter().map(|vote| &vote.member));
-    let mut facts = dossier::exception_words(record);
-    facts.extend(record.merges.iter().map(dossier::merge_words));
-    facts.extend(dossier::cherry_pick_words(record));
+    let voters = decision_record::signers(decision.votes.iter().map(|vote| &vote.member));
+    let mut facts = decision_record::exception_words(record);
+    facts.extend(record.merges.iter().map(decision_record::merge_words));
+    facts.extend(decision_record::cherry_pick_words(record));
     html! {
         section #why {
             h2 { "Why it was decided" }
@@ -63,7 +63,7 @@ fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
                     "Decided by " (voters) " " (ago(seconds(&decision.time), place.now))
                     @if let Ok(took) = u64::try_from(decision.seconds) { ", after " (duration(took)) }
                     ". " (decision.quorum) " of " (decision.voters) " had to agree"
-                    (dossier::grounds_clause(decision)) "."
+                    (decision_record::grounds_clause(decision)) "."
                 }
                 @for fact in facts { p.fact { (line(&fact)) } }
                 (hint(&hints::step(&NextStep::Why(change.progress.view.change_id))))

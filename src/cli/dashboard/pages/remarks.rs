@@ -7,7 +7,7 @@ use super::status::location;
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds};
-use crate::cli::texts::dossier::check_marks;
+use crate::cli::texts::decision_record::check_marks;
 use crate::client::changes::findings::Finding;
 use crate::client::dashboard::change::{Change, Comment};
 use crate::client::evidence::decision_record::{CheckFact, ReviewFact};

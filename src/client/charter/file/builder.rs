@@ -166,9 +166,9 @@ pub fn parse_pattern(text: &str) -> Result<RefPattern> {
     let full = if text.starts_with("refs/") {
         text.to_owned()
     } else if text == "@" || text == "HEAD" || text.ends_with("_HEAD") {
-        let message = format!("{text} is no branch: it stands for a commit that changes.");
+        let message = format!("{text} is not a branch: it stands for a commit that changes.");
         let remedy =
-            "name the branch, as main; the one that is checked out: git branch --show-current";
+            "name the branch, such as main; the one that is checked out: git branch --show-current";
         return Err(Error::new(Code::BadRef, message).remedied(Some(remedy.to_owned())));
     } else if ["heads/", "tags/", "remotes/"]
         .iter()

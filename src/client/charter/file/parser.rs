@@ -130,12 +130,12 @@ fn default_vote() -> bool {
 }
 
 impl MemberTable {
-    fn member(&self, folder: &Path) -> std::result::Result<Member, Mistake> {
+    fn member(&self, directory: &Path) -> std::result::Result<Member, Mistake> {
         let name = parse_name(&self.name).map_err(Mistake::at("name"))?;
         let key = match (&self.key, &self.key_file) {
             (Some(key), None) => parse_key(key).map_err(Mistake::at("key"))?,
             (None, Some(file)) => {
-                public_key(&folder.join(file)).map_err(Mistake::at("key_file"))?
+                public_key(&directory.join(file)).map_err(Mistake::at("key_file"))?
             }
             _ => {
                 let message = format!("Member {name} needs either key or key_file.");
@@ -272,19 +272,19 @@ impl CharterFile {
         Ok(())
     }
 
-    /// Builds the charter that the file describes. Key files are looked up from `folder`.
+    /// Builds the charter that the file describes. Key files are looked up from `directory`.
     /// `removed` lists former members, given the members of the file.
     ///
     /// The charter has the lowest format version that can hold its workflow and its policy.
     pub fn charter(
         &self,
-        folder: &Path,
+        directory: &Path,
         removed: impl FnOnce(&[Member]) -> Vec<Removal>,
     ) -> Result<Charter> {
         self.check_sizes()?;
         let mut members = Vec::new();
         for (index, table) in self.members.iter().enumerate() {
-            match table.member(folder) {
+            match table.member(directory) {
                 Ok(member) => members.push(member),
                 Err(mistake) => return Err(self.source.in_table(List::Members, index, mistake)),
             }

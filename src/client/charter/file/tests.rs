@@ -145,7 +145,7 @@ fn a_mistake_is_named_with_its_position_and_what_to_write() {
         (
             "protect = [",
             "protect = [\"main\", \"HEAD\", ",
-            "line 3, column 20: HEAD is no branch",
+            "line 3, column 20: HEAD is not a branch",
         ),
     ] {
         let text = good.replacen(from, to, 1);

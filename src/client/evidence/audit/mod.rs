@@ -43,7 +43,7 @@ use rows::{RowMaker, carrying_batch, decided, was_brought};
 pub struct Audit {
     /// The start of the period: a date, a time, or the first digits of an entry's id.
     pub from: Option<String>,
-    /// The end of the period, which belongs to it.
+    /// The end of the period, inclusive.
     pub to: Option<String>,
     /// Only this protected ref, as a full name or as a branch. `None` means all, and the charter.
     pub name: Option<String>,
@@ -67,7 +67,7 @@ const NOT_SHOWN: [&str; 7] = [
 ];
 
 /// The caveat that the report adds if nobody vouched for the ledger id.
-const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its founder for the id.";
+const UNPINNED: &str = "Nothing says that this is the right ledger. Ask its creator for the id.";
 
 /// The caveat that the report adds if the charter lists no person. Members are agents unless
 /// somebody names their kind.
@@ -75,10 +75,10 @@ const NO_PERSON: &str = "The charter calls no member a person, so all decisions 
      If members are people, change their kinds: git quorum charter edit --title TEXT";
 
 /// The caveat of the measures of reviewers.
-pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look, and no proof. \
+pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to look closer, not proof. \
      A member can wait, vary its words and claim any time. Faults that nobody found are not counted.";
 
-/// Makes the report. A violation is a part of the report, not a negative answer.
+/// Makes the report. A violation is a part of the report, not a negative result.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
     let session = open_whole(repo, context)?;
     let report = report_of(&session, request)?;

@@ -121,7 +121,9 @@ fn read_bound(history: &History<'_>, text: &str, is_end: bool) -> Result<Bound> 
     };
     match moment {
         Some(moment) => Ok(Bound::Place(moment.place)),
-        None => Err(Error::internal(format!("Entry {id} has no place."))),
+        None => Err(Error::internal(format!(
+            "Entry {id} has no position in the ledger."
+        ))),
     }
 }
 

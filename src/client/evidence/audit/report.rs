@@ -55,7 +55,7 @@ pub struct Report {
     pub charters: Vec<CharterPeriod>,
     /// The steps of a change under the charter in force.
     pub flow: Vec<FlowStep>,
-    /// Decisions drawn by lot. `None` if none were asked for.
+    /// Decisions sampled at random. `None` if none were asked for.
     pub sample: Option<Sample>,
     /// The decisions of the period, in the order in which they were made. The parts of a batch
     /// follow it. Their `decision` names the batch.
@@ -125,7 +125,7 @@ pub enum Question {
     NoReviewText,
     /// A member rejected it last.
     Objection,
-    /// A member approved it, and then gave another answer.
+    /// A member approved it, and then gave another verdict.
     TakenBack,
     /// A member that approved it or voted for it was removed later.
     RemovedLater,
@@ -213,7 +213,7 @@ impl Question {
             Self::OneDomainOnly => "approved by members of one fault domain only",
             Self::NoReviewText => "approved without any text or evidence",
             Self::Objection => "decided although a member rejected it",
-            Self::TakenBack => "decided although a member took its approval back",
+            Self::TakenBack => "decided although a member retracted its approval",
             Self::PassedByHand => "a check passed by hand, without the command of the charter",
             Self::CheckedByAuthor => "its author counted as a tester, in a batch",
             Self::RemovedLater => "approved or voted for by a member that was removed later",
@@ -287,7 +287,7 @@ pub struct ApprovalPair {
 pub struct CharterPeriod {
     /// The charter.
     pub charter: EntryId,
-    /// The time of its decision, or of the founding, as members claim it.
+    /// The time of its decision, or of the genesis, as members claim it.
     pub since: String,
     /// The title of its proposal. `None` for the first charter.
     pub title: Option<String>,
@@ -332,7 +332,7 @@ pub struct CharterMember {
     pub roles: Vec<MemberName>,
 }
 
-/// Decisions drawn by lot. Whoever knows the seed can draw the same ones.
+/// Decisions sampled at random. Whoever knows the seed gets the same ones.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Sample {
     /// The seed.

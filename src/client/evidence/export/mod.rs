@@ -1,6 +1,6 @@
-//! A folder with the evidence of a ledger, for somebody who does not have git-quorum.
+//! A directory with the evidence of a ledger, for somebody who does not have git-quorum.
 
-mod folder;
+mod new_directory;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -19,14 +19,14 @@ use crate::client::{Context, NextStep};
 use crate::id::{Digest, EntryId, Oid};
 use crate::repo::Repo;
 use crate::store::portable_refs;
-use folder::{FileDigest, NewFolder};
+use new_directory::{FileDigest, NewDirectory};
 
 const README: &str = include_str!("README.txt");
 const VERIFY: &str = include_str!("verify.sh");
 
 /// Where to write the evidence, and in which form people read it.
 pub struct Export<'a> {
-    /// The folder. It must not exist yet, or be empty.
+    /// The directory. It must not exist yet, or be empty.
     pub folder: PathBuf,
     /// Makes the files for people.
     pub documents: &'a dyn Fn(&Evidence) -> Result<Vec<Document>>,
@@ -54,22 +54,22 @@ pub struct CharterRecord {
 
 /// A file for people.
 pub struct Document {
-    /// The name of the file. Slashes separate folders.
+    /// The name of the file. Slashes separate directories.
     pub name: String,
     /// The content.
     pub text: String,
 }
 
-/// A folder that was written.
+/// A directory that was written.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Exported {
-    /// The folder.
+    /// The directory.
     pub folder: PathBuf,
     /// The ledger.
     pub ledger: EntryId,
     /// The SHA-256 of the manifest, which has the digests of all other files.
     pub manifest: Digest,
-    /// How many files the folder has.
+    /// How many files the directory has.
     pub files: usize,
     /// How many decisions it shows.
     pub decisions: usize,
@@ -91,14 +91,14 @@ struct Manifest<'a> {
     files: &'a BTreeMap<String, FileDigest>,
 }
 
-/// Writes everything that this clone knows of its ledger to a new folder. Checks every signature
+/// Writes everything that this clone knows of its ledger to a new directory. Checks every signature
 /// anew. The same clone gives the same bytes.
 ///
 /// A certificate has a signature for each key. No key occurs twice in a charter, because
 /// [`Charter`] cannot hold such a list.
 pub fn export(repo: Repo, context: &Context, request: &Export<'_>) -> Result<Answer<Exported>> {
     check_whole(&repo)?;
-    let mut folder = NewFolder::begin(&request.folder)?;
+    let mut folder = NewDirectory::begin(&request.folder)?;
     let session = Session::open_afresh(repo, context, None)?;
     let report = report_of(&session, &Audit::default())?;
     let refs = refs_of(&session, &report)?;

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Checks this folder without git-quorum. Needs git, OpenSSL 3 and Python 3.
+# Checks this directory without git-quorum. Needs git, OpenSSL 3 and Python 3.
 #
 #     sh verify.sh LEDGER-ID
 #
-# Ask somebody you trust for the ledger id. Do not take it from this folder: anybody can make such a
-# folder with members of their own.
+# Ask somebody you trust for the ledger id. Do not take it from this directory: anybody can make such a
+# directory with members of their own.
 #
 # The last line is the verdict. Exit status 0: VERIFIED. 7: FAILED or UNPINNED. 1: a program is
 # missing. VERIFIED is followed by "except" if lines above it name something that nobody decided.
@@ -19,7 +19,7 @@ if ! openssl pkeyutl -help 2>&1 | grep -q rawin; then
     exit 1
 fi
 cd "$(dirname "$0")" || exit 1
-# With -I, Python loads no module from this folder.
+# With -I, Python loads no module from this directory.
 exec python3 -I - "$@" <<'PYTHON'
 import base64
 import hashlib
@@ -42,7 +42,7 @@ class Failed(Exception):
 
 
 def say(text):
-    """Prints a line. Names in a forged folder cannot control the terminal."""
+    """Prints a line. Names in a forged directory cannot control the terminal."""
     print("".join(letter if letter.isprintable() else "?" for letter in text))
 
 
@@ -79,10 +79,10 @@ def run(*command):
 
 
 def check_files(files):
-    """The folder has exactly the files of the manifest, with these contents."""
+    """The directory has exactly the files of the manifest, with these contents."""
     found = set()
-    for folder, _, names in os.walk("."):
-        found.update(os.path.relpath(os.path.join(folder, name), ".") for name in names)
+    for directory, _, names in os.walk("."):
+        found.update(os.path.relpath(os.path.join(directory, name), ".") for name in names)
     found.discard("manifest.json")
     for path in sorted(found - set(files)):
         raise Failed(f"{path} is not in the manifest")
@@ -230,7 +230,7 @@ def report_moves(git, agreed):
 def check(asked):
     manifest = json.loads(read("manifest.json"))
     ledger, files, refs = manifest["ledger"], manifest["files"], manifest["refs"]
-    need(asked in (None, ledger), f"this folder is about ledger {ledger}, not {asked}")
+    need(asked in (None, ledger), f"this directory is about ledger {ledger}, not {asked}")
     check_files(files)
     say(f"files:        {len(files)}, as in the manifest, whose SHA-256 is")
     say(f"              {digest_of_file('manifest.json')}")

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::mirror::MirrorSettings;
 use crate::charter::MemberName;
-use crate::client::file::folder_of;
+use crate::client::file::directory_of;
 use crate::client::reviewer::settings::{ReviewerSettings, Words};
 use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result};
@@ -126,7 +126,7 @@ impl Settings {
         for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
             *path = match (path.strip_prefix("~"), home) {
                 (Ok(rest), Some(home)) => home.join(rest),
-                _ => folder_of(file).join(&*path),
+                _ => directory_of(file).join(&*path),
             };
         }
         settings.keys = BTreeMap::from_iter(keys);
@@ -135,7 +135,7 @@ impl Settings {
 
     /// Returns the directory at which relative paths start.
     pub fn base(&self) -> &Path {
-        folder_of(&self.file)
+        directory_of(&self.file)
     }
 
     /// Returns what jobs must never read, beside clone and sign state.

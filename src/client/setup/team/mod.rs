@@ -1,8 +1,8 @@
-//! A team on one machine: a key and a folder for each member.
+//! A team on one machine: a key and a directory for each member.
 
 mod branch;
 mod new;
-mod places;
+mod recorded_paths;
 mod remove;
 
 pub(crate) use new::new_team_with_hooks;

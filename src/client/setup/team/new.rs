@@ -1,4 +1,5 @@
-//! Makes the keys, the ledger and the folders of a team. Each step keeps what an earlier run made.
+//! Makes the keys, the ledger and the directories of a team. Each step keeps what an earlier run
+//! made.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,7 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::branch::{default_branch, no_remote, pushed_value};
-use super::places;
+use super::recorded_paths;
 use crate::charter::{Charter, Member, MemberKind, MemberName, PathPattern, RefPattern, Version};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
@@ -48,7 +49,7 @@ pub struct NewTeam {
     pub check: Option<String>,
     /// The paths that are merged line by line. They count only with a check.
     pub lines: Vec<PathPattern>,
-    /// The absolute folder for the members' folders. `None` puts them beside this clone.
+    /// The absolute directory for the members' directories. `None` puts them beside this clone.
     pub parent: Option<PathBuf>,
     /// Whether members get clones instead of worktrees.
     pub clones: bool,
@@ -61,7 +62,7 @@ pub struct NewTeam {
 pub struct Team {
     /// Its ledger.
     pub founded: Founded,
-    /// The folder of the private keys.
+    /// The directory of the private keys.
     pub keys: PathBuf,
     /// Whether members run a check for each other.
     pub checks: bool,
@@ -105,7 +106,7 @@ pub(crate) fn new_team_with_hooks(
             waiting.push(member);
         }
     }
-    // The order of the names may differ between runs, and the founder must not.
+    // The order of the names may differ between runs, and the creator must not.
     let Some(founder) = plan.members.iter().min_by_key(|member| &member.name) else {
         return Err(Error::internal("The charter has no member."));
     };
@@ -115,7 +116,7 @@ pub(crate) fn new_team_with_hooks(
     };
     let mut hook_notes = Vec::new();
     for member in waiting {
-        plan.make_folder(member, founded.view.ledger)
+        plan.make_directory(member, founded.view.ledger)
             .map_err(unfinished)?;
         // Only now, because hooks name the place of their clone.
         if request.clones
@@ -167,15 +168,15 @@ fn install_hooks(clone: &Repo, program: &Path) -> Option<Note> {
     )))
 }
 
-/// Opens the ledger if the request only asks to make deleted folders again. The charter may have
-/// changed since the team was made, so such a request need not repeat the first one.
+/// Opens the ledger if the request only asks to make deleted directories again. The charter may
+/// have changed since the team was made, so such a request need not repeat the first one.
 fn team_to_repair(repo: &Repo, context: &Context, request: &NewTeam) -> Result<Option<Session>> {
     if request.protect.is_some() || request.check.is_some() || !request.lines.is_empty() {
         return Ok(None);
     }
     let mut is_any_deleted = false;
     for name in &request.names {
-        let Some(folder) = places::recorded_folder(repo, name)? else {
+        let Some(folder) = recorded_paths::recorded_directory(repo, name)? else {
             return Ok(None);
         };
         is_any_deleted |= is_absent_or_empty(&folder);
@@ -193,12 +194,12 @@ fn is_absent_or_empty(folder: &Path) -> bool {
 /// Replaces the advice of a single step, such as `sync`, which would leave the team half made.
 fn unfinished(error: Error) -> Error {
     let advice = if error.code == Code::LedgerExists {
-        "to finish a team, repeat its names and options; to make a deleted folder again, name only \
+        "to finish a team, repeat its names and options; to restore a deleted directory, name only \
          its member; `git quorum charter -h` lists how to change one"
     } else if error.remedy.is_some() {
         return error;
     } else {
-        "remove the cause, and run the same command again: it keeps what is made"
+        "remove the cause, and run the same command again: it keeps what exists"
     };
     error.next(NextStep::Do(advice.to_owned()))
 }
@@ -211,11 +212,11 @@ struct Plan<'a> {
     policy: &'a [CharterEdit],
     remote: String,
     branch: RefPattern,
-    /// The commit that new folders check out.
+    /// The commit that new directories check out.
     start: Oid,
     keys: PathBuf,
     members: Vec<TeamMember>,
-    /// The team's ledger, if only deleted folders are to be made again.
+    /// The team's ledger, if only deleted directories are to be made again.
     repaired: Option<Session>,
 }
 
@@ -251,11 +252,11 @@ impl<'a> Plan<'a> {
             None => default_branch(repo, &remote)?,
         };
         let start = pushed_value(repo, &remote, &branch)?;
-        let keys = match (places::keys(repo)?, &context.sign_state) {
+        let keys = match (recorded_paths::keys(repo)?, &context.sign_state) {
             (Some(recorded), _) => recorded,
             (None, Ok(state)) => state.join("teams").join(request.nonce.to_string()),
             (None, Err(why)) => {
-                let message = format!("There is no folder for the keys: {why}.");
+                let message = format!("There is no directory for the keys: {why}.");
                 return Err(Error::new(Code::SignState, message));
             }
         };
@@ -263,7 +264,7 @@ impl<'a> Plan<'a> {
         for name in &request.names {
             members.push(TeamMember {
                 name: name.clone(),
-                folder: folder_for(repo, name, request.parent.as_deref())?,
+                folder: directory_for(repo, name, request.parent.as_deref())?,
                 key: keys.join(name.as_str()),
             });
         }
@@ -284,7 +285,7 @@ impl<'a> Plan<'a> {
     /// Makes the keys and the ledger, unless an earlier run has made them, and pushes the ledger.
     fn found(&self, founder: &TeamMember) -> Result<Answer<Founded>> {
         // Recorded first, so that the next run finds every key that the charter may list.
-        places::record_keys(self.repo, &self.keys)?;
+        recorded_paths::record_keys(self.repo, &self.keys)?;
         let charter = self.make_keys_and_charter()?;
         let mut advice = Vec::from_iter(note_on_lines(self.repo, &charter)?);
         advice.extend(note_on_lists(&self.request.lines, &charter));
@@ -313,7 +314,9 @@ impl<'a> Plan<'a> {
             return Err(Error::internal("The genesis is not here."));
         };
         let Some(founder) = first.charter.member(&dag.entry(genesis).member) else {
-            return Err(Error::internal("The first charter lacks its founder."));
+            return Err(Error::internal(
+                "The first charter does not list the ledger's creator.",
+            ));
         };
         let threshold = charter.threshold();
         Ok(Founded {
@@ -324,7 +327,7 @@ impl<'a> Plan<'a> {
             q: threshold.q,
             protect: charter.protected().to_vec(),
             key: founder.key,
-            // A folder is recorded only after the push.
+            // A directory is recorded only after the push.
             pushed_to: Some(self.remote.clone()),
             warnings: all_charter_warnings(charter),
         })
@@ -361,17 +364,18 @@ impl<'a> Plan<'a> {
             return Ok(());
         };
         let message = format!("This repository has a ledger already, and no team key for {name}.");
-        let remedy = "a member proposes a further one: git quorum charter add-member NAME KEY.pub";
+        let remedy = "a member can propose another one: git quorum charter add-member NAME KEY.pub";
         Err(Error::new(Code::LedgerExists, message).remedied(Some(remedy.to_owned())))
     }
 
-    /// Returns whether a member's folder needs no further work. Fails if something else is there.
+    /// Returns whether a member's directory needs no further work. Fails if something else is
+    /// there.
     fn is_ready(&self, member: &TeamMember) -> Result<bool> {
         let folder = &member.folder;
         if is_absent_or_empty(folder) {
             return Ok(false);
         }
-        if places::folder(self.repo, &member.name)?.is_some()
+        if recorded_paths::directory(self.repo, &member.name)?.is_some()
             && let Some(tree) = self.repo.working_tree_at(folder)?
             && tree.is_linked_worktree() != self.request.clones
         {
@@ -394,8 +398,7 @@ impl<'a> Plan<'a> {
             quote::path(folder),
             member.name
         );
-        let remedy =
-            "move it away, and run the command again; --dir names another place for new folders";
+        let remedy = "move it away, and run the command again; --dir names another parent for new directories";
         Err(Error::new(Code::FileExists, message).remedied(Some(remedy.to_owned())))
     }
 
@@ -427,8 +430,8 @@ impl<'a> Plan<'a> {
         with_policy_edits(charter, self.policy)
     }
 
-    fn make_folder(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
-        places::record_folder(self.repo, &member.name, &member.folder)?;
+    fn make_directory(&self, member: &TeamMember, ledger: EntryId) -> Result<()> {
+        recorded_paths::record_directory(self.repo, &member.name, &member.folder)?;
         if self.request.clones {
             return self.make_clone(member, ledger);
         }
@@ -476,7 +479,7 @@ impl<'a> Plan<'a> {
             Outcome::Yes => Ok(()),
             Outcome::No(code) => {
                 let message = format!(
-                    "The folder of {} could not fetch the whole ledger.",
+                    "The directory of {} could not fetch the whole ledger.",
                     member.name
                 );
                 Err(Error::new(code, message))
@@ -485,15 +488,15 @@ impl<'a> Plan<'a> {
     }
 }
 
-fn folder_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Result<PathBuf> {
-    // A deleted folder comes back in its place, unless the request names another one.
-    if let Some(recorded) = places::recorded_folder(repo, name)?
+fn directory_for(repo: &Repo, name: &MemberName, parent: Option<&Path>) -> Result<PathBuf> {
+    // A deleted directory comes back in its place, unless the request names another one.
+    if let Some(recorded) = recorded_paths::recorded_directory(repo, name)?
         && (recorded.exists() || (parent.is_none() && recorded.parent().is_some_and(Path::exists)))
     {
         return Ok(recorded);
     }
     if let Some(parent) = parent {
-        // Git would make such a folder, but its answers about it could not be read.
+        // Git would make such a directory, but its output about it could not be parsed.
         if parent.as_os_str().as_encoded_bytes().contains(&b'\n') {
             return Err(RepoError::LineFeed(parent.to_owned()).into());
         }

@@ -6,7 +6,7 @@ use std::{fs, io};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::places;
+use super::recorded_paths;
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::charter::edit::CharterEdit;
@@ -35,9 +35,9 @@ pub struct Departure {
     pub member: MemberName,
     /// The proposal that waits for a decision. `None` once the membership has ended.
     pub proposal: Option<ProposalView>,
-    /// The member's folder, if it still exists.
+    /// The member's directory, if it still exists.
     pub folder: Option<PathBuf>,
-    /// Paths in that folder whose content may be in no commit. They prevent every deletion.
+    /// Paths in that directory whose content may be in no commit. They prevent every deletion.
     pub unsaved: Bounded<String>,
     /// The refs that keep the worktree's commits that were on no branch.
     pub saved: Bounded<String>,
@@ -45,8 +45,9 @@ pub struct Departure {
     pub deleted: Vec<PathBuf>,
 }
 
-/// Proposes to remove a member, unless that is proposed or decided. Answers [`Code::NotDecided`] until
-/// the decision. After it, deletes the worktree and the key, or answers [`Code::UnsavedWork`].
+/// Proposes to remove a member, unless that is proposed or decided. Returns [`Code::NotDecided`]
+/// until the decision. After it, deletes the worktree and the key, or returns
+/// [`Code::UnsavedWork`].
 ///
 /// A clone is never deleted or examined. It has branches and stashes of its own, and `git status`
 /// would run the programs that its settings name, outside the member's container.
@@ -56,8 +57,9 @@ pub fn remove_from_team(
     request: &RemoveFromTeam,
 ) -> Result<Answer<Departure>> {
     let (repo, member) = (session.repo.clone(), &request.member);
-    let Some(keys) = places::keys(&repo)? else {
-        let message = "This clone has made no team, so it knows no keys and folders of members.";
+    let Some(keys) = recorded_paths::keys(&repo)? else {
+        let message =
+            "This clone has made no team, so it knows no keys and directories of members.";
         let remedy = format!(
             "run it where the team was made, or only end the membership: git quorum charter remove-member {member}"
         );
@@ -70,7 +72,7 @@ pub fn remove_from_team(
     let mut view = Departure {
         member: member.clone(),
         proposal: None,
-        folder: places::folder(&repo, member)?,
+        folder: recorded_paths::directory(&repo, member)?,
         unsaved: Bounded::default(),
         saved: Bounded::default(),
         deleted: Vec::new(),
@@ -132,7 +134,7 @@ fn propose_removal(
     // A misspelt name is reported before a missing proposer.
     plan_charter(&session, &removal.next)?;
     let Some(proposer) = request.proposer.clone().or(session.member()?) else {
-        let message = "A member must propose the removal, and this folder belongs to none.";
+        let message = "A member must propose the removal, and this directory belongs to none.";
         let remedy = format!("name the member: git quorum team remove {member} --as NAME");
         return Err(Error::new(Code::NoMember, message).remedied(Some(remedy)));
     };
@@ -155,7 +157,7 @@ fn clear_away(repo: &Repo, keys: &Path, mut view: Departure) -> Result<Answer<De
     {
         if tree.worktree_git_dir() == repo.worktree_git_dir() {
             let message =
-                "The membership has ended, but this command runs in the folder to delete.";
+                "The membership has ended, but this command runs in the directory to delete.";
             let remedy = "run it again in the clone that made the team";
             return Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())));
         }
@@ -169,7 +171,7 @@ fn clear_away(repo: &Repo, keys: &Path, mut view: Departure) -> Result<Answer<De
         view.deleted.extend(view.folder.take());
     }
     if view.folder.is_none() {
-        places::forget_folder(repo, &view.member)?;
+        recorded_paths::forget_directory(repo, &view.member)?;
     }
     let private = keys.join(view.member.as_str());
     for file in [private.with_extension("pub"), private] {

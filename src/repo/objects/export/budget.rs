@@ -1,12 +1,12 @@
 //! Limits what one export writes, with the files of submodules and of Git LFS.
 //!
-//! A small commit can ask for any amount: a submodule, a folder or a large file can be in it many
-//! times, also inside each other.
+//! A small commit can ask for any amount: a submodule, a directory or a large file can be in it
+//! many times, also inside each other.
 
 use crate::id::Oid;
 use crate::repo::RepoError;
 
-/// The most files, folders and links.
+/// The most files, directories and links.
 const MOST_PATHS: u64 = 2_000_000;
 /// The most submodules. Few repositories have a hundred.
 const MOST_SUBMODULES: u64 = 4096;
@@ -60,7 +60,7 @@ impl Budget {
         }
         Err(self.exceeded(
             self.paths.most,
-            "files and folders, with those of submodules",
+            "files and directories, with those of submodules",
         ))
     }
 

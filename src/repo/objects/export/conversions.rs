@@ -12,11 +12,11 @@ use crate::repo::process::git::GitCommand;
 use crate::repo::{Objects, RepoError};
 
 impl Objects {
-    /// Writes the files again that the attributes of a commit convert. `folder` has its export.
+    /// Writes the files again that the attributes of a commit convert. `directory` has its export.
     pub(super) fn convert(
         &self,
         commit: Oid,
-        folder: &Path,
+        directory: &Path,
         special: &mut Special,
     ) -> Result<(), RepoError> {
         if !std::mem::take(&mut special.has_attributes) {
@@ -29,9 +29,9 @@ impl Objects {
         std::fs::write(&alternates, objects.as_os_str().as_encoded_bytes())
             .map_err(RepoError::io(&alternates))?;
         let git = |name| {
-            GitCommand::new(repo.environment(), folder, name)
+            GitCommand::new(repo.environment(), directory, name)
                 .git_dir(empty.path())
-                .env("GIT_WORK_TREE", folder)
+                .env("GIT_WORK_TREE", directory)
                 .env("GIT_ATTR_NOSYSTEM", "1")
                 .env("GIT_CONFIG_NOSYSTEM", "1")
                 .env("GIT_CONFIG_GLOBAL", "/dev/null")

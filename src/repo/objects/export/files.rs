@@ -1,7 +1,7 @@
-//! Writes the files of a commit into an empty folder that is in no repository.
+//! Writes the files of a commit into an empty directory that is in no repository.
 //!
 //! Writes the bytes as the commit holds them: no filter, line ending or attribute of a clone has an
-//! effect. Submodules become empty folders; `whole.rs` fills them.
+//! effect. Submodules become empty directories; `whole.rs` fills them.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -22,7 +22,7 @@ const EXECUTABLE: u32 = 0o100_755;
 /// The state of an export: the submodules and pointers that are still to be filled, and the budget.
 #[derive(Debug)]
 pub(super) struct Special {
-    /// The folders of submodules, and their commits.
+    /// The directories of submodules, and their commits.
     pub submodules: Vec<(PathBuf, Oid)>,
     /// Files that look like pointers of Git LFS.
     pub pointers: Vec<Pointer>,
@@ -45,33 +45,33 @@ impl Special {
 }
 
 impl Objects {
-    /// Writes the files of a commit, or of the commit that a tag names, into `folder`. The folder
-    /// must exist and be empty.
+    /// Writes the files of a commit, or of the commit that a tag names, into `directory`. The
+    /// directory must exist and be empty.
     ///
     /// # Errors
     /// If an object is missing, or a file cannot be written. Two names that are the same file on
     /// this file system, such as `a` and `A` on macOS, are an error too. So no file is ever written
     /// through a link. A commit with more files or bytes than the limits is an error
     /// ([`RepoError::TooLarge`]).
-    pub fn export(&self, commit: Oid, folder: &Path) -> Result<(), RepoError> {
-        self.export_with(commit, folder, &mut Special::new(Budget::new(commit)))
+    pub fn export(&self, commit: Oid, directory: &Path) -> Result<(), RepoError> {
+        self.export_with(commit, directory, &mut Special::new(Budget::new(commit)))
     }
 
     /// Exports as [`Objects::export`] does, and adds submodules and pointers to `special`.
     pub(super) fn export_with(
         &self,
         commit: Oid,
-        folder: &Path,
+        directory: &Path,
         special: &mut Special,
     ) -> Result<(), RepoError> {
         let tree = self.tree_of(self.peel(commit)?)?;
-        self.export_tree(tree, folder, 1, special)
+        self.export_tree(tree, directory, 1, special)
     }
 
     fn export_tree(
         &self,
         oid: Oid,
-        folder: &Path,
+        directory: &Path,
         depth: usize,
         special: &mut Special,
     ) -> Result<(), RepoError> {
@@ -85,7 +85,7 @@ impl Objects {
         let raw = self.expect(oid, ObjectKind::Tree)?;
         let entries = tree::parse_tree(&raw, oid.format());
         for entry in entries.map_err(|why| RepoError::Malformed { oid, why })? {
-            let path = path_below(folder, entry.name);
+            let path = path_below(directory, entry.name);
             special.budget.take_path()?;
             if entry.is_tree() || entry.mode == GITLINK {
                 fs::create_dir(&path).map_err(|source| cannot_write(&path, source))?;
@@ -148,14 +148,14 @@ fn cannot_write(path: &Path, source: io::Error) -> RepoError {
 }
 
 #[cfg(unix)]
-fn path_below(folder: &Path, name: &[u8]) -> PathBuf {
+fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     use std::os::unix::ffi::OsStrExt as _;
-    folder.join(std::ffi::OsStr::from_bytes(name))
+    directory.join(std::ffi::OsStr::from_bytes(name))
 }
 
 #[cfg(not(unix))]
-fn path_below(folder: &Path, name: &[u8]) -> PathBuf {
-    folder.join(String::from_utf8_lossy(name).as_ref())
+fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
+    directory.join(String::from_utf8_lossy(name).as_ref())
 }
 
 #[cfg(unix)]

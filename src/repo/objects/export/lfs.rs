@@ -95,7 +95,7 @@ fn copy(from: &mut File, to: &mut File) -> io::Result<Digest> {
 }
 
 impl Repo {
-    /// Returns the folder in which Git LFS keeps its files for this clone.
+    /// Returns the directory in which Git LFS keeps its files for this clone.
     pub(super) fn lfs_store(&self) -> Result<PathBuf, RepoError> {
         // Git LFS starts a relative path in the git directory, and expands no `~`.
         let setting = self.config("lfs.storage")?.unwrap_or_default();
@@ -104,10 +104,10 @@ impl Repo {
     }
 
     /// Returns those pointers that belong to Git LFS according to the `.gitattributes` files in
-    /// `folder`. The others are ordinary files, for example the test data of a tool.
+    /// `directory`. The others are ordinary files, for example the test data of a tool.
     pub(super) fn tracked_by_lfs(
         &self,
-        folder: &Path,
+        directory: &Path,
         pointers: Vec<Pointer>,
     ) -> Result<Vec<Pointer>, RepoError> {
         if pointers.is_empty() {
@@ -117,13 +117,16 @@ impl Repo {
         let empty = self.empty_repository()?;
         let mut input = Vec::new();
         for pointer in &pointers {
-            let path = pointer.path.strip_prefix(folder).unwrap_or(&pointer.path);
+            let path = pointer
+                .path
+                .strip_prefix(directory)
+                .unwrap_or(&pointer.path);
             input.extend_from_slice(path.as_os_str().as_encoded_bytes());
             input.push(0);
         }
-        let output = GitCommand::new(self.environment(), folder, "check-attr")
+        let output = GitCommand::new(self.environment(), directory, "check-attr")
             .git_dir(empty.path())
-            .env("GIT_WORK_TREE", folder)
+            .env("GIT_WORK_TREE", directory)
             .env("GIT_ATTR_NOSYSTEM", "1")
             .config("core.attributesFile", "")
             .args(["-z", "--stdin", "filter"])

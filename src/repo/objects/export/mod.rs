@@ -1,4 +1,4 @@
-//! Writes the files of a commit into a folder, with those of submodules and of Git LFS.
+//! Writes the files of a commit into a directory, with those of submodules and of Git LFS.
 
 mod budget;
 mod conversions;

@@ -15,11 +15,11 @@ use crate::repo::{Objects, RepoError};
 /// How many paths of each kind a message lists.
 const MAX_LISTED_PATHS: usize = 5;
 
-/// What a commit needs and this clone lacks. Paths begin in the top folder of the commit. They
+/// What a commit needs and this clone lacks. Paths begin in the top directory of the commit. They
 /// contain no unprintable characters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Lacking {
-    /// Submodules whose commit is in no repository of this clone. Their folders are empty.
+    /// Submodules whose commit is in no repository of this clone. Their directories are empty.
     pub submodules: Vec<String>,
     /// Files of Git LFS that are not in its store. Their pointers are in their place.
     pub large_files: Vec<String>,
@@ -63,46 +63,46 @@ fn named(paths: &[String], one: &str, several: &str) -> Option<String> {
 }
 
 impl Objects {
-    /// Writes the files of a commit into `folder`, which must exist and be empty, with those of its
-    /// submodules and of Git LFS. Returns what is not in this clone.
+    /// Writes the files of a commit into `directory`, which must exist and be empty, with those of
+    /// its submodules and of Git LFS. Returns what is not in this clone.
     ///
     /// # Errors
     /// As [`Objects::export`]. The limits are for all files together.
-    pub fn export_whole(&self, commit: Oid, folder: &Path) -> Result<Lacking, RepoError> {
-        self.export_within(Budget::new(commit), commit, folder)
+    pub fn export_whole(&self, commit: Oid, directory: &Path) -> Result<Lacking, RepoError> {
+        self.export_within(Budget::new(commit), commit, directory)
     }
 
     fn export_within(
         &self,
         budget: Budget,
         commit: Oid,
-        folder: &Path,
+        directory: &Path,
     ) -> Result<Lacking, RepoError> {
         let submodules = LazyCell::new(|| self.repo().submodules());
         let mut lacking = Lacking::default();
         let mut special = Special::new(budget);
-        self.export_with(commit, folder, &mut special)?;
-        self.convert(commit, folder, &mut special)?;
-        lacking.large_files = self.fill_pointers(folder, folder, &mut special)?;
+        self.export_with(commit, directory, &mut special)?;
+        self.convert(commit, directory, &mut special)?;
+        lacking.large_files = self.fill_pointers(directory, directory, &mut special)?;
         while let Some((path, commit)) = special.submodules.pop() {
             // This repository's own objects are no source. Its clone can hold commits that the
             // member never showed to anybody, and the proposal could name one.
             let mut holders = submodules.iter();
             let holder = holders.find(|objects| matches!(objects.contains(commit), Ok(true)));
             let Some(holder) = holder else {
-                lacking.submodules.push(shown(folder, &path));
+                lacking.submodules.push(shown(directory, &path));
                 continue;
             };
             match holder.export_with(commit, &path, &mut special) {
                 Ok(()) => {
                     holder.convert(commit, &path, &mut special)?;
-                    let pointers = holder.fill_pointers(folder, &path, &mut special)?;
+                    let pointers = holder.fill_pointers(directory, &path, &mut special)?;
                     lacking.large_files.extend(pointers);
                 }
                 // A partial clone of the submodule has the commit, but not all files.
                 Err(RepoError::Missing(_)) => {
                     special.pointers.clear();
-                    lacking.submodules.push(shown(folder, &path));
+                    lacking.submodules.push(shown(directory, &path));
                 }
                 Err(error) => return Err(error),
             }
@@ -150,7 +150,7 @@ mod tests {
     use crate::repo::Repo;
     use crate::repo::testing::Sandbox;
 
-    /// Makes a commit that has another commit as a submodule, in this many folders.
+    /// Makes a commit that has another commit as a submodule, in this many directories.
     fn linking(sandbox: &Sandbox, repo: &Repo, to: Oid, count: usize) -> Oid {
         let to = to.to_string();
         let names: Vec<_> = (0..count).map(|number| format!("s{number}")).collect();
@@ -161,10 +161,10 @@ mod tests {
     }
 
     fn export(repo: &Repo, commit: Oid, budget: Budget) -> Result<Lacking, RepoError> {
-        let folder = tempfile::tempdir().unwrap();
+        let directory = tempfile::tempdir().unwrap();
         repo.objects()
             .unwrap()
-            .export_within(budget, commit, folder.path())
+            .export_within(budget, commit, directory.path())
     }
 
     fn limit_of(result: Result<Lacking, RepoError>) -> String {

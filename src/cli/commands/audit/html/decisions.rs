@@ -1,4 +1,4 @@
-//! The decisions, each on its own anchor with its dossier.
+//! The decisions, each on its own anchor with its decision record.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::parts::{Index, day, minute, said, value};
 use crate::cli::commands::audit::text::duration;
-use crate::cli::texts::dossier::{
+use crate::cli::texts::decision_record::{
     check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, signers,
 };
 use crate::client::evidence::audit::report::{DecisionRow, Report};
@@ -184,7 +184,7 @@ fn review<'a>(dossier: &Dossier, fact: &'a ReviewFact) -> Event<'a> {
             Verdict::Abstain => "abstained",
         }
         @if fact.is_silent() { " without a word" }
-        @if dossier.is_taken_back(fact) { ", and " strong class="bad" { "took it back" } " later" }
+        @if dossier.is_taken_back(fact) { ", and " strong class="bad" { "retracted it" } " later" }
         (words(&fact.text, &fact.evidence))
     };
     Event {

@@ -67,7 +67,7 @@ pub fn sample(report: &Report, index: &Index<'_>) -> Markup {
             section aria-labelledby="sample" {
                 h2 id="sample" { "Sample" }
                 p {
-                    (sample.drawn.len()) " of " (sample.of) " decisions, drawn with the seed "
+                    (sample.drawn.len()) " of " (sample.of) " decisions, sampled with the seed "
                     (said(&sample.seed)) "."
                 }
                 ul {

@@ -147,7 +147,7 @@ fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
             text: if report.pinned {
                 "This is the ledger whose id the clone was told to trust."
             } else {
-                "Nothing says that this is the right ledger. Ask its founder for the id."
+                "Nothing says that this is the right ledger. Ask its creator for the id."
             },
             details: Vec::new(),
         },

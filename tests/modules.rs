@@ -1,8 +1,8 @@
-//! What the rooms of the program may know of each other, and that files import each other in no
-//! circle.
+//! What the top-level modules of the program may know of each other, and that files import each
+//! other in no circle.
 //!
-//! The rules are the table "What each room may know" in `ARCHITECTURE.md`. This test reads the
-//! paths in every file of the rooms and compares them with that table. Test code is left out.
+//! The rules are the table "What each module may know" in `ARCHITECTURE.md`. This test reads the
+//! paths in every file of the modules and compares them with that table. Test code is left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
 /// The heading of the table in `ARCHITECTURE.md`.
-const HEADING: &str = "## What each room may know";
+const HEADING: &str = "## What each module may know";
 
-/// The folders whose files and folders are rooms. The program re-exports the rooms of the core.
+/// The directories that hold the top-level modules. The program re-exports the modules of the core.
 const SOURCES: [&str; 2] = ["src", "crates/core/src"];
 
 /// Where a source file stands in the module tree, such as `["consensus", "tally"]`.
@@ -158,8 +158,8 @@ struct Crate {
 impl Crate {
     fn read() -> Crate {
         let mut texts = Vec::new();
-        for folder in SOURCES {
-            let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+        for directory in SOURCES {
+            let root = Path::new(env!("CARGO_MANIFEST_DIR")).join(directory);
             let mut found = Vec::new();
             list(&root, &mut found);
             for file in found {
@@ -206,17 +206,20 @@ impl Crate {
         None
     }
 
-    /// Returns, for each room, the other rooms that its files use, with the first file that does.
-    fn room_uses(&self) -> BTreeMap<String, BTreeMap<String, String>> {
-        let rooms: BTreeSet<_> = self
+    /// Returns, for each module, the other modules that its files use, with the first file that
+    /// does.
+    fn top_module_uses(&self) -> BTreeMap<String, BTreeMap<String, String>> {
+        let top_modules: BTreeSet<_> = self
             .files
             .keys()
             .filter_map(|module| module.first())
             .collect();
         let mut uses: BTreeMap<String, BTreeMap<String, String>> = BTreeMap::new();
         for (module, file) in &self.files {
-            let Some(room) = module.first() else { continue };
-            let of_room = uses.entry(room.clone()).or_default();
+            let Some(top_module) = module.first() else {
+                continue;
+            };
+            let of_top_module = uses.entry(top_module.clone()).or_default();
             let exports = file.exports.values();
             for used in file
                 .paths
@@ -224,8 +227,8 @@ impl Crate {
                 .chain(exports)
                 .filter_map(|path| path.first())
             {
-                if used != room && rooms.contains(used) {
-                    of_room
+                if used != top_module && top_modules.contains(used) {
+                    of_top_module
                         .entry(used.clone())
                         .or_insert_with(|| module.join("/"));
                 }
@@ -234,14 +237,14 @@ impl Crate {
         uses
     }
 
-    /// Returns the circles of files inside rooms: sets of files that reach each other.
+    /// Returns the circles of files inside modules: sets of files that reach each other.
     fn circles(&self) -> BTreeSet<Vec<String>> {
         let mut reached: BTreeMap<&ModulePath, BTreeSet<&ModulePath>> = BTreeMap::new();
         for (module, file) in &self.files {
             let targets = file.paths.iter().filter_map(|path| self.file_of(path));
-            let in_room =
+            let in_top_module =
                 targets.filter(|target| *target != module && target.first() == module.first());
-            reached.insert(module, in_room.collect());
+            reached.insert(module, in_top_module.collect());
         }
         loop {
             let before: usize = reached.values().map(BTreeSet::len).sum();
@@ -271,8 +274,8 @@ impl Crate {
     }
 }
 
-fn list(folder: &Path, found: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(folder).unwrap() {
+fn list(directory: &Path, found: &mut Vec<PathBuf>) {
+    for entry in std::fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
             list(&path, found);
@@ -284,13 +287,13 @@ fn list(folder: &Path, found: &mut Vec<PathBuf>) {
 
 // --- The rules ----------------------------------------------------------------------------------
 
-/// Reads the rows of the table: the room, the rooms that it may know, and the words that it must
-/// not use.
+/// Reads the rows of the table: the module, the modules that it may know, and the words that it
+/// must not use.
 fn rules() -> BTreeMap<String, Rule> {
     let page =
         std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("ARCHITECTURE.md"))
             .unwrap();
-    let section = page.split(HEADING).nth(1).expect("the table of rooms");
+    let section = page.split(HEADING).nth(1).expect("the table of modules");
     let section = section.split("\n## ").next().unwrap();
     let rows = section.lines().filter(|line| line.starts_with("| `"));
     let words = |cell: &str| -> Vec<String> {
@@ -306,9 +309,9 @@ fn rules() -> BTreeMap<String, Rule> {
         let forbidden = words(cells[3]);
         words(cells[1])
             .into_iter()
-            .map(|room| {
+            .map(|top_module| {
                 (
-                    room,
+                    top_module,
                     Rule {
                         allowed: BTreeSet::clone(&allowed),
                         forbidden: forbidden.clone(),
@@ -323,24 +326,25 @@ fn rules() -> BTreeMap<String, Rule> {
 /// Returns what breaks the rules, a line each.
 fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> {
     let mut broken = Vec::new();
-    for (room, uses) in program.room_uses() {
-        if ["lib", "main"].contains(&room.as_str()) {
+    for (top_module, uses) in program.top_module_uses() {
+        if ["lib", "main"].contains(&top_module.as_str()) {
             continue;
         }
-        let Some(rule) = rules.get(&room) else {
-            broken.push(format!("{room} has no row in the table of ARCHITECTURE.md"));
+        let Some(rule) = rules.get(&top_module) else {
+            broken.push(format!(
+                "{top_module} has no row in the table of ARCHITECTURE.md"
+            ));
             continue;
         };
         let unknown = uses
             .iter()
             .filter(|(used, _)| !rule.allowed.contains(*used));
-        broken.extend(
-            unknown
-                .map(|(used, file)| format!("{room} must not know {used}, but {file}.rs uses it")),
-        );
+        broken.extend(unknown.map(|(used, file)| {
+            format!("{top_module} must not know {used}, but {file}.rs uses it")
+        }));
     }
     for (module, file) in &program.files {
-        let Some(rule) = module.first().and_then(|room| rules.get(room)) else {
+        let Some(rule) = module.first().and_then(|top_module| rules.get(top_module)) else {
             continue;
         };
         let used = rule
@@ -352,33 +356,40 @@ fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> 
     broken
 }
 
-/// Whether a room may know itself by way of others.
-fn room_circles(rules: &BTreeMap<String, Rule>) -> Vec<String> {
+/// Whether a module may know itself by way of others.
+fn top_module_circles(rules: &BTreeMap<String, Rule>) -> Vec<String> {
     let reaches = |from: &str| {
         let mut seen = BTreeSet::new();
         let mut pending = vec![from.to_owned()];
-        while let Some(room) = pending.pop() {
-            let next = rules.get(&room).into_iter().flat_map(|rule| &rule.allowed);
+        while let Some(top_module) = pending.pop() {
+            let next = rules
+                .get(&top_module)
+                .into_iter()
+                .flat_map(|rule| &rule.allowed);
             pending.extend(next.filter(|next| seen.insert((*next).clone())).cloned());
         }
         seen.contains(from)
     };
-    rules.keys().filter(|room| reaches(room)).cloned().collect()
+    rules
+        .keys()
+        .filter(|top_module| reaches(top_module))
+        .cloned()
+        .collect()
 }
 
 // --- The tests ----------------------------------------------------------------------------------
 
 #[test]
-fn no_room_knows_what_the_architecture_forbids() {
+fn no_module_knows_what_the_architecture_forbids() {
     let broken = broken_rules(&Crate::read(), &rules());
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
 }
 
 #[test]
-fn every_room_in_the_table_exists_and_the_table_has_no_circle() {
+fn every_module_in_the_table_exists_and_the_table_has_no_circle() {
     let rules = rules();
     let program = Crate::read();
-    let rooms: BTreeSet<_> = program
+    let top_modules: BTreeSet<_> = program
         .files
         .keys()
         .filter_map(|module| module.first().cloned())
@@ -386,9 +397,11 @@ fn every_room_in_the_table_exists_and_the_table_has_no_circle() {
     let named = rules
         .keys()
         .chain(rules.values().flat_map(|rule| &rule.allowed));
-    let missing: BTreeSet<_> = named.filter(|room| !rooms.contains(*room)).collect();
+    let missing: BTreeSet<_> = named
+        .filter(|top_module| !top_modules.contains(*top_module))
+        .collect();
     assert!(missing.is_empty(), "not in src/: {missing:?}");
-    assert_eq!(room_circles(&rules), Vec::<String>::new());
+    assert_eq!(top_module_circles(&rules), Vec::<String>::new());
 }
 
 /// Returns the modules that a test program declares in files of their own.
@@ -423,7 +436,7 @@ fn every_file_of_tests_belongs_to_a_test_program() {
 }
 
 #[test]
-fn files_of_a_room_import_each_other_in_no_circle() {
+fn files_of_a_module_import_each_other_in_no_circle() {
     assert_eq!(Crate::read().circles(), BTreeSet::new());
 }
 
@@ -447,18 +460,18 @@ mod proofs_that_the_test_can_fail {
                 .map(|word| (*word).to_owned())
                 .collect::<Vec<_>>()
         };
-        let rule = |(room, allowed, forbidden): &(&str, &[&str], &[&str])| {
+        let rule = |(top_module, allowed, forbidden): &(&str, &[&str], &[&str])| {
             let rule = Rule {
                 allowed: owned(allowed).into_iter().collect(),
                 forbidden: owned(forbidden),
             };
-            ((*room).to_owned(), rule)
+            ((*top_module).to_owned(), rule)
         };
         rows.iter().map(rule).collect()
     }
 
     #[test]
-    fn a_forbidden_room_is_found_however_it_is_named() {
+    fn a_forbidden_module_is_found_however_it_is_named() {
         let rules = rules(&[("a", &[], &["clap"]), ("b", &[], &[])]);
         for text in [
             "use crate::b::X;",
@@ -485,7 +498,7 @@ mod proofs_that_the_test_can_fail {
     }
 
     #[test]
-    fn a_room_without_a_row_is_found() {
+    fn a_module_without_a_row_is_found() {
         let found = broken_rules(&program(&[("a", "")]), &rules(&[]));
         assert_eq!(found, ["a has no row in the table of ARCHITECTURE.md"]);
     }
@@ -517,8 +530,8 @@ mod proofs_that_the_test_can_fail {
     }
 
     #[test]
-    fn rooms_that_allow_each_other_are_found() {
+    fn modules_that_allow_each_other_are_found() {
         let circle = rules(&[("a", &["b"], &[]), ("b", &["a"], &[])]);
-        assert_eq!(room_circles(&circle), ["a", "b"]);
+        assert_eq!(top_module_circles(&circle), ["a", "b"]);
     }
 }

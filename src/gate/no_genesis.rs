@@ -10,7 +10,7 @@ use crate::id::EntryId;
 use crate::ledger::{LaneRef, LedgerRefs};
 
 /// Judges a push to a server that has pinned this ledger and does not hold its genesis.
-pub(super) fn judge_unfounded(push: &Push, ledger: EntryId, links: &Links) -> Vec<Ruling> {
+pub(super) fn judge_without_genesis(push: &Push, ledger: EntryId, links: &Links) -> Vec<Ruling> {
     let names = GuardedNames::new([], links);
     let twice = push.named_twice();
     let mut rulings = Vec::new();

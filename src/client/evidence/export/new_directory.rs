@@ -1,4 +1,4 @@
-//! A folder whose files appear together or not at all.
+//! A directory whose files appear together or not at all.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
 use crate::client::error::{Error, Result};
-use crate::client::file::folder_of;
+use crate::client::file::directory_of;
 use crate::client::{Code, NextStep};
 use crate::id::Digest;
 
@@ -23,30 +23,30 @@ pub(super) struct FileDigest {
     pub sha256: Digest,
 }
 
-/// A folder that is being filled. If it is dropped unfinished, nothing of it stays.
-pub(super) struct NewFolder {
+/// A directory that is being filled. If it is dropped unfinished, nothing of it stays.
+pub(super) struct NewDirectory {
     target: PathBuf,
     staging: TempDir,
     files: BTreeMap<String, FileDigest>,
 }
 
-impl NewFolder {
-    /// Begins a folder. The path must not exist yet, or be an empty folder.
+impl NewDirectory {
+    /// Begins a directory. The path must not exist yet, or be an empty directory.
     pub fn begin(path: &Path) -> Result<Self> {
-        // The path can be a link to a folder, and a link cannot be replaced by one.
+        // The path can be a link to a directory, and a link cannot be replaced by one.
         let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
         match std::fs::read_dir(&target).map(|mut files| files.next().is_none()) {
             Ok(true) => {}
             Ok(false) => {
                 let message = format!("{} is not empty, and is not overwritten.", path.display());
-                let next = NextStep::Do("name another folder, or move that one away".to_owned());
+                let next = NextStep::Do("name another directory, or move that one away".to_owned());
                 return Err(Error::new(Code::FileExists, message).next(next));
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {}
             Err(error) => return Err(Error::file(path, error)),
         }
-        let parent = folder_of(&target);
-        // Only within one file system can a folder be moved as a whole.
+        let parent = directory_of(&target);
+        // Only within one file system can a directory be moved as a whole.
         let staging = tempfile::tempdir_in(parent).map_err(|error| Error::file(parent, error))?;
         Ok(Self {
             target,
@@ -90,7 +90,7 @@ impl NewFolder {
         &self.files
     }
 
-    /// Puts the folder in its place.
+    /// Puts the directory in its place.
     pub fn finish(self) -> Result<()> {
         std::fs::rename(self.staging.path(), &self.target)
             .map_err(|error| Error::file(&self.target, error))?;

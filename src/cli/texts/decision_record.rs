@@ -200,7 +200,7 @@ fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
         ""
     };
     let taken_back = if is_taken_back {
-        ", TAKEN BACK later"
+        ", RETRACTED later"
     } else {
         ""
     };

@@ -20,8 +20,8 @@ pub struct ProtectedValue {
 }
 
 /// Returns every known value of the protected refs. The values come from this repository, from the
-/// last exchange with each remote, and from later fetches by Git. Values of removed remotes are
-/// left out. `remote` is the remote that this clone exchanges with.
+/// last sync with each remote, and from later fetches by Git. Values of removed remotes are
+/// left out. `remote` is the remote that this clone syncs with.
 ///
 /// The result also lists refs that have decisions and are absent, because deleting them needs a
 /// decision.
@@ -76,7 +76,7 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
     };
     // A repository can have very many ordinary branches.
     let protected = in_force.charter.protected().iter();
-    let mut places: Vec<_> = protected.map(name_or_folder).collect();
+    let mut places: Vec<_> = protected.map(name_or_directory).collect();
     places.push(loaded.refs.prefix());
     let mut found = Vec::new();
     for (full_name, oid) in loaded.objects().repo().list(&places)? {
@@ -156,8 +156,8 @@ fn absent_values(loaded: &Loaded, place: &Place, known: &[ProtectedValue]) -> Ve
     absent
 }
 
-/// Returns the one ref that a pattern covers, or else the folder that has all its refs.
-fn name_or_folder(pattern: &RefPattern) -> &str {
+/// Returns the one ref that a pattern covers, or else the directory that has all its refs.
+fn name_or_directory(pattern: &RefPattern) -> &str {
     match pattern.as_str().strip_suffix('*') {
         Some(start) => start.trim_end_matches(|letter| letter != '/'),
         None => pattern.as_str(),
@@ -169,13 +169,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_folder_of_a_pattern_is_listed() {
+    fn only_the_directory_of_a_pattern_is_listed() {
         for (pattern, listed) in [
             ("refs/heads/main", "refs/heads/main"),
             ("refs/heads/release/*", "refs/heads/release/"),
             ("refs/tags/v*", "refs/tags/"),
         ] {
-            assert_eq!(name_or_folder(&pattern.parse().unwrap()), listed);
+            assert_eq!(name_or_directory(&pattern.parse().unwrap()), listed);
         }
     }
 }

@@ -1,5 +1,5 @@
-//! Honest members reach a decision. Without one of these duties they can fail to: the guide, its
-//! shorter patience, relaying, or entering rounds.
+//! Honest members reach a decision. Without one of these duties they can fail to: the round leader,
+//! its shorter timeout, relaying, or entering rounds.
 
 use git_quorum::charter::Threshold;
 use git_quorum::mutation::Mutation;

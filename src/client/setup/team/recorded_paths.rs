@@ -1,0 +1,42 @@
+//! The settings in which the first clone records the keys and directories of its team.
+
+use std::path::{Path, PathBuf};
+
+use crate::charter::MemberName;
+use crate::client::error::{Result, path_setting};
+use crate::repo::Repo;
+
+const KEYS: &str = "quorum.team.keys";
+
+fn directory_setting(member: &MemberName) -> String {
+    format!("quorum.team.{member}.folder")
+}
+
+/// Returns the directory of the keys. Returns `None` if this clone has made no team.
+pub(super) fn keys(repo: &Repo) -> Result<Option<PathBuf>> {
+    Ok(repo.local_config(KEYS)?.map(PathBuf::from))
+}
+
+pub(super) fn record_keys(repo: &Repo, keys: &Path) -> Result<()> {
+    Ok(repo.set_config(KEYS, &path_setting(keys)?)?)
+}
+
+/// Returns the directory that was made for a member, if it still exists.
+pub(super) fn directory(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
+    Ok(recorded_directory(repo, member)?.filter(|path| path.exists()))
+}
+
+/// Returns the directory that was made for a member, even if somebody has deleted it.
+pub(super) fn recorded_directory(repo: &Repo, member: &MemberName) -> Result<Option<PathBuf>> {
+    Ok(repo
+        .local_config(&directory_setting(member))?
+        .map(PathBuf::from))
+}
+
+pub(super) fn record_directory(repo: &Repo, member: &MemberName, folder: &Path) -> Result<()> {
+    Ok(repo.set_config(&directory_setting(member), &path_setting(folder)?)?)
+}
+
+pub(super) fn forget_directory(repo: &Repo, member: &MemberName) -> Result<()> {
+    Ok(repo.unset_config(&directory_setting(member))?)
+}
