@@ -22,6 +22,12 @@ pub(crate) use unix::{PromptDetector, extend_grace};
 
 pub(crate) use usage::Usage;
 
+/// Makes this process independent of the terminal and the process group that started it.
+pub(crate) fn leave_session() {
+    #[cfg(unix)]
+    let _ = rustix::process::setsid();
+}
+
 #[cfg(unix)]
 mod unix {
     use std::fs::{self, File};

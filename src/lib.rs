@@ -110,7 +110,6 @@ pub mod doctor;
 pub mod fault;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod gate;
-#[allow(dead_code, unused_imports)]
 mod http;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod install;

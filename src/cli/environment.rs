@@ -5,6 +5,8 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
+use crate::client::service::Home;
+use crate::client::{Code, Error, NextStep};
 use crate::interrupt::EchoGuard;
 use crate::quote;
 use crate::signer::state::{StateError, StateRoot};
@@ -48,6 +50,17 @@ pub fn state_root() -> Result<PathBuf, StateError> {
         home: path_variable("HOME"),
     };
     root.resolve()
+}
+
+/// Returns the data directory of the service, which `XDG_DATA_HOME` or `HOME` names.
+pub fn home() -> Result<Home, Error> {
+    let chosen = path_variable("XDG_DATA_HOME").filter(|path| path.is_absolute());
+    let usual = path_variable("HOME").map(|home| home.join(".local/share"));
+    let data = chosen.or(usual).ok_or_else(|| {
+        let next = NextStep::Do("set one of them to a directory of yours".to_owned());
+        Error::new(Code::BadConfig, "Neither XDG_DATA_HOME nor HOME is set.").next(next)
+    })?;
+    Ok(Home(data.join("git-quorum")))
 }
 
 /// Returns whether Codex runs this process in a sandbox without network.

@@ -14,6 +14,7 @@ mod logging;
 mod notes;
 mod output;
 mod people;
+mod person;
 mod progress;
 mod reply;
 mod running;

@@ -220,6 +220,7 @@ codes! {
     Timeout "TIMEOUT" No Later "The time given with `--timeout` passed before the proposal was settled.";
     TooLarge "TOO_LARGE" Failed Never "A change or an object is larger than git-quorum can handle.";
     Transport "TRANSPORT" Failed Later "Git could not fetch from the remote, or push to it.";
+    TrialFailed "TRIAL_FAILED" No Never "The service tried the panel, and the tests or a reviewer failed. The output says which.";
     TwoHooks "TWO_HOOKS" Conflict Never "There are two hooks of other programs for one path: the present one and an earlier, saved one.";
     UnknownForm "UNKNOWN_FORM" Failed Never "Git called a hook with arguments that this program does not know.";
     UnknownHook "UNKNOWN_HOOK" Failed Never "git-quorum has no hook of this name.";

@@ -30,8 +30,10 @@ mod released_paths;
 pub mod reviewer;
 pub mod runtime;
 mod schema;
+pub(crate) mod service;
 mod session;
 pub mod setup;
+pub(crate) mod start;
 
 pub use crate::consensus::Timers;
 pub use crate::time::{parse_date, rfc3339};

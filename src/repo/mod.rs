@@ -7,10 +7,12 @@
 //!
 //! Knows nothing of entries, charters or consensus.
 
+mod branches;
 mod caller;
 mod discover;
 mod error;
 mod hook_repository;
+mod hosting;
 pub mod objects;
 mod process;
 pub mod refs;
@@ -28,6 +30,7 @@ mod working_trees;
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
+pub(crate) use hosting::{HttpCall, Service};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;

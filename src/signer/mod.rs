@@ -43,8 +43,10 @@ const NAMESPACE: &str = "git";
 const IN_TOTO: &[u8] = b"DSSEv1 28 application/vnd.in-toto+json ";
 /// The same for a checkpoint.
 const CHECKPOINT: &[u8] = b"DSSEv1 42 application/vnd.git-quorum.checkpoint+json ";
+/// The same for the settings of a panel.
+const SETTINGS: &[u8] = b"DSSEv1 40 application/vnd.git-quorum.settings+json ";
 
-/// Signs entries, agreements and checkpoints with one ed25519 key.
+/// Signs entries, agreements, checkpoints and settings with one ed25519 key.
 ///
 /// A signer never signs arbitrary bytes. The signed data of each purpose begins differently, so a
 /// signature for one purpose is never valid for another.
@@ -111,6 +113,11 @@ impl Signer {
     /// As [`Signer::sign_agreement`].
     pub fn sign_checkpoint(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
         self.sign_payload(CHECKPOINT, pae)
+    }
+
+    /// Signs the settings of a panel. Like a checkpoint, they are no part of a ledger.
+    pub(crate) fn sign_settings(&self, pae: &[u8]) -> Result<[u8; 64], SignerError> {
+        self.sign_payload(SETTINGS, pae)
     }
 
     /// Signs a DSSE pre-authentication encoding, which must begin with `start`.
@@ -215,6 +222,7 @@ mod tests {
         let key = VerifyingKey::from_bytes(&signer().public()).unwrap();
         let agreement = [IN_TOTO, b"2 {}"].concat();
         let checkpoint = [CHECKPOINT, b"2 {}"].concat();
+        let settings = [SETTINGS, b"2 {}"].concat();
         // An entry can have any text, but its signature covers a hash of that text.
         let entries = [&agreement[..], &checkpoint].map(|text| {
             let data = SshSig::signed_data(NAMESPACE, HashAlg::Sha512, text).unwrap();
@@ -223,6 +231,7 @@ mod tests {
         let signed = [
             (agreement.clone(), signer().sign_agreement(&agreement)),
             (checkpoint.clone(), signer().sign_checkpoint(&checkpoint)),
+            (settings.clone(), signer().sign_settings(&settings)),
         ];
         let signed = signed.map(|(data, signature)| (data, signature.unwrap()));
         let signed: Vec<_> = signed.into_iter().chain(entries).collect();
@@ -234,6 +243,7 @@ mod tests {
             let refused = |result| matches!(result, Err(SignerError::NotPae));
             assert_eq!(refused(signer().sign_agreement(data)), place != 0);
             assert_eq!(refused(signer().sign_checkpoint(data)), place != 1);
+            assert_eq!(refused(signer().sign_settings(data)), place != 2);
         }
     }
 

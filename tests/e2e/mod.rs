@@ -53,6 +53,7 @@ mod runners;
 mod running;
 mod runtime;
 mod sandboxes;
+mod solo;
 mod split;
 mod stacks;
 mod story;

@@ -9,10 +9,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::cli::dashboard::{Site, Source};
+use crate::cli::environment;
 use crate::cli::output::print_one;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, shell};
 use crate::client::runtime::follow::follow;
+use crate::client::start::dashboard_of;
 use crate::client::{Code, Context, Error, NextStep, Session};
 use crate::http::{Request, Response, Server, Token};
 use crate::interrupt;
@@ -62,6 +64,13 @@ pub const DATA: Data = Data::of::<DashboardAddress>();
 
 pub fn run(args: DashboardArgs) -> CommandResult {
     let repo = shell::open_repo()?.watched(Default::default());
+    if args.port == 0
+        && args.panel.is_none()
+        && let Ok(home) = environment::home()
+        && let Some(url) = dashboard_of(&repo, &home)?
+    {
+        return Reply::new(DashboardAddress { url: url.clone() }, url);
+    }
     // A clone without a ledger fails here, and not in the browser.
     Session::open(repo.clone(), &shell::context())?;
     let source = source(&repo, args.panel)?;

@@ -45,7 +45,9 @@ mod schema;
 mod serve;
 mod show;
 mod spot_checks;
+mod start;
 mod status;
+mod stop;
 mod switch_ledger;
 mod sync;
 mod team;
@@ -70,10 +72,12 @@ pub use hook::HookArgs;
 command_table! {
     pub enum Command;
 
+    Start(start::StartArgs) "start" in Start;
     Propose(propose::ProposeArgs) "propose" in Start;
     Next(next::NextArgs) "next" in Start;
     Approve(approve::ApproveArgs) "approve" in Start;
     Why(why::WhyArgs) "why" in Start;
+    Stop(stop::StopArgs) "stop" in Start;
 
     Sync(sync::SyncArgs) "sync" in Work;
     Review(review::ReviewArgs) "review" in Work;

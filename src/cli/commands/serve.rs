@@ -4,12 +4,15 @@ use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::cli::dashboard::{Site, Source};
 use crate::cli::output::{note, print_one};
 use crate::cli::running::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::{event_text, goes_on};
-use crate::cli::{CommandResult, Reply, notes, shell};
+use crate::cli::{CommandResult, Reply, environment, notes, shell};
 use crate::client::runtime::panel::{PanelEvent, PanelNews, Serve, serve};
+use crate::client::service::{Address, Home, run_service};
+use crate::http::{Request, Response};
 use crate::interrupt;
 use crate::repo::Environment;
 
@@ -36,8 +39,8 @@ const GRACE: Duration = Duration::from_secs(5);
 #[derive(Debug, clap::Args)]
 #[command(verbatim_doc_comment)]
 pub struct ServeArgs {
-    /// The settings file of each panel.
-    #[arg(required = true, value_name = "FILE")]
+    /// The settings file of each panel [default: the panels that `git quorum start` has made].
+    #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// How many reviews and checks run at once, in all panels together.
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=1000))]
@@ -46,8 +49,11 @@ pub struct ServeArgs {
     #[arg(long, value_name = "S", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=86_400))]
     interval: u64,
     /// Run jobs with all your rights. They can then read the keys.
-    #[arg(long)]
+    #[arg(long, requires = "files")]
     unconfined: bool,
+    /// Leave the session of the terminal. Only `start` passes this.
+    #[arg(long, hide = true, conflicts_with = "files")]
+    detached: bool,
 }
 
 pub const EXAMPLES: Examples = &[
@@ -64,6 +70,9 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<PanelEvent>();
 
 pub fn run(args: ServeArgs) -> CommandResult {
+    if args.detached {
+        interrupt::leave_session();
+    }
     interrupt::expect_end();
     interrupt::extend_grace(GRACE);
     let files = args.files.iter().map(|file| shell::absolute(file));
@@ -78,7 +87,17 @@ pub fn run(args: ServeArgs) -> CommandResult {
     let mut context = shell::context();
     // Several threads would write one line.
     context.progress = Default::default();
-    serve(&context, &request, print_news)?;
+    if request.files.is_empty() {
+        let home = environment::home()?;
+        run_service(
+            &context,
+            (&home, &request),
+            |address| pages(home.clone(), address),
+            print_news,
+        )?;
+    } else {
+        serve(&context, &request, print_news)?;
+    }
     Ok(Reply::silent())
 }
 
@@ -96,4 +115,20 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
             reply.map_or(Ok(()), |it| print_one("serve", &it, shell::is_json()))
         }
     })
+}
+
+/// Returns the handler of a dashboard that shows the panels of the moment.
+fn pages(home: Home, address: &Address) -> impl Fn(&str, &Request) -> Response + use<> {
+    let site = Site::new(&address.dashboard_path());
+    move |path, request| {
+        let sources = home.panels().into_iter().filter_map(|(_, panel)| {
+            Some(Source {
+                name: panel.label()?.name,
+                clone: panel.clone_directory(),
+                panel_directory: Some(panel.0),
+            })
+        });
+        site.set_ledgers(sources.collect());
+        site.respond(path, request)
+    }
 }

@@ -16,8 +16,8 @@ pub(super) const WORD_FILE: &str = "check-word.txt";
 /// What stands before each name that an agent program could obey.
 const PREFIX: &str = "renamed-";
 
-/// Names that get the prefix, beside those that begin with a dot.
-const OBEYED: [&str; 13] = [
+/// The names of files that agent programs obey, beside those that begin with a dot.
+pub(crate) const OBEYED: [&str; 12] = [
     "agent.md",
     "agents.md",
     "agents.override.md",
@@ -30,7 +30,6 @@ const OBEYED: [&str; 13] = [
     "opencode.jsonc",
     "qwen.md",
     "warp.md",
-    WORD_FILE,
 ];
 
 /// The most files of an export, and the most bytes in all of them.
@@ -91,7 +90,10 @@ fn inert_path(path: &[u8]) -> PathBuf {
         if name.starts_with('.')
             || folded.starts_with('.')
             || folded.starts_with(&fold(PREFIX))
-            || OBEYED.iter().any(|obeyed| fold(obeyed) == folded)
+            || OBEYED
+                .iter()
+                .chain([&WORD_FILE])
+                .any(|obeyed| fold(obeyed) == folded)
         {
             inert.push(format!("{PREFIX}{name}"));
         } else {

@@ -4,7 +4,7 @@
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
 mod answer;
-mod export;
+pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;
 mod lock_files;

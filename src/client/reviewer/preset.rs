@@ -17,6 +17,10 @@ const EX_NOPERM: i32 = 77;
 /// How many characters of a program's errors an operator sees.
 const DETAIL_CHARS: usize = 600;
 
+pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {
+    toml::from_str(include_str!("presets.toml")).map_err(|error| Error::internal(error.to_string()))
+}
+
 impl ReviewerSettings {
     /// Completes the settings of the reviewer `name` from its preset, if it has one.
     pub fn with_preset(mut self, name: &str) -> Result<Self> {
@@ -25,8 +29,7 @@ impl ReviewerSettings {
             (None, None) => name,
             (None, Some(_)) => return Ok(self),
         };
-        let mut presets: BTreeMap<String, Self> = toml::from_str(include_str!("presets.toml"))
-            .map_err(|error| Error::internal(error.to_string()))?;
+        let mut presets = presets()?;
         match presets.remove(wanted) {
             Some(preset) => {
                 // Whoever adds an API key must not lose the preset's safeguards. A later value wins.

@@ -159,6 +159,30 @@ impl Program {
         })
     }
 
+    pub fn has_login(&self) -> bool {
+        self.settings.login_args.is_some()
+    }
+
+    /// Tries to open a file with the rights of this reviewer. If the attempt cannot be made, nothing
+    /// is shown, and the file counts as readable.
+    pub fn can_read(&self, file: &Path) -> bool {
+        const DENIED: i32 = 3;
+        let script = format!("true <\"$0\" || exit {DENIED}");
+        let words = vec!["/bin/sh".into(), "-c".into(), script.into(), file.into()];
+        let ran = Workspace::new(&self.scratch)
+            .map_err(NoResult::from)
+            .and_then(|workspace| {
+                self.run_words(
+                    &workspace,
+                    words,
+                    None,
+                    VERSION_TIMEOUT,
+                    &AtomicBool::new(false),
+                )
+            });
+        !ran.is_ok_and(|ran| ran.ending == Ending::Status(DENIED))
+    }
+
     /// Returns the arguments, with what their placeholders stand for.
     fn args(&self, workspace: &Workspace) -> Result<Vec<OsString>> {
         let settings = &self.settings;
@@ -197,6 +221,19 @@ impl Program {
         time_limit: Duration,
         stop: &AtomicBool,
     ) -> std::result::Result<Filtered, NoResult> {
+        let words = [vec![self.installation.program.clone().into()], args].concat();
+        self.run_words(workspace, words, input, time_limit, stop)
+    }
+
+    /// Runs any command with the rights and the variables of this reviewer.
+    fn run_words(
+        &self,
+        workspace: &Workspace,
+        words: Vec<OsString>,
+        input: Option<File>,
+        time_limit: Duration,
+        stop: &AtomicBool,
+    ) -> std::result::Result<Filtered, NoResult> {
         let mut environment = self.environment.clone();
         environment.extend([
             ("HOME".into(), self.home.clone().into()),
@@ -206,14 +243,13 @@ impl Program {
                 workspace.root.0.path().into(),
             ),
         ]);
-        if args.iter().any(|arg| arg == "-m" || arg == "-c") {
+        if words.iter().any(|word| word == "-m" || word == "-c") {
             // Python would import the proposed files in place of its own modules.
             environment.push(("PYTHONSAFEPATH".into(), "1".into()));
         }
-        let program = self.installation.program.clone().into();
         let prefix = self.isolation.prefix(&self.installation.readable)?;
         let request = IsolatedCommand {
-            command: [prefix, vec![program], args].concat(),
+            command: [prefix, words].concat(),
             environment,
             time_limit,
             scratch: self.scratch.clone(),

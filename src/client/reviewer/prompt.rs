@@ -40,6 +40,19 @@ pub(crate) fn verdict_key(change: &RefProposal) -> Digest {
 }
 
 impl Assignment {
+    /// Describes a harmless change that belongs to no ledger. It shows whether a reviewer answers.
+    pub fn trial(repo: &Repo) -> Result<Self> {
+        Ok(Self {
+            digest: Digest::of(b""),
+            repo: repo.clone(),
+            from: None,
+            to: repo.commit_of_one_file("greeting.txt", "Hello.\n")?,
+            claim: "Add a greeting".to_owned(),
+            background: Vec::new(),
+            earlier: Vec::new(),
+        })
+    }
+
     /// Describes the first version of a change. `earlier` are rejected changes that came before it.
     /// Fails unless the change matches its objects.
     pub fn of(session: &Session, id: EntryId, earlier: &[EntryId]) -> Result<Self> {

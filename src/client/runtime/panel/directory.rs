@@ -78,14 +78,18 @@ impl Directory {
         self.scratch.0.path()
     }
 
-    /// Appends a line to the log. A full disk loses the line, and stops nothing.
     pub fn log(&self, line: &str) {
-        let path = self.path.join("events.jsonl");
-        if path.metadata().is_ok_and(|file| file.len() > LOG_BYTES) {
-            let _ = fs::rename(&path, self.path.join("events.old.jsonl"));
-        }
-        if let Ok(mut file) = File::options().create(true).append(true).open(&path) {
-            let _ = file.write_all(format!("{line}\n").as_bytes());
-        }
+        append_to_log(&self.path, line);
+    }
+}
+
+/// Appends a line to the log of a panel. A full disk loses the line, and stops nothing.
+pub(super) fn append_to_log(directory: &Path, line: &str) {
+    let path = directory.join("events.jsonl");
+    if path.metadata().is_ok_and(|file| file.len() > LOG_BYTES) {
+        let _ = fs::rename(&path, directory.join("events.old.jsonl"));
+    }
+    if let Ok(mut file) = File::options().create(true).append(true).open(&path) {
+        let _ = file.write_all(format!("{line}\n").as_bytes());
     }
 }

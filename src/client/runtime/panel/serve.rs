@@ -62,12 +62,22 @@ pub(crate) struct Serve {
 /// Something that happened in a panel.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub(crate) struct PanelEvent {
-    /// The name of the panel's settings file, without its ending.
+    /// The name of the panel's settings file, without its ending. In the service, of its repository.
     pub panel: String,
     /// When it happened, in RFC 3339 form.
     pub time: String,
     #[serde(flatten)]
     pub event: Event,
+}
+
+impl PanelEvent {
+    pub(super) fn now(panel: &str, context: &Context, event: Event) -> Self {
+        Self {
+            panel: panel.to_owned(),
+            time: rfc3339(u64::try_from(context.clock.now() / 1000).unwrap_or(0)),
+            event,
+        }
+    }
 }
 
 /// One report of [`serve`].
@@ -135,7 +145,7 @@ pub(super) fn open_clone(
     Ok((repo, isolation))
 }
 
-struct Panel<'a> {
+pub(super) struct Panel<'a> {
     name: String,
     context: &'a Context,
     repo: Repo,
@@ -162,21 +172,21 @@ struct Panel<'a> {
 }
 
 impl<'a> Panel<'a> {
-    fn open(
+    pub fn open(
         settings: &Settings,
         context: &'a Context,
         request: &Serve,
         slots: Slots,
         sender: Sender<PanelNews>,
     ) -> Result<Self> {
-        let (repo, isolation) = open_clone(settings, context, &request.host, &request.git)?;
+        let mut host = settings.host(&request.host);
+        let (repo, isolation) = open_clone(settings, context, &host, &request.git)?;
         let options = WriteOptions {
             remote: settings.remote.clone(),
             ..WriteOptions::default()
         };
         let session = fetched_session(&repo, context, &options)?;
         check_members(settings, &session, context)?;
-        let mut host = request.host.clone();
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
         let mut programs = BTreeMap::new();
@@ -220,7 +230,12 @@ impl<'a> Panel<'a> {
         Ok(panel)
     }
 
-    fn run(mut self, interval: Duration, stop: &AtomicBool) -> Result<()> {
+    /// Gives the panel the name of its repository, and an alarm that the service holds too.
+    pub fn adopt(&mut self, name: String, alarm: Arc<AtomicBool>) {
+        (self.name, self.alarm) = (name, alarm);
+    }
+
+    pub fn run(mut self, interval: Duration, stop: &AtomicBool) -> Result<()> {
         let plan = Plan {
             interval,
             lander: self.lands.then(Lander::default),
@@ -366,12 +381,7 @@ impl<'a> Panel<'a> {
             return;
         }
         for event in events {
-            let seconds = u64::try_from(self.context.clock.now() / 1000).unwrap_or(0);
-            let event = PanelEvent {
-                panel: self.name.clone(),
-                time: rfc3339(seconds),
-                event,
-            };
+            let event = PanelEvent::now(&self.name, self.context, event);
             let line = serde_json::to_string(&event).unwrap_or_default();
             self.directory.log(&line);
             if let Some(notifier) = &self.notifier {
@@ -384,7 +394,11 @@ impl<'a> Panel<'a> {
 
 /// Reads the ledger after a fetch, because the team may just have added a member. A panel also starts
 /// while its remote is away.
-fn fetched_session(repo: &Repo, context: &Context, options: &WriteOptions) -> Result<Session> {
+pub(super) fn fetched_session(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+) -> Result<Session> {
     match Participant::observe(Session::open(repo.polling(), context)?, options) {
         Ok(observer) => Ok(observer.into_session()),
         Err(error) if error.retry() == Retry::Never => Err(error),

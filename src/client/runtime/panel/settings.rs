@@ -7,8 +7,10 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use super::mirror::MirrorSettings;
+use super::signed::SignedSettings;
 use crate::charter::MemberName;
 use crate::client::file::directory_of;
+use crate::client::reviewer::isolation::Host;
 use crate::client::reviewer::settings::{ReviewerSettings, Words};
 use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result};
@@ -41,6 +43,12 @@ pub(super) struct Settings {
     #[serde(default = "wait_for_reviewer")]
     pub wait_for_reviewer: u64,
     pub notify: Option<Words>,
+    /// Whether jobs are confined.
+    #[serde(default = "yes")]
+    confine: bool,
+    /// Variables of all jobs, in place of those of the process.
+    #[serde(default)]
+    environment: BTreeMap<String, String>,
     #[serde(default)]
     pub reviewers: BTreeMap<MemberName, ReviewerSettings>,
     #[serde(default)]
@@ -88,8 +96,18 @@ impl Settings {
     /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
     /// stands for `home`.
     pub fn read(file: &Path, home: Option<&Path>) -> Result<Self> {
+        if SignedSettings::read(file).is_some() {
+            let message = format!("Only the service runs the panel of {}.", quote::path(file));
+            let remedy = "start the service: git quorum start".to_owned();
+            return Err(Error::new(Code::BadConfig, message).remedied(Some(remedy)));
+        }
         let text = read_text(file, FILE_BYTES).map_err(|it| Error::input(it, Code::BadConfig))?;
-        let mut settings: Self = toml::from_str(&text).map_err(|error| {
+        Self::parse(&text, file, home)
+    }
+
+    /// Parses the text of a settings file.
+    pub fn parse(text: &str, file: &Path, home: Option<&Path>) -> Result<Self> {
+        let mut settings: Self = toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let line = text.get(..start).unwrap_or_default().split('\n').count();
             invalid(file, &format!("line {line}: {}.", error.message().trim()))
@@ -131,6 +149,19 @@ impl Settings {
         }
         settings.keys = BTreeMap::from_iter(keys);
         Ok(settings)
+    }
+
+    /// Returns what the process provides to the jobs of this panel.
+    pub fn host(&self, process: &Host) -> Host {
+        let mut host = process.clone();
+        host.is_unconfined |= !self.confine;
+        for variables in [&mut host.environment, &mut host.options.environment] {
+            for (name, value) in &self.environment {
+                variables.retain(|(known, _)| known != name.as_str());
+                variables.push((name.into(), value.into()));
+            }
+        }
+        host
     }
 
     /// Returns the directory at which relative paths start.

@@ -1,0 +1,144 @@
+//! `git quorum start`: protects a repository for one person and her coding agents.
+
+mod text;
+
+use std::path::PathBuf;
+
+use crate::cli::hints::Hint;
+use crate::cli::person::at_site;
+use crate::cli::reply::reply;
+use crate::cli::table::{Data, Examples};
+use crate::cli::{CommandResult, Failure, shell};
+use crate::client::charter::workflow::parse_names;
+use crate::client::start::{Start, Started, start};
+use crate::client::{Error, Outcome};
+
+const FORGE: &str = "The forge";
+const RARE: &str = "Less common";
+
+/// Protect this repository: programs review and test each change
+///
+/// It creates a ledger, a repository with a gate, and a key for each reviewer. A service of your
+/// user runs the reviewers and the tests, lands changes, and pushes them to `origin`. Your coding
+/// agents then use `git quorum propose --wait`, as a new line in AGENTS.md tells them.
+///
+/// Without options it finds installed reviewers and the project's tests, and asks once. Run again,
+/// it changes what the options name, and starts the service if that is down. A change needs the
+/// owner's passphrase. In the clone of a team's member, it proposes the reviewers as members.
+#[derive(Debug, clap::Args)]
+pub struct StartArgs {
+    /// Add a reviewer: claude, codex, or NAME=COMMAND. Repeat for each.
+    #[arg(long = "reviewer", value_name = "REVIEWER")]
+    reviewers: Vec<String>,
+    /// The shell command of the tests.
+    #[arg(long, value_name = "COMMAND")]
+    check: Option<String>,
+    /// A shell command that runs before the tests, such as 'npm ci'.
+    #[arg(long, value_name = "COMMAND")]
+    setup: Option<String>,
+    /// Give the tests a copy of a file that is not committed. Repeat for each.
+    #[arg(long = "check-file", value_name = "FILE")]
+    check_files: Vec<PathBuf>,
+    /// Run the login of this reviewer again.
+    #[arg(long = "login", value_name = "NAME")]
+    logins: Vec<String>,
+    /// End the work of this reviewer.
+    #[arg(long = "remove-reviewer", value_name = "NAME")]
+    removed_reviewers: Vec<String>,
+
+    /// Push landed changes to `origin` [default, if the clone has one at first].
+    #[arg(long, conflicts_with = "no_mirror", help_heading = FORGE)]
+    mirror: bool,
+    /// Push nothing to `origin`.
+    #[arg(long, help_heading = FORGE)]
+    no_mirror: bool,
+    /// Log in with a new SSH key, and print its public key for the forge.
+    #[arg(long, conflicts_with = "token_file", help_heading = FORGE)]
+    deploy_key: bool,
+    /// Log in with the TOKEN or USER:TOKEN in this file.
+    #[arg(long, value_name = "FILE", help_heading = FORGE)]
+    token_file: Option<PathBuf>,
+    /// Push the ledger too, for auditors. It holds the text of all findings.
+    #[arg(long, help_heading = FORGE)]
+    publish_ledger: bool,
+
+    /// The branch to protect [default: that of `origin`, or main].
+    #[arg(long, value_name = "BRANCH", help_heading = RARE)]
+    protect: Option<String>,
+    /// Add an author with a key of its own, for a fleet of agents. Repeat for each.
+    #[arg(long = "author", value_name = "NAME", help_heading = RARE)]
+    authors: Vec<String>,
+    /// A command that gets each event as JSON on standard input.
+    #[arg(long, value_name = "COMMAND", help_heading = RARE)]
+    notify: Option<String>,
+    /// The port of the service on 127.0.0.1; 0 is any [default: 7878, or the next free one].
+    #[arg(long, value_name = "N", help_heading = RARE)]
+    port: Option<u16>,
+    /// Run reviewers and tests with all your rights. They can then read the keys.
+    #[arg(long, help_heading = RARE)]
+    unconfined: bool,
+    /// Use this key as the owner's, and ask nothing. For scripts and tests.
+    #[arg(long, value_name = "FILE", help_heading = RARE)]
+    owner_key: Option<PathBuf>,
+    /// After lost keys: continue in a new ledger with new keys.
+    #[arg(long, help_heading = RARE)]
+    again: bool,
+}
+
+pub const EXAMPLES: Examples = &[
+    (
+        "git quorum start",
+        "Find reviewers and tests, or start the service again.",
+    ),
+    (
+        "git quorum start --reviewer claude --reviewer codex --check 'make test'",
+        "Two reviewers, and the tests.",
+    ),
+    (
+        "git quorum start --reviewer 'lint=python3 review.py'",
+        "Add your own program.",
+    ),
+];
+
+pub const DATA: Data = Data::of::<Started>();
+
+pub fn run(args: StartArgs) -> CommandResult {
+    let owner_key = args.owner_key.clone();
+    let request = args.into_request()?;
+    at_site(owner_key.as_deref(), |site| {
+        let answer = start(site, &request)?;
+        let has_failed = answer.outcome != Outcome::Yes;
+        let hint = has_failed.then(|| Hint::words(text::hint(&answer.view)));
+        reply(answer, text::summary, text::failures).map_err(|failure| failure.with_next(hint))
+    })
+}
+
+impl StartArgs {
+    fn into_request(self) -> Result<Start, Failure> {
+        let directory = std::env::current_dir().and_then(|it| it.canonicalize());
+        let directory = directory.map_err(|error| Error::file(".".as_ref(), error))?;
+        Ok(Start {
+            reviewers: self.reviewers,
+            removed_reviewers: parse_names(&self.removed_reviewers)?,
+            check: self.check,
+            setup: self.setup,
+            check_files: Vec::from_iter(self.check_files.iter().map(|it| directory.join(it))),
+            authors: parse_names(&self.authors)?,
+            protect: self.protect,
+            notify: self.notify,
+            mirror: (self.mirror || self.no_mirror).then_some(self.mirror),
+            publish_ledger: self.publish_ledger.then_some(true),
+            deploy_key: self.deploy_key,
+            token_file: self
+                .token_file
+                .as_deref()
+                .map(shell::absolute)
+                .transpose()?,
+            unconfined: self.unconfined,
+            logins: parse_names(&self.logins)?,
+            again: self.again,
+            port: self.port,
+            directory,
+        })
+    }
+}

@@ -1,0 +1,159 @@
+//! What `start` prints.
+
+use crate::cli::style::Text;
+use crate::client::runtime::panel::Trial;
+use crate::client::runtime::panel::mirror::{DryPush, ForgeBranch};
+use crate::client::service::Manager;
+use crate::client::start::{Started, rule_text};
+use crate::quote;
+
+/// Nothing is called protected before all trials have passed.
+pub(super) fn summary(view: &Started) -> Text {
+    let mut lines = Vec::from_iter(view.changes.iter().map(|line| quote::line(line)));
+    if view.failure.is_some() || !view.tried.holds() {
+        return Text::from(lines.join("\n"));
+    }
+    lines.push(tried(view));
+    let rule = match (view.team, view.proposal) {
+        (true, Some(id)) => format!(
+            "The reviewers begin when the team has approved {}.",
+            id.short()
+        ),
+        (true, None) => "The reviewers are members of the team.".to_owned(),
+        (false, _) => rule_text(&view.reviewers, view.check.is_some()),
+    };
+    lines.push(format!("{rule} Dashboard: {}", view.dashboard));
+    lines.extend(mirror(view));
+    for (name, key) in &view.authors {
+        let key = quote::shell_path(key);
+        lines.push(format!(
+            "In the worktree of {name}, run: git quorum join --as {name} --key {key}"
+        ));
+    }
+    if view.created {
+        lines.extend(worth(view));
+    }
+    if view.service == Manager::Detached {
+        lines.push(
+            "No service manager was found. After a reboot, run `git quorum start`.".to_owned(),
+        );
+    }
+    Text::from(lines.join("\n"))
+}
+
+fn tried(view: &Started) -> String {
+    let tests = if view.tried.checks.is_empty() {
+        String::new()
+    } else {
+        format!("the tests pass on {}, ", view.branch)
+    };
+    let (answer, none) = match view.reviewers.len() {
+        1 => ("the reviewer answers", "it cannot"),
+        2 => ("both reviewers answer", "neither can"),
+        _ => ("all reviewers answer", "none can"),
+    };
+    if view.tried.reads_keys {
+        return format!("Tried: {tests}{answer}. Nothing keeps jobs from reading the keys.");
+    }
+    format!("Tried: {tests}{answer}, and {none} read a key.")
+}
+
+fn worth(view: &Started) -> [String; 2] {
+    let liars = match view.f {
+        0 => "It tolerates no lying reviewer; that takes four.".to_owned(),
+        1 => "It tolerates one lying reviewer.".to_owned(),
+        f => format!("It tolerates {f} lying reviewers."),
+    };
+    [
+        format!("The panel stops an agent's shortcuts. {liars}"),
+        "A determined program of your user can read the keys, forge approvals, and hide that."
+            .to_owned(),
+    ]
+}
+
+fn mirror(view: &Started) -> Vec<String> {
+    let (Some(forge), Some(push)) = (&view.mirror, &view.tried.mirror) else {
+        return Vec::new();
+    };
+    let (forge, branch) = (quote::line(forge), &view.branch);
+    match push {
+        DryPush::Possible { branch: there } => {
+            let mut lines = vec![
+                format!("Each landing now pushes {branch} to {forge}, which may deploy."),
+                "A dry push cannot show whether the forge refuses other pushes: protect the branch there."
+                    .to_owned(),
+            ];
+            if *there == ForgeBranch::Foreign {
+                lines.push(
+                    "The forge has other commits. The panel proposes their merge.".to_owned(),
+                );
+            }
+            lines
+        }
+        DryPush::Denied { words } => {
+            let offer = match &view.deploy_key {
+                Some(key) => format!(
+                    "Give the forge this deploy key, with write access, and run `git quorum start`:\n{key}"
+                ),
+                None if forge.starts_with("http") => {
+                    "To give it a token: git quorum start --token-file FILE".to_owned()
+                }
+                None => "To give it a key of its own: git quorum start --deploy-key".to_owned(),
+            };
+            let words = quote::indented(words.trim_end());
+            vec![
+                format!(
+                    "The mirror is paused, because the service may not push to {forge}:{words}"
+                ),
+                offer,
+            ]
+        }
+        DryPush::Failed { words } => {
+            let words = quote::indented(words.trim_end());
+            vec![format!(
+                "{forge} did not respond. The service pushes {branch} there when it does.{words}"
+            )]
+        }
+    }
+}
+
+/// Says why nothing can land yet.
+pub(super) fn failures(view: &Started) -> String {
+    let mut lines = Vec::new();
+    for (name, trial) in &view.tried.checks {
+        if let Trial::Failed { words } = trial {
+            let words = quote::indented(words.trim_end());
+            lines.push(format!("The check {name} fails on {}:{words}", view.branch));
+        }
+    }
+    for (name, trial) in &view.tried.reviewers {
+        if let Trial::Failed { words } | Trial::NeedsLogin { words } = trial {
+            lines.push(format!(
+                "{name} gave no result:{}",
+                quote::indented(words.trim_end())
+            ));
+        }
+    }
+    if let Some(why) = &view.failure {
+        lines.push(format!(
+            "The service cannot run the panel:{}",
+            quote::indented(why)
+        ));
+    }
+    lines.join("\n")
+}
+
+/// Says what to do about the first failure.
+pub(super) fn hint(view: &Started) -> String {
+    let settings = quote::shell_path(&view.settings);
+    let mut reviewers = view.tried.reviewers.iter();
+    if let Some((name, _)) = reviewers.find(|(_, it)| matches!(it, Trial::NeedsLogin { .. })) {
+        format!("log it in: git quorum start --login {name}")
+    } else if view.tried.checks.values().any(|it| *it != Trial::Passed) {
+        "tests run confined, on the committed files only. Correct them with `git quorum start` and \
+         --check, --setup or --check-file, or propose a fix"
+            .to_owned()
+    } else {
+        format!("remove the cause, or edit {settings}; then run: git quorum start")
+    }
+}

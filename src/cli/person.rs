@@ -1,0 +1,107 @@
+//! The person at the terminal, whom `start` and `stop` ask.
+
+use std::io::{self, Write as _};
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+use zeroize::Zeroizing;
+
+use super::running::host;
+use super::{CommandResult, environment, progress, shell};
+use crate::client::start::{Person, Site};
+use crate::client::{Code, Error, Result};
+use crate::interrupt::EchoGuard;
+use crate::quote;
+use crate::signer::PassphraseSource;
+
+/// How often she may try to type one new passphrase twice.
+const ATTEMPTS: usize = 3;
+
+/// Asks for the owner's passphrase once in a run. No variable can provide it, because agents see those.
+#[derive(Clone, Default)]
+struct Terminal(Arc<OnceLock<Zeroizing<String>>>);
+
+/// Runs an action in the clone of the working directory. With `owner_key`, nobody is asked.
+pub fn at_site(
+    owner_key: Option<&Path>,
+    action: impl FnOnce(&Site<'_>) -> CommandResult,
+) -> CommandResult {
+    let owner_key = owner_key.map(shell::absolute).transpose()?;
+    let terminal = (owner_key.is_none() && environment::has_terminal()).then(Terminal::default);
+    let mut context = shell::context();
+    if let Some(terminal) = terminal.clone() {
+        let source = PassphraseSource::none().with_prompt(move |_| {
+            let passphrase = terminal.passphrase()?;
+            Ok(Some(passphrase.as_bytes().to_vec().into()))
+        });
+        context.passphrase = Arc::new(source);
+    }
+    let args = std::env::args_os().skip(1);
+    let words = args.map(|word| quote::shell_word(&word.to_string_lossy()));
+    action(&Site {
+        repo: &shell::open_repo()?,
+        context: &context,
+        home: &environment::home()?,
+        host: &host(false)?,
+        person: terminal.as_ref().map(|it| it as &dyn Person),
+        owner_key: owner_key.as_deref(),
+        command_line: format!("git quorum {}", Vec::from_iter(words).join(" ")),
+    })
+}
+
+impl Terminal {
+    fn passphrase(&self) -> io::Result<&str> {
+        if self.0.get().is_none() {
+            let _ = self.0.set(hidden("Passphrase of the owner's key: ")?);
+        }
+        Ok(self.0.get().map_or("", |it| it.as_str()))
+    }
+}
+
+impl Person for Terminal {
+    fn ask(&self, lines: &[String], question: &str) -> Result<String> {
+        for line in lines {
+            self.tell(line);
+        }
+        let mut typed = String::new();
+        let asked = write!(io::stderr(), "{question}");
+        asked
+            .and_then(|()| io::stdin().read_line(&mut typed))
+            .map_err(failed)?;
+        Ok(typed.trim().to_owned())
+    }
+
+    fn new_passphrase(&self) -> Result<Zeroizing<String>> {
+        self.tell("You are the owner. Your key gets a passphrase, which no agent may learn.");
+        for _ in 0..ATTEMPTS {
+            let first = hidden("New passphrase: ").map_err(failed)?;
+            if first.is_empty() {
+                self.tell("The passphrase cannot be empty.");
+            } else if first == hidden("The same again: ").map_err(failed)? {
+                let _ = self.0.set(first.clone());
+                return Ok(first);
+            } else {
+                self.tell("The two passphrases differ.");
+            }
+        }
+        Err(Error::new(
+            Code::NotConfirmed,
+            "No passphrase was chosen, so nothing was created.",
+        ))
+    }
+
+    fn tell(&self, line: &str) {
+        progress::clear();
+        let _ = writeln!(io::stderr(), "{}", quote::line(line));
+    }
+}
+
+fn hidden(prompt: &str) -> io::Result<Zeroizing<String>> {
+    progress::clear();
+    let _echo = EchoGuard::start();
+    rpassword::prompt_password(prompt).map(Zeroizing::new)
+}
+
+fn failed(error: io::Error) -> Error {
+    Error::file("the terminal".as_ref(), error)
+}

@@ -1,0 +1,12 @@
+//! The service of a user: one process that runs all panels that `start` has made, and serves their
+//! repositories and the dashboard on loopback.
+
+mod git_server;
+mod home;
+mod manager;
+mod run;
+mod units;
+
+pub(crate) use home::{Address, Home, Label, PanelHome};
+pub(crate) use manager::{Manager, Service};
+pub(crate) use run::run_service;

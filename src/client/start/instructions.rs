@@ -1,0 +1,129 @@
+//! The line that tells coding agents how changes get in.
+
+use std::fs;
+use std::path::Path;
+
+use super::request::Site;
+use crate::client::{Error, Result};
+use crate::repo::Repo;
+
+/// How the line begins, whatever the branch is called.
+const START: &str = "Never push or merge to `";
+
+/// Agent programs read the first file. Claude Code prefers the second one if that exists.
+const FILES: [&str; 2] = ["AGENTS.md", "CLAUDE.md"];
+
+fn line(branch: &str) -> String {
+    format!(
+        "{START}{branch}`: commit on a branch, run `git quorum propose --wait -m TITLE`, and do what \
+         its output says until the change has landed."
+    )
+}
+
+fn is_ours(line: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(line);
+    text.starts_with(START) && text.contains("git quorum propose --wait")
+}
+
+/// Returns the content of a plain file. A link could lead out of the working tree.
+fn read(file: &Path) -> Option<Vec<u8>> {
+    file.symlink_metadata().ok().filter(|it| it.is_file())?;
+    fs::read(file).ok()
+}
+
+/// Adds the line in the working tree of `clone`, and commits it under the person's name. That
+/// happens before the ledger exists, because afterwards these files need her approval.
+pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<()> {
+    let mut changed = Vec::new();
+    for (index, name) in FILES.into_iter().enumerate() {
+        let file = clone.work_dir().join(name);
+        let is_missing = file.symlink_metadata().is_err();
+        let old = read(&file).or((index == 0 && is_missing).then(Vec::new));
+        if let Some(new) = old.and_then(|old| with_line(&old, &line(branch))) {
+            fs::write(&file, new).map_err(|error| Error::file(&file, error))?;
+            changed.push(name);
+        }
+    }
+    if changed.is_empty() {
+        return Ok(());
+    }
+    let name = site.repo.config("user.name")?;
+    let email = site.repo.config("user.email")?.unwrap_or_default();
+    let identity = (name.as_deref().unwrap_or("owner"), email.as_str());
+    Ok(clone.commit_files(
+        &changed,
+        "Tell coding agents how to propose a change",
+        identity,
+    )?)
+}
+
+/// Returns a text with the line as its last paragraph. `None` if it needs none, or is UTF-16.
+fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
+    let text = String::from_utf8_lossy(old);
+    if text.contains("git quorum propose") || text.contains("@AGENTS.md") || old.contains(&0) {
+        return None;
+    }
+    let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+    let gap = match old.last() {
+        None => 0,
+        Some(b'\n') => 1,
+        Some(_) => 2,
+    };
+    Some([old, format!("{}{line}{end}", end.repeat(gap)).as_bytes()].concat())
+}
+
+/// Removes the line from a working tree. Returns the names of the changed files.
+pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
+    let mut changed = Vec::new();
+    for name in FILES {
+        let file = work_tree.join(name);
+        let Some(new) = read(&file).and_then(|old| without_line(&old)) else {
+            continue;
+        };
+        let written = if new.is_empty() {
+            fs::remove_file(&file)
+        } else {
+            fs::write(&file, new)
+        };
+        written.map_err(|error| Error::file(&file, error))?;
+        changed.push(name.to_owned());
+    }
+    Ok(changed)
+}
+
+fn without_line(old: &[u8]) -> Option<Vec<u8>> {
+    let mut lines = Vec::from_iter(old.split_inclusive(|byte| *byte == b'\n'));
+    let index = lines.iter().position(|line| is_ours(line))?;
+    lines.remove(index);
+    if index == lines.len() {
+        lines.pop_if(|last| last.trim_ascii().is_empty());
+    }
+    Some(lines.concat())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_line_is_added_once_and_removed_without_a_trace() {
+        let line = line("main");
+        for old in [
+            &b""[..],
+            b"# Notes\n",
+            b"\xef\xbb\xbfa\r\nb\r\n",
+            b"caf\xe9\n",
+        ] {
+            let new = with_line(old, &line).unwrap();
+            assert_eq!(new.ends_with(b"\r\n"), old.ends_with(b"\r\n"));
+            assert_eq!(with_line(&new, &line), None);
+            assert_eq!(without_line(&new).unwrap(), old);
+        }
+        assert!(
+            with_line(b"no end", &line)
+                .unwrap()
+                .starts_with(b"no end\n\nNever")
+        );
+        assert_eq!(with_line(b"\xff\xfea\0", &line), None);
+    }
+}

@@ -1,0 +1,26 @@
+//! `start` and `stop`: a panel, a gate and a service for one person
+//! ([ADR 0017](../../../docs/internals/adr/0017-one-person.md)).
+//!
+//! `create.rs` builds a new ledger in a draft directory, which one rename makes a panel. Every later
+//! step compares what is wanted with what exists. So an interrupted run can be repeated.
+
+mod attach;
+mod charter;
+mod command;
+mod create;
+mod detect;
+mod document;
+mod instructions;
+mod locate;
+mod owner;
+mod request;
+mod running;
+mod stop;
+mod team;
+mod update;
+
+pub(crate) use command::{Started, start};
+pub(crate) use locate::dashboard_of;
+pub(crate) use request::{Person, Site, Start};
+pub(crate) use running::rule_text;
+pub(crate) use stop::{Stopped, remove, stop};

@@ -1,0 +1,66 @@
+//! The everyday commands that `start` runs on a user's behalf: commit, fast-forward, track.
+
+use super::{Expect, RefEdit, Repo, RepoError};
+use crate::id::Oid;
+
+impl Repo {
+    /// Commits these files of the working tree, even ignored ones. Runs no hook, and signs nothing.
+    /// `identity` is a name and an email address.
+    pub(crate) fn commit_files(
+        &self,
+        files: &[&str],
+        message: &str,
+        identity: (&str, &str),
+    ) -> Result<(), RepoError> {
+        self.git("add").args(["--force", "--"]).args(files).run()?;
+        self.git("commit")
+            .config("user.name", identity.0)
+            .config("user.email", identity.1)
+            .config("core.hooksPath", "/dev/null")
+            .args(["--quiet", "--no-gpg-sign", "--message", message])
+            .run()?;
+        Ok(())
+    }
+
+    /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
+    /// would lose a commit or an edit, or if another working tree has the branch.
+    pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {
+        let old = self.read(branch)?;
+        if old == Some(to) {
+            return Ok(true);
+        }
+        if self.head()?.as_deref() == Some(branch) {
+            let merge = self.git("merge").args(["--quiet", "--ff-only"]);
+            return Ok(merge.arg(to.to_string()).output()?.status.success());
+        }
+        if let Some(old) = old
+            && (self.checked_out()?.contains_key(branch)
+                || !self.objects()?.is_ancestor(old, to)?)
+        {
+            return Ok(false);
+        }
+        let edit = RefEdit {
+            name: branch.to_owned(),
+            old: old.map_or(Expect::Absent, Expect::Is),
+            new: Some(to),
+        };
+        Ok(self.transaction(&[edit]).is_ok())
+    }
+
+    /// Removes a remote with its tracking refs, and ends the tracking of its branches.
+    pub(crate) fn remove_remote(&self, name: &str) -> Result<(), RepoError> {
+        self.git("remote").args(["remove", name]).run()?;
+        Ok(())
+    }
+
+    /// Stores a commit without parents that has one file. No ref leads to it.
+    pub(crate) fn commit_of_one_file(&self, name: &str, text: &str) -> Result<Oid, RepoError> {
+        let objects = self.objects()?;
+        let blob = objects.write_blob(text.as_bytes())?;
+        let listing = format!("100644 blob {blob}\t{name}\n");
+        let tree = self.git("mktree").input(listing.into()).run()?.stdout;
+        let (tree, by) = (String::from_utf8_lossy(&tree), "git-quorum <> 0 +0000");
+        let raw = format!("tree {tree}author {by}\ncommitter {by}\n\nAdd {name}\n");
+        objects.write_commit(raw.as_bytes())
+    }
+}

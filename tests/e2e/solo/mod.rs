@@ -1,0 +1,134 @@
+//! One person's repository after `git quorum start`, with scripted reviewers and the real service.
+#![allow(dead_code)]
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use serde_json::Value;
+
+use crate::world::{Seat, World};
+
+/// Keeps the contract, and objects to an added line that begins with `bug`. It leaves a line in its
+/// home for each run. A script `before` in its home runs first.
+pub const REVIEWER: &str = r#"
+prompt=$(cat)
+echo run >>"$HOME/runs"
+words=$(printf '%s\n' "$prompt" | sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
+findings=
+case $prompt in *"+bug"*)
+    findings='{"blocking":true,"file":"code","line":1,"what":"It is a bug.","when":"Always."}'
+esac
+[ ! -f "$HOME/before" ] || . "$HOME/before"
+printf '{"words":[%s],"summary":"Read it.","findings":[%s]}\n' "$words" "$findings"
+"#;
+
+/// The reviewers `a` and `b`, and tests that fail beside a file `broken`.
+pub const PANEL: [&str; 3] = [
+    "--reviewer=a=../review.sh",
+    "--reviewer=b=../review.sh",
+    "--check=test ! -e broken",
+];
+
+/// The clone `app` of the bare repository `app.git`, which stands for the forge. The service ends
+/// by itself when the directory of its world is removed.
+pub struct Solo {
+    pub world: Arc<World>,
+    pub app: Seat,
+    pub forge: PathBuf,
+    /// The owner's key, which has no passphrase.
+    pub owner_key: String,
+}
+
+impl Solo {
+    /// Returns a repository with the usual panel and a mirror.
+    pub fn new() -> Self {
+        let solo = Self::unstarted();
+        solo.start(&PANEL);
+        solo
+    }
+
+    pub fn unstarted() -> Self {
+        let world = World::new();
+        world.script("review.sh", REVIEWER);
+        Self::beside(world, "app")
+    }
+
+    /// Returns a further repository of the user of a world.
+    pub fn beside(world: Arc<World>, name: &str) -> Self {
+        let forge = world.server(&format!("{name}.git"));
+        let app = world.seat(name, forge.to_str().unwrap());
+        app.commit("readme", "readme\n");
+        app.git(&["push", "-q", "-u", "origin", "HEAD:main"]);
+        let owner_key = world.key("owner").display().to_string();
+        Self {
+            world,
+            app,
+            forge,
+            owner_key,
+        }
+    }
+
+    /// Returns the arguments of `start` as the owner's script gives them.
+    pub fn start_args<'a>(&'a self, options: &[&'a str]) -> Vec<&'a str> {
+        let mut args = vec!["start", "--port=0", "--owner-key", &self.owner_key];
+        if !cfg!(has_landlock) {
+            args.push("--unconfined");
+        }
+        [&args, options].concat()
+    }
+
+    pub fn start(&self, options: &[&str]) -> Value {
+        self.app.ok(&self.start_args(options))
+    }
+
+    /// Returns the data directory of the service.
+    pub fn home(&self) -> PathBuf {
+        self.world.path("home/.local/share/git-quorum")
+    }
+
+    /// Returns the directory of the panel.
+    pub fn panel(&self) -> PathBuf {
+        let ledger = self.app.git(&["config", "quorum.ledger"]);
+        self.home().join("panels").join(ledger)
+    }
+
+    /// Returns the `port`, `token` and `process` of the service.
+    pub fn address(&self) -> Value {
+        serde_json::from_slice(&std::fs::read(self.home().join("service.json")).unwrap()).unwrap()
+    }
+
+    /// Returns the value of `main` behind the gate.
+    pub fn main(&self) -> String {
+        let home = self.panel().join("repo.git");
+        self.world.git(&home, &["rev-parse", "main"])
+    }
+
+    /// Returns whether `main` has a file, behind the gate.
+    pub fn has(&self, file: &str) -> bool {
+        let home = self.panel().join("repo.git");
+        !self.world.git(&home, &["ls-tree", "main", file]).is_empty()
+    }
+
+    /// Commits a file on a new branch of `main`.
+    pub fn write(&self, file: &str, text: &str) {
+        self.app.git(&["fetch", "-q", "quorum"]);
+        let branch = format!("work-{}", file.replace(['/', '.'], "-"));
+        let switch = ["switch", "-q", "--no-track", "-C", &branch, "quorum/main"];
+        self.app.git(&switch);
+        std::fs::create_dir_all(self.app.dir.join(file).parent().unwrap()).unwrap();
+        self.app.commit(file, text);
+    }
+
+    /// Waits for a condition. Shows the panel's events if it never holds.
+    pub fn wait(&self, mut is_done: impl FnMut() -> bool) {
+        let start = Instant::now();
+        while !is_done() {
+            if start.elapsed() > Duration::from_secs(120) {
+                let events = std::fs::read_to_string(self.panel().join("events.jsonl"));
+                panic!("{}", events.unwrap_or_default());
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+}
