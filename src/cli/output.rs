@@ -84,6 +84,8 @@ pub struct Failure {
     pub message: String,
     /// Whether this program wrote each line of the message.
     has_own_lines: bool,
+    /// Whether the text says everything, so that people get no error beside it.
+    is_result: bool,
     // `hint` and `data` are boxed to keep results small.
     hint: Box<Hint>,
     data: Option<Box<Value>>,
@@ -101,6 +103,7 @@ impl Failure {
             retry: code.retry(),
             message: message.into(),
             has_own_lines: false,
+            is_result: false,
             hint: Box::new(hints::usual(code)),
             data: None,
             text: Text::default(),
@@ -124,6 +127,14 @@ impl Failure {
     pub fn in_own_lines(self) -> Self {
         Self {
             has_own_lines: true,
+            ..self
+        }
+    }
+
+    /// Prints the text and the next step to standard output, without an error. JSON stays as it is.
+    pub(super) fn shown_as_result(self) -> Self {
+        Self {
+            is_result: true,
             ..self
         }
     }
@@ -309,6 +320,10 @@ fn print_failure(failure: &Failure) -> std::io::Result<()> {
     print_notes(&failure.notes)?;
     if !failure.text.is_empty() {
         print_line(failure.text.clone().trimmed())?;
+    }
+    if failure.is_result {
+        let next = format!(" {}", quote::continued(&failure.hint.text));
+        return print_line(Text::of(Role::Hint, "next:").with(Role::Plain, next));
     }
     if failure.message.is_empty() {
         return Ok(());

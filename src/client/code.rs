@@ -21,11 +21,15 @@ pub enum Exit {
     No = 6,
     /// Verification failed, faults were found, or the ledger id is not pinned.
     Unverified = 7,
+    /// The change is still on its way.
+    Pending = 8,
+    /// No program takes the change further.
+    NeedsPerson = 9,
 }
 
 impl Exit {
     /// Every exit status, in numerical order.
-    pub const ALL: [Exit; 7] = [
+    pub const ALL: [Exit; 9] = [
         Exit::Done,
         Exit::Failed,
         Exit::Usage,
@@ -33,6 +37,8 @@ impl Exit {
         Exit::Conflict,
         Exit::No,
         Exit::Unverified,
+        Exit::Pending,
+        Exit::NeedsPerson,
     ];
 
     /// The number that the process returns.
@@ -52,6 +58,8 @@ impl Exit {
             Exit::Unverified => {
                 "verification failed, faults were found, or the ledger id is UNPINNED"
             }
+            Exit::Pending => "`propose --wait`: the change is still pending, run it again",
+            Exit::NeedsPerson => "`propose --wait`: the change needs the person",
         }
     }
 }
@@ -164,6 +172,7 @@ codes! {
     MergeConflict "MERGE_CONFLICT" Conflict Never "The two commits cannot be merged without a conflict.";
     MisleadingRef "MISLEADING_REF" Conflict Never "Git would push to another ref of the remote with a similar name.";
     NameTaken "NAME_TAKEN" Conflict Never "The ref cannot be created, because its name conflicts with the name of another ref.";
+    NeedsPerson "NEEDS_PERSON" NeedsPerson Later "No program takes the change further. The owner has to judge it.";
     NothingProved "NOTHING_PROVED" Unverified Never "The file is well formed, but does not prove a fault.";
     NothingToLand "NOTHING_TO_LAND" No Never "The decision is not about a ref, so there is nothing to move.";
     NothingToPropose "NOTHING_TO_PROPOSE" No Never "The proposal would change nothing.";
@@ -197,11 +206,12 @@ codes! {
     NoResult "NO_RESULT" Failed Never "The reviewer program gave no well-formed answer, or may not judge the proposal. Nothing was signed.";
     NoSuchMember "NO_SUCH_MEMBER" NotFound Never "No charter of this ledger lists the member.";
     NoWorkTree "NO_WORK_TREE" Usage Never "The repository is bare, so it is not a clone to work in.";
-    Objected "OBJECTED" No Never "A member objects to the proposal, so it was not approved. The output shows the objection.";
+    Objected "OBJECTED" No Never "A member objects to the proposal, so it was not approved, or does not land. The output shows the objection.";
     ObjectFormat "OBJECT_FORMAT" Failed Never "The repository uses an object format that git-quorum cannot read.";
     OtherFormat "OTHER_FORMAT" Failed Never "The remote and this repository have different object formats (SHA-1, SHA-256).";
     OtherLedger "OTHER_LEDGER" Unverified Never "The ledger of the repository or file is not the expected one.";
     Passphrase "PASSPHRASE" Failed Never "The passphrase of the key is missing or wrong.";
+    Pending "PENDING" Pending Later "The change is proposed, and has not landed yet.";
     PushedElsewhere "PUSHED_ELSEWHERE" Failed Later "Git pushes to one repository and fetches from another, so others do not get what was pushed.";
     QuorumRemains "QUORUM_REMAINS" No Never "Enough members are left for a quorum, so they can change the charter instead.";
     RateLimited "RATE_LIMITED" Conflict Later "The remote limits the rate of requests (HTTP 429), and refuses more for now.";
@@ -210,6 +220,7 @@ codes! {
     RefRefused "REF_REFUSED" No Never "A hook of this repository refused the move of a ref.";
     RemoteLacks "REMOTE_LACKS" Failed Never "The remote does not support a feature that a setting or git-quorum needs.";
     RemoteNotTrusted "REMOTE_NOT_TRUSTED" Failed Never "This machine does not know the host key of the remote, or does not accept its certificate.";
+    ServiceDown "SERVICE_DOWN" Failed Later "The service that `git quorum start` set up does not answer.";
     SeveralLedgers "SEVERAL_LEDGERS" Unverified Never "This repository has several ledgers, and none is pinned.";
     SignState "SIGN_STATE" Failed Never "The sign state could not be read or written, so nothing was signed.";
     SignStateAhead "SIGN_STATE_AHEAD" Conflict Later "The key has signed an entry that this clone does not have.";

@@ -60,6 +60,7 @@ pub use session::identity::Identity;
 pub(crate) use session::identity::{check_may_judge, configured_owner};
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};
+pub(crate) use session::service::has_service;
 pub use session::workspace::{MemberClone, Workspace};
 pub use session::writer::Writer;
 pub use session::{Session, check_whole, choose_remote, find_id, pinned_ledger, usual_remote};

@@ -21,6 +21,19 @@ pub enum NextStep {
     SyncAndFetch,
     /// Sync with this remote or address, and list faults.
     FetchFrom(String),
+    /// Propose the branch, or go on waiting for its change.
+    ProposeAndWait,
+    /// Commit a fix, and propose the branch again.
+    FixAndPropose,
+    /// Bring the current branch on top of a commit, and propose it again.
+    CatchUp {
+        /// The commit.
+        onto: Oid,
+        /// The last commit of the branch to leave behind. `None` means a merge, which keeps all.
+        after: Option<Oid>,
+    },
+    /// Start the user's service.
+    StartService,
     /// Fetch with git.
     Fetch,
     /// Fetch the history that a shallow clone lacks.
@@ -425,6 +438,36 @@ pub enum Replacement {
     Revised,
     /// A better commit, which replaces history as the old one does.
     RevisedRewrite,
+}
+
+impl NextStep {
+    /// Returns the same step for an author who stays on one branch, and uses `propose --wait`.
+    pub(crate) fn on_own_branch(self) -> Self {
+        match self {
+            Self::MergeByHand { onto, .. }
+            | Self::MergeByHandFor { onto, .. }
+            | Self::Repeat(Repeat {
+                with: Replacement::MergedByHand { onto, .. },
+                ..
+            }) => Self::CatchUp { onto, after: None },
+            Self::Rebase { onto, after, .. } => Self::CatchUp {
+                onto,
+                after: Some(after),
+            },
+            Self::Repeat(Repeat {
+                with: Replacement::Revised,
+                ..
+            }) => Self::FixAndPropose,
+            Self::Repeat(Repeat {
+                with: Replacement::Merged(_),
+                ..
+            })
+            | Self::OthersReview(_)
+            | Self::OthersCheck(_)
+            | Self::OthersSync(_) => Self::ProposeAndWait,
+            other => other,
+        }
+    }
 }
 
 impl Replacement {

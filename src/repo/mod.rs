@@ -25,6 +25,7 @@ mod sharing;
 pub(crate) mod testing;
 mod text;
 mod way_back;
+mod work_tree;
 mod working_trees;
 
 pub use error::RepoError;

@@ -9,7 +9,7 @@ use super::{Repo, RepoError};
 use crate::id::Oid;
 
 /// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
-const IN_PROGRESS: [&str; 3] = ["rebase-merge", "rebase-apply", "MERGE_HEAD"];
+pub(super) const IN_PROGRESS: [&str; 3] = ["rebase-merge", "rebase-apply", "MERGE_HEAD"];
 
 impl Repo {
     /// Returns the short name of a remote's default branch. Returns `None` if it is not known here.

@@ -39,6 +39,7 @@ mod own_work;
 mod panel;
 mod patch;
 mod polls;
+mod propose_wait;
 mod questions;
 mod queue;
 mod quoting;

@@ -109,7 +109,12 @@ pub const TOOLS: &[Tool] = &[
         description: "Propose a commit for the protected branch, and approve it. Commit first.",
         effect: Effect::Appends,
         parameters: &[
-            optional("title", Text, "One line. Required without replaces"),
+            optional("title", Text, "One line. Required without replaces or wait"),
+            optional(
+                "wait",
+                Flag,
+                "Wait until it lands or needs you. Repeat after a fix",
+            ),
             optional("description", Text, "What reviewers should know"),
             optional("commit", Operand, "Default: HEAD"),
             optional("onto", Text, "The protected ref, if there are several"),

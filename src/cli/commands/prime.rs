@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::next::{self, Listed};
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
@@ -14,6 +14,9 @@ use crate::client::{Answer, Bounded, NextStep, Session, usual_remote};
 use crate::quote;
 
 const GUIDE: &str = include_str!("prime.txt");
+
+/// The guide for a member that only proposes.
+const AUTHOR_GUIDE: &str = include_str!("prime_author.txt");
 
 /// What the guide adds under a charter with objections.
 const OBJECTIONS: &str = "
@@ -31,7 +34,8 @@ const REFS_SHOWN: usize = 3;
 
 /// Print what an agent must know to work here, and what is due.
 ///
-/// The answer has less than 1,000 tokens. Name this command in AGENTS.md. It reads only this clone.
+/// The answer has less than 1,000 tokens, and less than 300 for a member that only proposes. Name this
+/// command in AGENTS.md. It reads only this clone.
 #[derive(Debug, clap::Args)]
 pub struct PrimeArgs {
     /// The member [default: quorum.member of this clone].
@@ -50,7 +54,7 @@ struct Primer {
     protected: Bounded<String>,
     /// How many members make a quorum.
     quorum: usize,
-    /// What waits for the member.
+    /// What waits for the member. `None` if it only proposes.
     due: Option<Listed>,
 }
 
@@ -61,26 +65,49 @@ pub const DATA: Data = Data::of::<Primer>();
 pub fn run(args: PrimeArgs) -> CommandResult {
     let session = shell::open_session_to_read(&shell::context())?;
     let (_, charter) = session.charter()?;
-    let (agenda, step) = if args.member.is_some() || session.member()?.is_some() {
-        let found = next(&session, args.member.as_deref(), TASKS_SHOWN)?;
-        (Some(found.view), NextStep::AwaitTasks(None))
-    } else {
-        (None, NextStep::Join)
+    let mut agenda = None;
+    if args.member.is_some() || session.member()?.is_some() {
+        agenda = Some(next(&session, args.member.as_deref(), TASKS_SHOWN)?.view);
+    }
+    let member = agenda.as_ref().map(|agenda| agenda.member.clone());
+    let (guide, step) = match &member {
+        Some(member) if only_proposes(charter, member) => {
+            // The tasks of this member may be those of other agents, on other branches.
+            agenda = None;
+            (AUTHOR_GUIDE.to_owned(), None)
+        }
+        Some(_) => (full_guide(charter), Some(NextStep::AwaitTasks(None))),
+        None => (full_guide(charter), Some(NextStep::Join)),
     };
     let protected = charter.protected().iter().map(ToString::to_string);
-    let mut guide = GUIDE.replace("origin/main", &start_point(&session)?);
-    if charter.policy().objections {
-        guide.push_str(OBJECTIONS);
-    }
     let primer = Primer {
-        guide,
-        member: agenda.as_ref().map(|agenda| agenda.member.clone()),
+        guide: guide.replace("origin/main", &start_point(&session)?),
+        member,
         protected: Bounded::first(protected.collect(), REFS_SHOWN),
         quorum: charter.threshold().q,
         due: agenda.map(Listed::of),
     };
     let notes = session.daily_notes(primer.member.as_ref());
     reply(Answer::yes(primer).next(step).notes(notes), text, never)
+}
+
+fn full_guide(charter: &Charter) -> String {
+    if charter.policy().objections {
+        format!("{GUIDE}{OBJECTIONS}")
+    } else {
+        GUIDE.to_owned()
+    }
+}
+
+/// Returns whether the charter never asks a member for a vote, an approval or a check.
+fn only_proposes(charter: &Charter, name: &MemberName) -> bool {
+    let Some(member) = charter.member(name) else {
+        return false;
+    };
+    let mut conditions = charter.rules().conditions();
+    !charter.votes(name)
+        && !charter.may_override(name)
+        && !conditions.any(|condition| condition.by.include(member))
 }
 
 /// The remote-tracking branch at which a topic starts, as a word of a command.

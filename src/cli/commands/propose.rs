@@ -1,14 +1,19 @@
 //! `git quorum propose`: proposes a value of a protected ref.
 
+use std::time::Duration;
+
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, texts};
+use crate::cli::{CommandResult, Failure, progress, texts};
 use crate::client::Writer;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
+use crate::client::runtime::propose_wait::{
+    Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
+};
 use crate::quote;
 
 /// How many changed files the answer names.
@@ -26,6 +31,11 @@ const FILES_NAMED: usize = 3;
 ///
 /// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
 /// overtaken. One entry withdraws the old proposal and makes the new one.
+///
+/// With --wait, the command returns when the change has landed (exit status 0), when a member objects
+/// or a check fails (6), when the time is over (8), or when the change needs the person (9). Run again,
+/// it waits for the same change, or replaces it if the branch has new commits. After the landing, a
+/// clean branch moves to the landed commit.
 #[derive(Debug, clap::Args)]
 pub struct ProposeArgs {
     /// The commit to propose.
@@ -39,15 +49,22 @@ pub struct ProposeArgs {
     /// its id are enough. Implies --merge, unless that proposal rewrites history.
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
-    /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title].
+    /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title;
+    /// with --wait: that, or the subject of the first commit].
     #[arg(
         short = 'm',
         long,
         value_name = "TITLE",
         value_parser = parse_line,
-        required_unless_present = "replaces"
+        required_unless_present_any = ["replaces", "wait"]
     )]
     title: Option<String>,
+    /// Wait until the change has landed, or needs you or the person.
+    #[arg(long, conflicts_with = "local")]
+    wait: bool,
+    /// With --wait: return after this many seconds [default: 90].
+    #[arg(long, value_name = "S", requires = "wait")]
+    timeout: Option<u64>,
     /// A description for reviewers, at most 16384 bytes [default with --replaces: the old one].
     #[arg(long, value_name = "TEXT", value_parser = parse_text)]
     description: Option<String>,
@@ -90,6 +107,10 @@ pub const EXAMPLES: Examples = &[
         "Propose HEAD for the only protected branch.",
     ),
     (
+        "git quorum propose --wait -m 'Say hello'",
+        "Propose HEAD, and wait for the result. Run it again after a fix.",
+    ),
+    (
         "git quorum propose topic --onto main --merge -m 'Take in topic'",
         "Propose topic, merged with what main is.",
     ),
@@ -107,7 +128,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Proposed>();
+pub const DATA: Data = Data::either::<Proposed, Awaited>();
 
 pub fn run(args: ProposeArgs) -> CommandResult {
     let has_text = args.description.is_some() || args.file.is_some();
@@ -135,12 +156,29 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         keep_commits: args.keep_commits,
         overrides: args.overrides,
     };
+    if args.wait {
+        let order = ProposeWait {
+            request,
+            options,
+            timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
+        };
+        return run_and_wait(&order, args.write);
+    }
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &args.write.into())?;
     let answer = propose_with(&mut writer, &context, &request, &options)?;
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)
+}
+
+fn run_and_wait(order: &ProposeWait, write: WriteArgs) -> CommandResult {
+    let (repo, context) = (shell::open_repo()?, shell::context());
+    let answer = propose_and_wait(&repo, (&context, &write.into()), order, |so_far| {
+        progress::say(&texts::progress::summary(so_far));
+    })?;
+    let summary = |awaited: &Awaited| texts::progress::summary(&awaited.progress);
+    reply(answer, texts::progress::awaited, summary).map_err(Failure::shown_as_result)
 }
 
 /// The proposed commit and what it changes. The author then sees at once if the wrong commit was

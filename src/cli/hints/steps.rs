@@ -7,6 +7,8 @@ use crate::client::{NextStep, Repeat, Replacement, Ruling};
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
 
+const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
+
 /// A next step in words and as a command.
 pub fn step(next: &NextStep) -> Hint {
     match next {
@@ -26,6 +28,26 @@ pub fn step(next: &NextStep) -> Hint {
                 command,
             )
         }
+        NextStep::ProposeAndWait => Hint::command(PROPOSE_AND_WAIT),
+        NextStep::FixAndPropose => Hint::both(
+            format!("fix it, commit, and run: {PROPOSE_AND_WAIT}"),
+            PROPOSE_AND_WAIT,
+        ),
+        NextStep::CatchUp { onto, after } => {
+            let (command, end) = match after {
+                Some(after) => (
+                    format!("git rebase --onto {onto} {after}"),
+                    "finish the rebase",
+                ),
+                None => (format!("git merge {onto}"), "commit"),
+            };
+            let then = format!("resolve any conflicts, {end}, and run: {PROPOSE_AND_WAIT}");
+            Hint::both(format!("{command}; {then}"), command)
+        }
+        NextStep::StartService => Hint::both(
+            "`git quorum start` starts it; then run the same command again",
+            "git quorum start",
+        ),
         NextStep::Fetch => Hint::command("git fetch"),
         NextStep::Unshallow => Hint::command("git fetch --unshallow"),
         NextStep::CloneAgain => Hint::words("clone it again, without --filter"),

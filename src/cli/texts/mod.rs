@@ -7,6 +7,7 @@ pub mod event;
 pub mod fault;
 pub mod flow;
 pub mod patch;
+pub mod progress;
 pub mod proposal;
 pub mod question;
 pub mod shown;

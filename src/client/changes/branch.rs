@@ -89,6 +89,18 @@ impl Branch {
         Ok(branch)
     }
 
+    /// Returns the oldest commit that is no merge and belongs to no earlier change, or else the tip.
+    pub fn first_new_commit(&self, session: &Session) -> Result<Oid> {
+        let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
+        let mut first = self.tip;
+        for &commit in self.commits.iter().take_while(is_new) {
+            if session.loaded.objects().parents(commit)?.len() < 2 {
+                first = commit;
+            }
+        }
+        Ok(first)
+    }
+
     /// Returns the open change that the branch is built on. The change that the author `replaces`
     /// does not count. Nor does one to which the branch adds nothing but merges.
     pub fn lower(

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::proposal::ProposalView;
 use crate::charter::MemberName;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
@@ -44,7 +45,7 @@ pub struct ObjectionView {
 
 /// Returns the last reports that say that a check failed. Leaves out checks that the proposal does
 /// not need, and those that have passed elsewhere.
-fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
+pub(super) fn failures(report: &ProposalReport) -> Vec<&CheckResult> {
     let mut found = Vec::new();
     for result in &report.checks {
         let is_needed = report.conditions.iter().any(|condition| {
@@ -124,25 +125,38 @@ impl Session {
         })
     }
 
+    /// Returns the signed text of a report on a version.
+    pub(super) fn failure_text(&self, id: EntryId, failure: &CheckResult) -> &str {
+        let dag = self.loaded.tally.dag();
+        let mut text = "";
+        if let Some(entry) = dag.find(failure.entry) {
+            for statement in &dag.entry(entry).statements {
+                if let Statement::Check(report) = statement
+                    && report.proposal == id
+                    && report.name == failure.check
+                {
+                    text = &report.text;
+                }
+            }
+        }
+        text
+    }
+
+    /// Returns whether an open change goes no further without its author.
+    pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
+        let mut objections = proposal.status.objections.iter();
+        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
+    }
+
     fn why_failed(&self, id: EntryId, failure: &CheckResult) -> String {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
+        let tally = &self.loaded.tally;
         let CheckResult { check, member, .. } = failure;
         let again = if tally.is_taken_back_for_good(id, member, Some(check)) {
             " again after it had passed"
         } else {
             ""
         };
-        let mut text = "";
-        if let Some(entry) = dag.find(failure.entry) {
-            for statement in &dag.entry(entry).statements {
-                if let Statement::Check(report) = statement
-                    && report.proposal == id
-                    && report.name == *check
-                {
-                    text = &report.text;
-                }
-            }
-        }
+        let text = self.failure_text(id, failure);
         let colon = if text.is_empty() { "" } else { ": " };
         start_of(
             &format!("{member}: {check} failed{again}{colon}{text}"),

@@ -5,7 +5,7 @@ use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
-use crate::client::{NextStep, Repeat, Replacement};
+use crate::client::{NextStep, Repeat, Replacement, has_service};
 use crate::id::EntryId;
 
 /// The setting that says that a landing account moves protected refs.
@@ -26,6 +26,30 @@ impl Session {
         proposal: &ProposalView,
         member: Option<&MemberName>,
     ) -> Option<NextStep> {
+        let step = self.usual_step(proposal, member)?;
+        Some(self.for_own_branch(step, proposal, member))
+    }
+
+    /// Leads the author in a clone of `start` to `propose --wait`, if the change is checked out.
+    fn for_own_branch(
+        &self,
+        step: NextStep,
+        proposal: &ProposalView,
+        member: Option<&MemberName>,
+    ) -> NextStep {
+        if has_service(&self.repo)
+            && member == Some(&proposal.proposer)
+            && let Ok(Some(head)) = self.repo.resolve("HEAD")
+            && self
+                .commits_of(proposal.change_id)
+                .is_ok_and(|it| it.contains(&head))
+        {
+            return step.on_own_branch();
+        }
+        step
+    }
+
+    fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
         let (id, status) = (proposal.change_id, &proposal.status);
         if let Some(stack) = &status.stack {
             return Some(stack.step.clone());
@@ -86,7 +110,7 @@ impl Session {
     ) -> Option<NextStep> {
         // The charter's command runs on the latest version. A report by hand must name the version.
         let id = proposal.change_id;
-        Some(match duty.clone() {
+        let step = match duty.clone() {
             Duty::Revise if proposal.status.needs_person.is_some() => ask_person(id),
             Duty::Revise | Duty::ProposeAgain if proposal.state.is_lost() => {
                 self.lost_proposal(proposal, true).next()
@@ -105,7 +129,8 @@ impl Session {
             }
             Duty::Check { name, .. } => NextStep::RunCheck { proposal: id, name },
             Duty::Vote | Duty::Renew => NextStep::Sync,
-        })
+        };
+        Some(self.for_own_branch(step, proposal, Some(member)))
     }
 
     /// Returns whether the member's `watch --checks` runs a check. Without a runner it waits for

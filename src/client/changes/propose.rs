@@ -248,7 +248,7 @@ fn carry_out(
 }
 
 /// The ref of a request that names none.
-fn implied_ref(session: &Session, target: &Target) -> Result<RefName> {
+pub(super) fn implied_ref(session: &Session, target: &Target) -> Result<RefName> {
     let mut own = None;
     if let Target::Commit(revision) | Target::Merge(revision) | Target::Rewrite(revision) = target
         && revision != "HEAD"

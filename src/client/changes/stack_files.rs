@@ -1,4 +1,5 @@
-//! What a clone records about stacked changes, and about the commits that `propose` made.
+//! What a clone records about stacked changes, the commits that `propose` made, and the change of
+//! each branch.
 //!
 //! The records are no cache: nothing else has them. All working trees of a clone share them. They
 //! are files, because a push or a fetch can write refs, and a record makes the tool sign.
@@ -8,6 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::charter::{MemberName, RefName};
@@ -21,6 +23,19 @@ use crate::repo::{Expect, FileKind, RefEdit, Sharing};
 const WAITING: &str = "waiting";
 const CLOSED: &str = "closed";
 const SOURCES: &str = "sources";
+
+/// The directory of the records of branches.
+const BRANCHES: &str = "branches";
+
+/// What `propose --wait` last proposed from a branch.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct BranchRecord {
+    /// The full name of the branch, or a name for a detached `HEAD`.
+    pub name: String,
+    pub tip: Oid,
+    /// The id of a proposal, or of a stacked change.
+    pub change: EntryId,
+}
 
 /// What a member wants to propose, with nothing left to look up.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -169,6 +184,23 @@ impl<'a> StackFiles<'a> {
         self.write(SOURCES, &format!("{made}-{source}"), "")
     }
 
+    pub fn branch(&self, name: &str) -> Result<Option<BranchRecord>> {
+        self.read(BRANCHES, &Digest::of(name.as_bytes()).to_string())
+    }
+
+    pub fn branches(&self) -> Result<Vec<BranchRecord>> {
+        let mut found = Vec::new();
+        for name in self.names(BRANCHES)? {
+            found.extend(self.read(BRANCHES, &name)?);
+        }
+        Ok(found)
+    }
+
+    pub fn save_branch(&self, record: &BranchRecord) -> Result<()> {
+        let name = Digest::of(record.name.as_bytes()).to_string();
+        self.write(BRANCHES, &name, &json_line(record)?)
+    }
+
     fn keep(&self, record: &Stacked, new: Option<Oid>) -> Result<()> {
         let edit = RefEdit {
             name: record.keeper(),
@@ -196,7 +228,7 @@ impl<'a> StackFiles<'a> {
     }
 
     /// Returns `None` for a damaged record too. It must not stop votes, and its ref keeps the commit.
-    fn read(&self, directory: &str, name: &str) -> Result<Option<Stacked>> {
+    fn read<T: DeserializeOwned>(&self, directory: &str, name: &str) -> Result<Option<T>> {
         let path = self.root.join(directory).join(name);
         match fs::read(&path) {
             Ok(bytes) => Ok(serde_json::from_slice(&bytes).ok()),

@@ -13,7 +13,7 @@ use super::events::Event;
 use super::jobs::Checker;
 use super::landing::Lander;
 use super::outbox::Outbox;
-use super::tick::{Node, Tick, Ticker};
+use super::tick::{Node, Tick, Ticker, open_changes};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
 use crate::client::changes::stacking::propose_stacked;
@@ -37,11 +37,12 @@ const SHORTEST: Duration = Duration::from_millis(20);
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
 const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
 
-/// A member without a vote rests this many times as long as its tick took, up to a limit.
+/// A member without a vote rests as long as its tick took for each other open change, but at most
+/// this many times, and at most this long.
 ///
 /// Why: on a busy ledger each entry wakes every waiting author. On one machine their ticks would
 /// slow the voters down, so that ever more authors wait.
-const REST: (u32, Duration) = (15, Duration::from_secs(5));
+const REST: (usize, Duration) = (15, Duration::from_secs(5));
 
 /// Syncs that failed in a row.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -160,7 +161,7 @@ impl<'a> Member<'a> {
                 self.close(tick.failure.is_some());
                 tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
                 if !tick.is_skipped && self.only_waits() {
-                    rest = begun.elapsed().saturating_mul(REST.0).min(REST.1);
+                    rest = self.rest_after(begun.elapsed());
                 }
                 until_tick = tick.pause.max(SHORTEST).max(rest);
             }
@@ -218,6 +219,12 @@ impl<'a> Member<'a> {
             return false;
         };
         !charter.votes(name) && self.plan.checker.is_none()
+    }
+
+    fn rest_after(&self, tick: Duration) -> Duration {
+        let others = open_changes(&self.session.loaded.tally).skip(1);
+        let times = u32::try_from(others.take(REST.0).count()).unwrap_or(u32::MAX);
+        tick.saturating_mul(times).min(REST.1)
     }
 
     /// Releases the key, and keeps the ledger for readers.
@@ -375,6 +382,8 @@ impl Node for Member<'_> {
                 let kept = self.session.kept_remotes(&self.session.loaded.tips);
                 matches!((kept, &self.remote), (Ok(kept), Some(remote)) if kept.holds(remote))
             }
+            // Nothing starts the service by itself, so whoever waits must hear of it.
+            Code::ServiceDown => false,
             _ => {
                 error.retry() != Retry::Never
                     || (error.may_be_full_disk() && self.context.sign_state.is_ok())

@@ -1,8 +1,8 @@
 //! The loop of a member, and the commands that run it.
 //!
 //! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
-//! it in a clone. [`watch`], [`wait`] and [`inbox`] differ only in when they stop. `panel` runs it
-//! for several members whose judgement comes from programs.
+//! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
+//! `panel` runs it for several members whose judgement comes from programs.
 
 pub mod events;
 pub(crate) mod follow;
@@ -12,6 +12,7 @@ mod landing;
 mod member_loop;
 mod outbox;
 pub(crate) mod panel;
+pub(crate) mod propose_wait;
 pub(crate) mod renew;
 pub(crate) mod seen_tasks;
 pub mod sync;

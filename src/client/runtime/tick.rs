@@ -14,7 +14,7 @@ use crate::client::error::{Error, Result};
 use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Retry};
-use crate::consensus::{Slot, State, Tally};
+use crate::consensus::{Proposal, Slot, State, Tally};
 
 /// The pause after news, because members answer each other.
 const SOON: Duration = Duration::from_millis(250);
@@ -145,10 +145,7 @@ impl Ticker {
         let has_news = tally.dag().entries().len() != self.entries;
         if has_news {
             (self.entries, self.last_news) = (tally.dag().entries().len(), now);
-            self.has_open_changes = tally.unsettled().any(|proposal| {
-                let state = tally.state(proposal.id);
-                matches!(state, Some(State::Open | State::Approved | State::Queued))
-            });
+            self.has_open_changes = open_changes(tally).next().is_some();
         }
         let timer = timer.into_iter().chain(retry).min();
         self.is_idle = !has_news && timer.is_none() && !node.has_jobs();
@@ -190,6 +187,14 @@ impl Ticker {
         };
         SOON.saturating_add(share).min(self.interval)
     }
+}
+
+/// Returns the proposals that members still work on.
+pub(super) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
+    tally.unsettled().filter(|proposal| {
+        let state = tally.state(proposal.id);
+        matches!(state, Some(State::Open | State::Approved | State::Queued))
+    })
 }
 
 /// Returns when the first timer ends that something waits for.

@@ -19,7 +19,7 @@ use crate::id::EntryId;
 use crate::repo::Repo;
 
 /// The longest pause between two polls of the remote.
-const INTERVAL: Duration = Duration::from_secs(2);
+pub(super) const INTERVAL: Duration = Duration::from_secs(2);
 
 /// What to wait for.
 #[derive(Debug, Clone)]
@@ -96,7 +96,7 @@ pub fn wait(
                 answer.notes(session.daily_notes(member)),
             ));
         }
-        let id = match (session.current_proposal(&request.proposal), &step.outage) {
+        let id = match (session.change(&request.proposal), &step.outage) {
             (Ok(id), _) => id,
             // The proposal may be among what cannot be fetched.
             (Err(error), Some(outage)) if error.code == Code::NotFound => {
@@ -117,7 +117,7 @@ pub fn wait(
         };
         let (proposal, state) = (&view.proposal, view.proposal.state);
         let goes_on = state.is_open()
-            && !(member == Some(&proposal.proposer) && is_stopped(session, proposal));
+            && !(member == Some(&proposal.proposer) && session.is_stopped(proposal));
         if goes_on && !step.is_last {
             progress(&view);
             return Ok(ControlFlow::Continue(()));
@@ -140,12 +140,6 @@ pub fn wait(
     })
 }
 
-/// Returns whether an open change goes no further without its author.
-fn is_stopped(session: &Session, proposal: &ProposalView) -> bool {
-    let mut objections = proposal.status.objections.iter();
-    objections.any(|it| it.is_about_this_change) || session.is_held_by_panel(proposal)
-}
-
 /// Returns what to do if a stacked change, or one below it, goes no further without its author.
 fn step_of_stopped_stack(
     session: &Session,
@@ -156,7 +150,7 @@ fn step_of_stopped_stack(
         let is_stuck = match session.stacked(&id.to_string())? {
             Some(view) => view.status.stack.is_none_or(|it| it.obstacle.is_some()),
             None => session.view(session.latest_version(id)).is_ok_and(|view| {
-                member == Some(&view.proposer) && view.state.is_open() && is_stopped(session, &view)
+                member == Some(&view.proposer) && view.state.is_open() && session.is_stopped(&view)
             }),
         };
         if is_stuck {

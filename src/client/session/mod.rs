@@ -8,6 +8,7 @@ pub(crate) mod own_branch;
 pub(crate) mod participant;
 pub(crate) mod ref_choice;
 pub(crate) mod remote;
+pub(crate) mod service;
 pub(crate) mod timer_file;
 pub(crate) mod watch_mark;
 pub(crate) mod workspace;
@@ -576,7 +577,8 @@ impl Session {
 
     /// Exchanges entries with a remote. Notes changes in how this clone sees its remotes.
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
-        let mut found = self.exchange_with_retries(remote)?;
+        let exchanged = self.exchange_with_retries(remote);
+        let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
         let resettled = std::mem::take(&mut found.resettled).into_iter();
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use crate::cli::{CommandResult, Failure, Reply};
-use crate::client::Code;
+use crate::client::{Code, has_service};
 use crate::gate::clone::{
     PushTarget, StrangeLine, judge_merge, judge_push, judge_transaction, pushes, updates,
 };
@@ -70,6 +70,9 @@ fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
         return Reply::new((), "");
     };
     let next = match refusal.next {
+        Some(NextCommand::Here(command)) if has_service(&repo) => {
+            command.replace("quorum propose ", "quorum propose --wait ")
+        }
         Some(NextCommand::Here(command)) => command,
         Some(next @ NextCommand::OnServer(_)) => next.to_string(),
         None => String::new(),

@@ -1,0 +1,151 @@
+//! What `propose --wait` prints. Agents pay for each word, so a landing takes one line.
+
+use crate::cli::style::{Role, Text};
+use crate::client::changes::progress::{Complaint, Progress, Stage};
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::Blocker;
+use crate::client::runtime::propose_wait::Awaited;
+use crate::consensus::ConditionKind;
+use crate::id::EntryId;
+use crate::quote;
+
+/// How many findings of one reviewer are printed.
+const FINDINGS_SHOWN: usize = 10;
+
+/// How many uncommitted paths are named.
+const PATHS_SHOWN: usize = 3;
+
+pub fn awaited(awaited: &Awaited) -> Text {
+    let role = match awaited.progress.stage {
+        Stage::Landed => Role::Good,
+        Stage::Pending | Stage::NeedsPerson => Role::Pending,
+        _ => Role::Bad,
+    };
+    let mut lines = vec![Text::of(role, summary(&awaited.progress))];
+    if let Some(outage) = &awaited.outage {
+        lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
+    }
+    let paths = &awaited.uncommitted.shown;
+    if !paths.is_empty() {
+        let more = if paths.len() > PATHS_SHOWN {
+            ", …"
+        } else {
+            ""
+        };
+        let paths = quote::paths(paths.iter().take(PATHS_SHOWN));
+        lines.push(format!("not committed, and so not in it: {paths}{more}").into());
+    }
+    if let Some(why) = &awaited.not_moved {
+        lines.push(format!("your branch has not moved: {}", quote::line(why)).into());
+    }
+    Text::lines(lines)
+}
+
+/// Says how far a change has come, in a line for each fact.
+pub fn summary(progress: &Progress) -> String {
+    let mut lines = Vec::new();
+    let mut view = &progress.proposal;
+    if let Some(lower) = &progress.built_on {
+        let (upper, below) = (view.change_id.short(), lower.change_id.short());
+        lines.push(format!("{upper} is built on {below}, and waits for it"));
+        view = lower;
+    }
+    let id = view.change_id.short();
+    for complaint in &progress.complaints {
+        lines.extend(complaint_lines(complaint, view.change_id));
+    }
+    match progress.stage {
+        Stage::Landed => lines.push(landed(progress)),
+        Stage::Pending => lines.push(format!("{id} is pending: {}", pending(view))),
+        Stage::NeedsPerson => {
+            let why = quote::line(progress.reason.as_deref().unwrap_or_default());
+            lines.push(format!("{id} needs the person: {why}"));
+        }
+        Stage::Objection | Stage::FailedCheck if !progress.complaints.is_empty() => {}
+        _ => {
+            let stack = view.status.stack.as_ref();
+            lines.push(match stack.and_then(|it| it.obstacle.as_ref()) {
+                Some(why) => format!("{id} cannot go on: {}", quote::line(why)),
+                None => format!("{id} is {}, and cannot land", view.state),
+            });
+        }
+    }
+    lines.join("\n")
+}
+
+fn landed(progress: &Progress) -> String {
+    let view = &progress.proposal;
+    let name = view.subject.to_string();
+    let branch = quote::line(name.trim_start_matches("refs/heads/"));
+    let mut parts = vec![match progress.commit {
+        Some(commit) => format!("landed as {:.7} on {branch}", commit.to_string()),
+        None if view.to.is_none() => format!("deleted {branch}"),
+        None => return format!("{branch} has all of it already, from another change"),
+    }];
+    if !view.approvals.is_empty() {
+        parts.push(format!("approved by {}", with_and(&view.approvals)));
+    }
+    let overriders = &view.status.overridden_by;
+    if !overriders.is_empty() {
+        parts.push(format!("overridden by {}", with_and(overriders)));
+    }
+    for absent in &progress.not_read_by {
+        parts.push(format!("not read by {}", quote::line(absent)));
+    }
+    let conditions = view.conditions.iter();
+    let checks = conditions.filter(|it| it.kind == ConditionKind::Check && it.satisfied);
+    let passed: Vec<_> = checks.filter_map(|it| it.name.as_ref()).collect();
+    if !passed.is_empty() {
+        parts.push(format!("{} passed", with_and(passed)));
+    }
+    parts.join("; ")
+}
+
+fn pending(view: &ProposalView) -> String {
+    let waits = match view.status.blocker {
+        Some(Blocker::Checks) => "it waits for its checks".to_owned(),
+        Some(Blocker::Queue | Blocker::Batch) => {
+            "it is approved, and waits for its turn".to_owned()
+        }
+        Some(Blocker::Landing) => "it is decided, and waits to land".to_owned(),
+        Some(Blocker::Stack) => "it is proposed next".to_owned(),
+        _ => format!("it needs {} from {}", view.needs, with_and(&view.missing)),
+    };
+    match &view.status.no_result {
+        Some(notice) => format!("{waits}; {}", quote::line(notice)),
+        None => waits,
+    }
+}
+
+fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
+    let (id, text) = (id.short(), quote::continued(&complaint.text));
+    if let Some(check) = &complaint.check {
+        return vec![format!("{check} failed on {id}: {text}")];
+    }
+    let start = format!("{} objects to {id}:", complaint.member);
+    if complaint.findings.is_empty() {
+        return vec![format!("{start} {text}")];
+    }
+    let mut lines = Vec::new();
+    for finding in complaint.findings.iter().take(FINDINGS_SHOWN) {
+        let line = finding.line.map(|it| format!(":{it}")).unwrap_or_default();
+        let what = quote::line(&finding.what.replacen(". When: ", ". ", 1));
+        lines.push(format!(
+            "{start} {}{line} {what}",
+            quote::path(&finding.file)
+        ));
+    }
+    if complaint.findings.len() > FINDINGS_SHOWN {
+        lines.push(format!("{start} see more with: git quorum show {id}"));
+    }
+    lines
+}
+
+/// Returns `a`, `a and b`, or `a, b and c`.
+fn with_and(names: impl IntoIterator<Item = impl ToString>) -> String {
+    let names: Vec<_> = names.into_iter().map(|it| it.to_string()).collect();
+    match names.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
+    }
+}

@@ -1,0 +1,299 @@
+//! Which change belongs to the branch that an author works on.
+//!
+//! Several agents may propose as one member, each on a branch of its own. So the ledger cannot say
+//! whose a change is, and the clone keeps a record for each branch.
+
+use super::branch::Branch;
+use super::progress::is_outdated;
+use super::proposal::{ProposalState, ProposalView};
+use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
+use super::proposed_value::override_own;
+use super::stack_files::{BranchRecord, StackFiles};
+use crate::charter::MemberName;
+use crate::client::excerpt::start_of;
+use crate::client::session::Session;
+use crate::client::session::ref_choice::choose_ref;
+use crate::client::{Code, Context, Error, Result, Writer};
+use crate::id::{EntryId, Oid};
+use crate::ledger::limits::TITLE_BYTES;
+use crate::repo::Repo;
+use crate::repo::objects::history::CommitText;
+use crate::store::ChangedPaths;
+
+const BRANCHES: &str = "refs/heads/";
+
+/// A branch or a detached `HEAD`, and its commit.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Head {
+    /// The full name of the branch. Without a branch, a name for the working tree.
+    name: String,
+    pub tip: Oid,
+}
+
+impl Head {
+    /// Returns `None` if the revision names no commit.
+    pub fn read(repo: &Repo, revision: &str) -> Result<Option<Self>> {
+        let Some(tip) = repo.resolve(revision)? else {
+            return Ok(None);
+        };
+        let named = format!("{BRANCHES}{}", revision.trim_start_matches(BRANCHES));
+        let name = if matches!(revision, "HEAD" | "@") {
+            let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
+            repo.head()?
+                .unwrap_or_else(|| format!("HEAD of {}", worktree.display()))
+        } else if crate::repo::valid_ref_name(&named) && repo.read(&named)? == Some(tip) {
+            named
+        } else {
+            tip.to_string()
+        };
+        Ok(Some(Self { name, tip }))
+    }
+
+    fn is_detached(&self) -> bool {
+        !self.name.starts_with(BRANCHES)
+    }
+}
+
+/// Makes sure that a branch is proposed as it is now, and returns the id of its change.
+///
+/// If the branch has a change already, new commits replace it. Without any, nothing is signed.
+pub(crate) fn propose_branch(
+    writer: &mut Writer,
+    context: &Context,
+    head: &Head,
+    (request, options): (&Propose, &ProposeOptions),
+) -> Result<EntryId> {
+    let search = Search::new(writer, head, request)?;
+    let mut request = request.clone();
+    let own = match request.replaces {
+        Some(_) => None,
+        None => search.own_change()?,
+    };
+    let id = match own {
+        Some(view) if search.is_up_to_date(&view)? => {
+            if options.overrides && view.status.stack.is_none() {
+                override_own(writer, view.id, &view.title)?;
+            }
+            view.change_id
+        }
+        Some(view) => {
+            let has_same_files = search.has_files_of(&view)?;
+            request.replaces = Some(view.change_id.to_string());
+            match propose_with(writer, context, &request, options) {
+                Ok(answer) => answer.view.id,
+                Err(error) if error.code == Code::NothingToPropose && has_same_files => {
+                    view.change_id
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        None => {
+            if request.title.is_none() && request.replaces.is_none() {
+                request.title = Some(search.title_of_commits()?);
+            }
+            propose_with(writer, context, &request, options)?.view.id
+        }
+    };
+    StackFiles::of(writer.session()).save_branch(&BranchRecord {
+        name: head.name.clone(),
+        tip: head.tip,
+        change: id,
+    })?;
+    Ok(id)
+}
+
+/// The search for the change of a branch.
+struct Search<'a> {
+    session: &'a Session,
+    member: &'a MemberName,
+    head: &'a Head,
+    request: &'a Propose,
+    record: Option<BranchRecord>,
+    /// The commits that no protected branch has, children before their parents.
+    commits: Vec<Oid>,
+}
+
+impl<'a> Search<'a> {
+    fn new(writer: &'a Writer, head: &'a Head, request: &'a Propose) -> Result<Self> {
+        let session = writer.session();
+        let landed = Vec::from_iter(session.protected_branches()?.into_values());
+        Ok(Self {
+            session,
+            member: writer.member(),
+            head,
+            request,
+            record: StackFiles::of(session).branch(&head.name)?,
+            commits: session.repo.commits_between(&landed, head.tip)?,
+        })
+    }
+
+    /// Returns the change that the branch goes on with. `None` if it begins a new one.
+    fn own_change(&self) -> Result<Option<ProposalView>> {
+        let mut found = self.recorded_change()?;
+        if found.is_none() {
+            found = self.contained_change()?;
+        }
+        if let (Some(view), Some(onto)) = (&found, &self.request.onto)
+            && view.subject.ref_name() != Some(&choose_ref(self.session, Some(onto))?)
+        {
+            return Ok(None);
+        }
+        Ok(found)
+    }
+
+    /// Returns the change that was last proposed from here, unless the author has turned to other
+    /// work since.
+    fn recorded_change(&self) -> Result<Option<ProposalView>> {
+        let Some(record) = &self.record else {
+            return Ok(None);
+        };
+        let Ok(view) = self.session.change_view(record.change) else {
+            return Ok(None);
+        };
+        let is_own = if view.proposer != *self.member || view.state == ProposalState::Withdrawn {
+            false
+        } else if is_done(&view) {
+            let tips = [Some(record.tip), self.session.decided_value(view.id)];
+            tips.contains(&Some(self.head.tip)) && !self.has_new_title(&view)
+        } else if self.commits.contains(&record.tip) {
+            true
+        } else {
+            // After `commit --amend` or a rebase, only the files show that it is the same work.
+            !(self.head.is_detached() && self.has_new_title(&view)) && self.shares_a_file(&view)?
+        };
+        Ok(is_own.then_some(view))
+    }
+
+    /// Returns the member's latest change among the commits, unless it is that of another branch.
+    /// Then the new commits are stacked on it.
+    fn contained_change(&self) -> Result<Option<ProposalView>> {
+        let session = self.session;
+        let mut views = session.stacked_changes(Some(self.member))?;
+        for proposal in session.loaded.tally.unsettled() {
+            if proposal.author == *self.member
+                && session.loaded.current_version(proposal.id) == proposal.id
+            {
+                views.push(session.view(proposal.id)?);
+            }
+        }
+        views.retain(|it| it.parts.is_empty() && (it.state.is_open() || it.state.is_lost()));
+        let mut contained = Vec::new();
+        for view in views {
+            let own = session.commits_of(view.change_id)?;
+            if let Some(found) = self
+                .commits
+                .iter()
+                .enumerate()
+                .find(|it| own.contains(it.1))
+            {
+                contained.push((found, view));
+            }
+        }
+        let Some(((_, &commit), view)) = contained.into_iter().min_by_key(|it| it.0) else {
+            return Ok(None);
+        };
+        let is_own = commit == self.head.tip
+            || (self.head.is_detached() && !self.has_new_title(&view))
+            || !self.is_of_another_branch(&view, commit)?;
+        Ok(is_own.then_some(view))
+    }
+
+    fn is_of_another_branch(&self, view: &ProposalView, commit: Oid) -> Result<bool> {
+        let mut branches = self.session.repo.list(&[BRANCHES])?;
+        branches.remove(&self.head.name);
+        let mut records = StackFiles::of(self.session).branches()?;
+        records.retain(|it| branches.contains_key(&it.name));
+        let has_it = |record: &BranchRecord| {
+            let recorded = self.session.change_view(record.change);
+            recorded.is_ok_and(|it| it.change_id == view.change_id)
+        };
+        Ok(branches.values().any(|tip| *tip == commit) || records.iter().any(has_it))
+    }
+
+    fn has_new_title(&self, view: &ProposalView) -> bool {
+        let title = self.request.title.as_ref();
+        title.is_some_and(|title| *title != view.title)
+    }
+
+    fn shares_a_file(&self, view: &ProposalView) -> Result<bool> {
+        let objects = self.session.loaded.objects();
+        let Some(&oldest) = self.commits.last() else {
+            return Ok(false);
+        };
+        let start = objects.parents(oldest)?.first().copied();
+        let new = ChangedPaths::between(objects, start, Some(self.head.tip))?;
+        Ok(ChangedPaths::between(objects, view.from, view.to)?.meets_any(&new))
+    }
+
+    /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
+    fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
+        if is_done(view) {
+            return Ok(true);
+        }
+        let is_recorded = self
+            .record
+            .as_ref()
+            .is_some_and(|record| (record.tip, record.change) == (self.head.tip, view.change_id));
+        let commits = self.session.commits_of(view.change_id)?;
+        Ok(!is_outdated(view) && (is_recorded || commits.contains(&self.head.tip)))
+    }
+
+    fn has_files_of(&self, view: &ProposalView) -> Result<bool> {
+        let objects = self.session.loaded.objects();
+        let Some(&commit) = self.session.commits_of(view.change_id)?.first() else {
+            return Ok(false);
+        };
+        Ok(objects.tree_of(commit)? == objects.tree_of(self.head.tip)?)
+    }
+
+    /// Returns the subject of the first commit that belongs to no earlier change.
+    fn title_of_commits(&self) -> Result<String> {
+        let (session, tip) = (self.session, self.head.tip);
+        let name = match &self.request.onto {
+            Some(onto) => choose_ref(session, Some(onto))?,
+            None => implied_ref(session, &Target::Commit(tip.to_string()))?,
+        };
+        let first = match session.ref_value(name.as_str())? {
+            Some(from) => {
+                Branch::read(session, &name, (from, tip), true)?.first_new_commit(session)?
+            }
+            None => tip,
+        };
+        let text = CommitText::read(session.loaded.objects(), first)?;
+        let subject = text.message.lines().next().unwrap_or_default();
+        // A character has at most four bytes.
+        let most = if subject.len() > TITLE_BYTES {
+            TITLE_BYTES / 4
+        } else {
+            TITLE_BYTES
+        };
+        Ok(start_of(&subject.replace(char::is_control, " "), most))
+    }
+}
+
+fn is_done(view: &ProposalView) -> bool {
+    view.state.is_decided() || view.state == ProposalState::Contained
+}
+
+impl Session {
+    /// Returns the view of a change, which may be stacked. Follows renewals and replacements.
+    pub(crate) fn change_view(&self, id: EntryId) -> Result<ProposalView> {
+        let view_of = |id: EntryId| match self.stacked(&id.to_string())? {
+            Some(view) => Ok::<_, Error>(view),
+            None => self.view(self.change(&id.to_string())?),
+        };
+        let view = view_of(id)?;
+        match view.status.replaced_by {
+            Some(new) if view.state == ProposalState::Withdrawn => view_of(new),
+            _ => Ok(view),
+        }
+    }
+
+    /// Returns the value that the decision on a change gives its ref. That of a batch has all parts.
+    pub(crate) fn decided_value(&self, id: EntryId) -> Option<Oid> {
+        let tally = &self.loaded.tally;
+        let decision = tally.current_version(id);
+        let change = tally.ref_change(decision)?;
+        change.to.filter(|_| tally.is_decided(decision))
+    }
+}

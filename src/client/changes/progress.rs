@@ -1,0 +1,231 @@
+//! How far a change has come, as its author needs to know it: landed, stopped, or still on its way.
+
+use std::collections::BTreeSet;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::attention::{NeedKind, need_of_change, owner_of};
+use super::findings::Finding;
+use super::objection::failures;
+use super::proposal::{ProposalState, ProposalView};
+use super::proposal_step::ask_person;
+use super::status::{Blocker, Duty};
+use crate::audit::cherry_picks::tool_commits;
+use crate::audit::provenance::Provenance;
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::client::{Code, NextStep, Result};
+use crate::id::Oid;
+use crate::ledger::Verdict;
+
+/// How far a change has come.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Stage {
+    /// Its ref has it.
+    Landed,
+    /// A member rejects it.
+    Objection,
+    /// A check failed.
+    FailedCheck,
+    /// No program takes it further.
+    NeedsPerson,
+    /// Its ref or the change below it has moved on, and it must be proposed again.
+    Outdated,
+    /// It is withdrawn, or it is decided and cannot land.
+    Ended,
+    /// It waits for reviews, checks or its turn.
+    Pending,
+}
+
+impl Stage {
+    /// Returns the code of the answer. `None` for a success.
+    pub fn code(self) -> Option<Code> {
+        match self {
+            Self::Landed => None,
+            Self::Objection => Some(Code::Objected),
+            Self::FailedCheck => Some(Code::CheckFailed),
+            Self::NeedsPerson => Some(Code::NeedsPerson),
+            Self::Outdated => Some(Code::NotDescendant),
+            Self::Ended => Some(Code::NotDecided),
+            Self::Pending => Some(Code::Pending),
+        }
+    }
+}
+
+/// A change, and what became of it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Progress {
+    /// How far it has come.
+    pub stage: Stage,
+    /// The change as it is now.
+    pub proposal: ProposalView,
+    /// The change below a stacked one. `stage` and `complaints` are then about that change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub built_on: Option<ProposalView>,
+    /// The commit that brought it. Absent until it has landed, and if another change brought it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub commit: Option<Oid>,
+    /// The reviewer programs that gave no result, each with the cause.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub not_read_by: BTreeSet<String>,
+    /// The rejections and the failed checks that stop it.
+    pub complaints: Vec<Complaint>,
+    /// Why it needs the person. Absent in other stages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+}
+
+/// A rejection, or the report of a failed check. Its texts are untrusted.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Complaint {
+    /// Who signed it.
+    pub member: MemberName,
+    /// The check. Absent for a rejection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub check: Option<MemberName>,
+    /// The signed text. That of a check ends with the end of its log.
+    pub text: String,
+    /// The blocking findings in the text of a rejection.
+    pub findings: Vec<Finding>,
+}
+
+impl Progress {
+    pub fn of(session: &Session, proposal: ProposalView) -> Result<Self> {
+        let mut built_on = None;
+        if proposal.status.stack.is_some()
+            && let Some(&lowest) = session.changes_below(proposal.id)?.last()
+            && let Ok(lower) = session.view(session.latest_version(lowest))
+            && (lower.state.is_open() || lower.state.is_lost())
+        {
+            built_on = Some(lower);
+        }
+        let deciding = built_on.as_ref().unwrap_or(&proposal);
+        let reason = why_person(session, deciding)?;
+        let stage = match reason {
+            Some(_) => Stage::NeedsPerson,
+            None => stage_of(session, deciding),
+        };
+        let mut progress = Self {
+            stage,
+            reason,
+            complaints: Vec::new(),
+            commit: None,
+            not_read_by: BTreeSet::new(),
+            proposal: proposal.clone(),
+            built_on: built_on.clone(),
+        };
+        match stage {
+            Stage::Landed => progress.add_landing(session),
+            Stage::Pending => {}
+            _ => progress.complaints = complaints(session, deciding)?,
+        }
+        Ok(progress)
+    }
+
+    fn add_landing(&mut self, session: &Session) {
+        let (tally, view) = (&session.loaded.tally, &self.proposal);
+        let decision = tally.current_version(view.id);
+        let of_tools = tool_commits(tally, session.loaded.objects(), decision);
+        let own = of_tools.get(&view.change_id).map(|it| it.commit);
+        self.commit = session.decided_value(view.id).map(|to| own.unwrap_or(to));
+        for (_, review) in session.latest_reviews(view.id) {
+            let provenance = Provenance::of(&review.evidence).into_iter();
+            self.not_read_by
+                .extend(provenance.flat_map(|it| it.not_read_by));
+        }
+    }
+
+    /// Returns what the author does next. `None` after the landing.
+    pub fn next(&self, session: &Session) -> Option<NextStep> {
+        let view = &self.proposal;
+        let lower = self.built_on.as_ref().map(|it| it.change_id);
+        match (self.stage, lower) {
+            (Stage::Landed, _) => None,
+            (Stage::Pending, _) => Some(NextStep::ProposeAndWait),
+            (Stage::NeedsPerson, _) => Some(ask_person(lower.unwrap_or(view.change_id))),
+            (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
+            (_, Some(lower)) => Some(NextStep::Do(format!(
+                "fix {} on its own branch and run `git quorum propose --wait` there; then do the same \
+                 here",
+                lower.short()
+            ))),
+            (Stage::Outdated | Stage::Ended, None) => {
+                let step = session.next_step(view, Some(&view.proposer));
+                Some(step.map_or(NextStep::Show(view.change_id), NextStep::on_own_branch))
+            }
+        }
+    }
+}
+
+/// Returns whether a change has to be proposed again, although nobody speaks against it.
+pub(super) fn is_outdated(view: &ProposalView) -> bool {
+    let is_due = |duty| view.status.due_from(duty).next().is_some();
+    match view.state {
+        ProposalState::Stale | ProposalState::Superseded => !is_due(&Duty::Revise),
+        _ => is_due(&Duty::ProposeAgain),
+    }
+}
+
+fn stage_of(session: &Session, view: &ProposalView) -> Stage {
+    match (view.state, view.status.blocker) {
+        (ProposalState::Landed | ProposalState::Contained, _) => Stage::Landed,
+        (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
+        (ProposalState::Rejected, _) => Stage::Objection,
+        (state, Some(Blocker::Objection)) if state.is_lost() || session.is_stopped(view) => {
+            Stage::Objection
+        }
+        _ if is_outdated(view) => Stage::Outdated,
+        (state, _) if state.is_open() => Stage::Pending,
+        (_, Some(Blocker::Landing)) => Stage::Pending,
+        _ => Stage::Ended,
+    }
+}
+
+/// Returns why no program takes a change further. `None` if one does, or if it is the author's turn.
+fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> {
+    if let Some(why) = &view.status.needs_person {
+        return Ok(Some(why.clone()));
+    }
+    let is_proposed = session.loaded.tally.proposal(view.id).is_some();
+    let (Some(owner), true) = (owner_of(session.charter()?.1), is_proposed) else {
+        return Ok(None);
+    };
+    // Her other needs can arise while reviewers still read. A panel says when only she is missing.
+    let need = need_of_change(session, owner, view)?;
+    let waiver = need.filter(|it| it.kind == NeedKind::Waive);
+    Ok(waiver.map(|it| it.reason))
+}
+
+fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {
+    let mut found = Vec::new();
+    for (member, review) in session.latest_reviews(view.id) {
+        if review.verdict == Verdict::Reject {
+            let findings = review.text.lines().filter_map(Finding::parse);
+            found.push(Complaint {
+                member,
+                check: None,
+                text: review.text.clone(),
+                findings: findings.filter(|it| it.blocking).collect(),
+            });
+        }
+    }
+    if let Some(version) = session.loaded.tally.version_that_cannot_pass(view.id) {
+        let report = session.report(version)?;
+        let mut failed = failures(&report);
+        // Each holder of a check may have run it. One log is enough.
+        failed.sort_by_key(|it| &it.check);
+        failed.dedup_by_key(|it| it.check.clone());
+        for failure in failed {
+            found.push(Complaint {
+                member: failure.member.clone(),
+                check: Some(failure.check.clone()),
+                text: session.failure_text(version, failure).to_owned(),
+                findings: Vec::new(),
+            });
+        }
+    }
+    Ok(found)
+}

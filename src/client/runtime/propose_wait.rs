@@ -1,0 +1,194 @@
+//! `propose --wait`: proposes a branch, and ticks until its change has landed or needs somebody.
+
+use std::ops::ControlFlow;
+use std::time::{Duration, Instant};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::landing::Lander;
+use super::member_loop::{Member, Outage, Plan};
+use super::wait::INTERVAL;
+use crate::client::changes::branch_change::{Head, propose_branch};
+use crate::client::changes::progress::{Progress, Stage};
+use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::session::Session;
+use crate::client::session::service::has_service;
+use crate::client::{
+    Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, WriteOptions, Writer,
+};
+use crate::id::EntryId;
+use crate::quote;
+use crate::repo::Repo;
+
+/// How long the command waits by default. With its last sync it returns within 100 seconds, which
+/// is before the shell of an agent gives up on it.
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// How long proposing may take even if the timeout is shorter.
+const SHORTEST_PROPOSAL: Duration = Duration::from_secs(30);
+
+/// How often one run proposes a change again that the rules cannot renew.
+const REPETITIONS: usize = 3;
+
+/// What to propose, and how long to wait for it.
+pub(crate) struct ProposeWait {
+    pub request: Propose,
+    pub options: ProposeOptions,
+    pub timeout: Duration,
+}
+
+/// A change that was proposed and waited for.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Awaited {
+    /// The id of the change. Renewals and batches keep it.
+    pub id: EntryId,
+    #[serde(flatten)]
+    pub progress: Progress,
+    /// The paths of the working tree that are in no commit, and so in no change.
+    pub uncommitted: Bounded<String>,
+    /// Why the branch has not moved to the landed commit. Absent if it has, or if it has newer commits.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub not_moved: Option<String>,
+    /// Why syncs fail. Absent if the last one worked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub outage: Option<Outage>,
+}
+
+/// Proposes, unless the branch has its change already, and waits. `report` is called before each
+/// sleep. After the landing, a clean branch without newer commits moves to the landed commit.
+pub(crate) fn propose_and_wait(
+    repo: &Repo,
+    (context, write): (&Context, &WriteOptions),
+    order: &ProposeWait,
+    mut report: impl FnMut(&Progress),
+) -> Result<Answer<Awaited>> {
+    let started = Instant::now();
+    let head = match &order.request.target {
+        Target::Commit(revision) | Target::Merge(revision) => Head::read(repo, revision)?,
+        Target::Rewrite(_) | Target::Delete => None,
+    };
+    let is_checked_out = head.is_some() && head == Head::read(repo, "HEAD")?;
+    if is_checked_out && repo.is_merging() {
+        let message = "A merge or a rebase has stopped halfway here, so nothing was proposed.";
+        let advice = "finish it as `git status` says, and run the same command again";
+        return Err(Error::new(Code::MergeConflict, message).next(NextStep::Do(advice.to_owned())));
+    }
+    let mut repetitions = 0;
+    let mut answer = loop {
+        let left = || order.timeout.saturating_sub(started.elapsed());
+        let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
+        let limited = deadline.map_or_else(|| repo.clone(), |end| repo.with_deadline(end));
+        let id = propose(&limited, (context, write), order, head.as_ref())?;
+        let answer = follow(repo, (context, write), (id, left()), &mut report)?;
+        let Progress {
+            stage, proposal, ..
+        } = &answer.view.progress;
+        let may_repeat = head.is_some() && order.request.replaces.is_none();
+        let is_lost = *stage == Stage::Outdated && proposal.state.is_lost();
+        if !is_lost || !may_repeat || repetitions == REPETITIONS || left().is_zero() {
+            break answer;
+        }
+        repetitions += 1;
+    };
+    if let Some(head) = head.filter(|_| is_checked_out) {
+        catch_up(
+            Session::open(repo.clone(), context)?,
+            &head,
+            &mut answer.view,
+        )?;
+    }
+    Ok(answer)
+}
+
+/// Returns the id of the change. The key is free afterwards.
+fn propose(
+    repo: &Repo,
+    (context, write): (&Context, &WriteOptions),
+    order: &ProposeWait,
+    head: Option<&Head>,
+) -> Result<EntryId> {
+    let mut writer = Writer::open(Session::open(repo.clone(), context)?, context, write)?;
+    let (request, options) = (&order.request, &order.options);
+    let Some(head) = head else {
+        return Ok(propose_with(&mut writer, context, request, options)?
+            .view
+            .id);
+    };
+    propose_branch(&mut writer, context, head, (request, options))
+        .map_err(|error| advise(repo, error))
+}
+
+/// Makes the advice after an error fit an author who stays on one branch and repeats one command.
+fn advise(repo: &Repo, mut error: Error) -> Error {
+    let files = repo.uncommitted().unwrap_or_default();
+    let paths = [files.changed, files.untracked].concat();
+    if error.code == Code::NothingToPropose && !paths.is_empty() {
+        let paths = quote::paths(paths.iter().take(SHOWN));
+        let message = format!("There is no new commit to propose. Not committed: {paths}");
+        let advice = "commit your work with git add and git commit, and run the same command again";
+        return Error::new(error.code, message).next(NextStep::Do(advice.to_owned()));
+    }
+    error.next = error.next.take().map(|it| Box::new(it.on_own_branch()));
+    error
+}
+
+/// Ticks until a change is no longer pending, or until the time is over.
+fn follow(
+    repo: &Repo,
+    (context, write): (&Context, &WriteOptions),
+    (id, timeout): (EntryId, Duration),
+    report: &mut impl FnMut(&Progress),
+) -> Result<Answer<Awaited>> {
+    let plan = Plan {
+        interval: INTERVAL,
+        timeout: Some(timeout),
+        ..Plan::default()
+    };
+    let mut member = Member::open(repo, context, write, plan)?;
+    if member.session.may_land() && !has_service(repo) {
+        member.plan.lander = Some(Lander::default());
+    }
+    member.run(|step| {
+        let session = &step.member.session;
+        let progress = Progress::of(session, session.change_view(id)?)?;
+        if progress.stage == Stage::Pending && !step.is_last {
+            report(&progress);
+            return Ok(ControlFlow::Continue(()));
+        }
+        let (code, next) = (progress.stage.code(), progress.next(session));
+        let view = Awaited {
+            id: progress.proposal.change_id,
+            progress,
+            uncommitted: Bounded::default(),
+            not_moved: None,
+            outage: step.outage,
+        };
+        let answer = match code {
+            Some(code) => Answer::no(code, view),
+            None => Answer::yes(view),
+        };
+        let notes = session.daily_notes(step.member.name.as_ref());
+        Ok(ControlFlow::Break(answer.next(next).notes(notes)))
+    })
+}
+
+/// Lists what is not committed, and moves the branch of a landed change if that loses nothing.
+fn catch_up(session: Session, proposed: &Head, view: &mut Awaited) -> Result<()> {
+    let repo = &session.repo;
+    let files = repo.uncommitted()?;
+    if view.progress.stage == Stage::Landed
+        && let Some(landed) = session.decided_value(view.id)
+        && landed != proposed.tip
+        // The author may have gone on while this command waited.
+        && Head::read(repo, "HEAD")?.as_ref() == Some(proposed)
+    {
+        if !files.changed.is_empty() || repo.is_merging() {
+            view.not_moved = Some("it has uncommitted changes".to_owned());
+        } else if let Err(error) = repo.move_head(landed) {
+            view.not_moved = Some(error.to_string());
+        }
+    }
+    view.uncommitted = Bounded::first([files.changed, files.untracked].concat(), SHOWN);
+    Ok(())
+}
