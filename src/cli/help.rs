@@ -100,6 +100,14 @@ pub const SETTINGS: &[Row] = &[
         "The remote to sync with. By default origin, or the only one.",
     ),
     (
+        "quorum.landingAccount",
+        "true if only a landing account may push to protected refs. The output then suggests no `land`.",
+    ),
+    (
+        "quorum.panel",
+        "The ledger id, in a clone that `start` set up.",
+    ),
+    (
         "quorum.runner",
         "A command that runs proposed code apart from your keys.",
     ),
