@@ -14,6 +14,7 @@ mod checks;
 mod conditions;
 mod confinement;
 mod daily;
+mod dashboard;
 mod earlier_authors;
 mod equal_edits;
 mod flow;

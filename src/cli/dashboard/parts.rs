@@ -54,6 +54,27 @@ pub fn line(text: &str) -> Markup {
     html! { bdi { (quote::line(text)) } }
 }
 
+/// The same as [`line`], and sets what stands between two backticks as code.
+pub fn sentence(text: &str) -> Markup {
+    let quoted = quote::line(text);
+    let parts = Vec::from_iter(quoted.split('`'));
+    if parts.len() % 2 == 0 || quoted.contains("``") {
+        return line(text);
+    }
+    html! {
+        bdi {
+            @for (index, part) in parts.iter().enumerate() {
+                @if index % 2 == 1 { code { (part) } } @else { (part) }
+            }
+        }
+    }
+}
+
+/// Shows the name of a ref, and that of a branch in short.
+pub fn branch(name: &str) -> Markup {
+    line(name.strip_prefix("refs/heads/").unwrap_or(name))
+}
+
 /// Shows untrusted text with its line breaks.
 pub fn prose(text: &str) -> Markup {
     html! { @if !text.trim().is_empty() { p.prose { (clean(text.trim())) } } }

@@ -10,6 +10,7 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
 use crate::client::evidence::fault::{FaultView, first_faults};
 use crate::client::runtime::panel::Health;
+use crate::client::runtime::panel::mirror::MirrorState;
 use crate::client::{Bounded, NextStep, Note, Result};
 
 use crate::id::{EntryId, Oid};
@@ -33,6 +34,7 @@ pub(crate) struct Board {
     /// What is due from the member of this clone. Empty in the clone of a panel.
     pub turns: Vec<OwnTurn>,
     pub health: Option<Health>,
+    pub mirror: Option<MirrorState>,
     /// How many questions have no answer.
     pub questions: usize,
     pub faults: Bounded<FaultView>,
@@ -69,6 +71,7 @@ impl Reader {
             needs,
             turns,
             health: self.health.clone(),
+            mirror: self.panel_directory.as_deref().and_then(MirrorState::read),
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
             notes: session.daily_notes(None),

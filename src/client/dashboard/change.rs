@@ -32,6 +32,7 @@ pub(crate) struct Change {
 }
 
 pub(crate) struct Comment {
+    pub entry: EntryId,
     pub member: MemberName,
     /// Seconds since 1970.
     pub time: u64,
@@ -76,6 +77,7 @@ impl Reader {
         let tally = &self.session.loaded.tally;
         let all = tally.versions(id).flat_map(|it| tally.comments(it));
         all.map(|(entry, comment)| Comment {
+            entry: entry.id,
             member: entry.member.clone(),
             time: entry.time,
             text: comment.text.clone(),

@@ -41,7 +41,7 @@ pub(crate) enum StepState {
     /// A job of the panel works on it.
     Running,
     Passed,
-    /// The reviewer program has answered. Its panel signs when the others have too.
+    /// The reviewer program has answered. Its panel signs an approval only with those of the others.
     Unsigned,
     Abstained,
     Due,
@@ -76,7 +76,8 @@ impl Reader {
     fn reviews(&self, view: &ProposalView) -> Result<Vec<Step>> {
         let (_, charter) = self.session.charter()?;
         let mut states = BTreeMap::new();
-        if view.state.is_open() && view.parts.is_empty() {
+        let is_undecided = view.status.blocker.is_some() && !view.state.is_decided();
+        if is_undecided && view.parts.is_empty() {
             for voter in charter.voters().filter(|it| it.name != view.proposer) {
                 states.insert(voter.name.clone(), self.unreviewed_state(view, &voter.name));
             }
@@ -103,14 +104,14 @@ impl Reader {
     fn unreviewed_state(&self, view: &ProposalView, voter: &MemberName) -> StepState {
         if self.is_reviewing(view, voter) {
             StepState::Running
-        } else if !view.open_steps.reviewers.contains(voter) {
-            StepState::Idle
         } else if let Some(record) = self.record(view.id, voter)
             && record.reading().is_some()
         {
             StepState::Unsigned
-        } else {
+        } else if view.open_steps.reviewers.contains(voter) {
             StepState::Due
+        } else {
+            StepState::Idle
         }
     }
 

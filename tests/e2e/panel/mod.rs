@@ -2,6 +2,7 @@
 
 mod contract;
 mod daemon;
+mod dashboard;
 mod loops;
 mod order;
 

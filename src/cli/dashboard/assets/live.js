@@ -21,9 +21,9 @@ function morph(old, fresh) {
   morphChildren(old, fresh);
 }
 
-// Pairs children by their ids, and those without one by their order.
+// Pairs children by their tag, id and first class. Those that agree in these pair by their order.
 function morphChildren(old, fresh) {
-  const key = (node) => `${node.nodeName}#${node.id ?? ""}`;
+  const key = (node) => `${node.nodeName}#${node.id}.${node.classList?.[0]}`;
   const unpaired = new Map();
   for (const node of [...old.childNodes].reverse()) {
     if (!unpaired.has(key(node))) unpaired.set(key(node), []);
@@ -104,4 +104,5 @@ document.documentElement.classList.add("scripted");
 document.addEventListener("click", ({ target }) => target.matches("button.copy") && copy(target));
 document.addEventListener("visibilitychange", listen);
 setInterval(refresh, AGE_MS);
+setConnected(true);
 listen();

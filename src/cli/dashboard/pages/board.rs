@@ -7,11 +7,13 @@ use super::needs::cards;
 use super::sidebar::sidebar;
 use super::status::{label, location, steps};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, line, notice};
+use crate::cli::dashboard::parts::{ago, line, notice, sentence};
 use crate::cli::{notes, texts};
 use crate::client::Result;
+use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::dashboard::Reader;
 use crate::client::dashboard::progress::Progress;
+use crate::client::runtime::panel::Health;
 
 /// How many needs are unfolded.
 const CARDS: usize = 4;
@@ -28,6 +30,12 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let main = html! {
         header.heading {
             h1 { (headline(cards.len())) }
+        }
+        // Without an owner, a red branch is nobody's need.
+        @if board.needs.iter().all(|need| need.kind != NeedKind::RedMain) {
+            @for check in board.health.iter().flat_map(Health::red_checks) {
+                (notice(&format!("The branch is red: {check}")))
+            }
         }
         @for note in &board.notes { (notice(&notes::describe(note))) }
         @if !board.faults.shown.is_empty() {
@@ -52,7 +60,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                     @if changes.shown.is_empty() {
                         p.card.empty { "No change is open. " code { "git quorum propose" } " opens one." }
                     } @else {
-                        ul.card.rows { @for change in &changes.shown { (row(change, place)) } }
+                        ul.card.rows { @for change in &changes.shown { (row(change, &board.needs, place)) } }
                     }
                     @if changes.more > 0 {
                         p.more { (changes.more) " more: " code { "git quorum status --all" } }
@@ -82,9 +90,10 @@ pub fn headline(needs: usize) -> String {
     }
 }
 
-fn row(change: &Progress, place: &Place<'_>) -> Markup {
+fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
     let view = &change.view;
     let (tone, words) = label(view);
+    let has_card = needs.iter().any(|it| it.change_id == Some(view.change_id));
     html! {
         li.row id={ "open-" (view.id.short()) } {
             div.what {
@@ -94,10 +103,11 @@ fn row(change: &Progress, place: &Place<'_>) -> Markup {
                     code { (view.change_id.short()) }
                     span { (view.proposer) }
                     (ago(change.proposed, place.now))
+                    @if view.status.waits_for_author() { span { "waits for its author" } }
                 }
             }
             (steps(&change.steps, STEPS))
-            @if let Some(reason) = reason(change) { p.reason { (reason) } }
+            @if !has_card { @if let Some(reason) = reason(change) { p.reason { (reason) } } }
         }
     }
 }
@@ -108,7 +118,7 @@ fn reason(change: &Progress) -> Option<Markup> {
     if let Some(signed) = change.findings.first() {
         let finding = &signed.finding;
         return Some(
-            html! { b { (signed.member) } " " (location(finding)) " " (line(&finding.what)) },
+            html! { b { (signed.member) } " " (location(finding)) " " (sentence(&finding.what)) },
         );
     }
     if let Some(objection) = status.objections.iter().find(|it| it.is_about_this_change) {

@@ -7,7 +7,7 @@ use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, duration, hint, line, notice, prose, seconds};
+use crate::cli::dashboard::parts::{ago, branch, duration, hint, line, notice, prose, seconds};
 use crate::cli::hints;
 use crate::cli::texts::{self, decision_record};
 use crate::client::dashboard::Reader;
@@ -28,7 +28,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
             p.meta {
                 span.state.(tone.class()) { (words) }
                 code { (view.change_id.short()) }
-                span { (view.proposer) " to " (line(&format!("{:#}", view.subject))) }
+                span { (view.proposer) " to " (branch(&format!("{:#}", view.subject))) }
                 (ago(change.progress.proposed, place.now))
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
@@ -64,6 +64,9 @@ fn why(change: &Change, decision: &DecisionFact, place: &Place<'_>) -> Markup {
                     @if let Ok(took) = u64::try_from(decision.seconds) { ", after " (duration(took)) }
                     ". " (decision.quorum) " of " (decision.voters) " had to agree"
                     (decision_record::grounds_clause(decision)) "."
+                }
+                @if let Some(commit) = record.cherry_pick.or(record.to) {
+                    p.fact { "Commit " code { (commit) } }
                 }
                 @for fact in facts { p.fact { (line(&fact)) } }
                 (hint(&hints::step(&NextStep::Why(change.progress.view.change_id))))

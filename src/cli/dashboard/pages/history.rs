@@ -4,11 +4,12 @@ use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{Tone, ago, line, seconds};
+use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
 use crate::client::dashboard::Reader;
 use crate::client::dashboard::history::{History, Landed};
 use crate::client::evidence::decision_record::Dossier;
-use crate::wording::approved_by;
+use crate::wording::with_commas;
 
 /// How many changes a page has.
 const PAGE: usize = 50;
@@ -43,10 +44,13 @@ fn row(Landed { change_id, record }: &Landed, place: &Place<'_>) -> Markup {
             (Tone::Good.icon())
             a.title href=(place.links.change(*change_id)) { (line(&record.title)) }
             @if let Some(decision) = &record.decision {
-                @let approvers = Vec::from_iter(decision.approvals.iter().map(|it| it.name.clone()));
                 p.meta {
                     @if let Some(words) = exception(record) { span.state.attention { (words) } }
-                    span { (approved_by(&approvers, &decision.overridden_by)) }
+                    @if decision.overridden_by.is_empty() {
+                        span { "approved by " (signers(&decision.approvals)) }
+                    } @else {
+                        span.state.attention { "Override by " (with_commas(&decision.overridden_by)) }
+                    }
                     (ago(seconds(&decision.time), place.now))
                 }
             }

@@ -3,12 +3,13 @@
 use maud::{Markup, html};
 
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, hint, line, output, prose};
+use crate::cli::dashboard::parts::{Tone, hint, line, output, prose, sentence};
 use crate::cli::hints;
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::status::Duty;
 use crate::client::dashboard::board::{Board, OwnTurn};
+use crate::client::runtime::panel::mirror::{Condition, MirrorState};
 use crate::id::{Digest, EntryId};
 
 /// A thing that the person has to do or to know.
@@ -25,8 +26,10 @@ pub struct Card<'a> {
 
 /// Returns the cards of a board, the most urgent one first.
 pub fn cards(board: &Board) -> Vec<Card<'_>> {
-    let needs = board.needs.iter().map(Card::of_need);
-    needs.chain(board.turns.iter().map(Card::of_turn)).collect()
+    let mut cards = Vec::from_iter(board.needs.iter().map(Card::of_need));
+    cards.extend(board.mirror.as_ref().and_then(Card::of_mirror));
+    cards.extend(board.turns.iter().map(Card::of_turn));
+    cards
 }
 
 impl<'a> Card<'a> {
@@ -47,7 +50,7 @@ impl<'a> Card<'a> {
             @if need.kind == NeedKind::RedMain {
                 (output(&need.details.join("\n")))
             } @else if !need.details.is_empty() {
-                ul.details { @for detail in &need.details { li { (line(detail)) } } }
+                ul.details { @for detail in &need.details { li { (sentence(detail)) } } }
             }
         };
         Self {
@@ -58,6 +61,26 @@ impl<'a> Card<'a> {
             body,
             steps: need.steps.clone(),
         }
+    }
+
+    fn of_mirror(mirror: &'a MirrorState) -> Option<Self> {
+        // A merge that is under review has a need of its own.
+        if !mirror.concerns_owner() || matches!(mirror.condition, Condition::Merging { .. }) {
+            return None;
+        }
+        let description = mirror.describe();
+        let body = html! {
+            div.sentence { (prose(description.lines().next().unwrap_or_default())) }
+            @if let Some(words) = mirror.condition.words() { (output(words)) }
+        };
+        Some(Self {
+            tone: Tone::Attention,
+            label: "Mirror",
+            title: &mirror.url,
+            change: None,
+            body,
+            steps: Vec::from_iter(mirror.next_step()),
+        })
     }
 
     fn of_turn(turn: &'a OwnTurn) -> Self {
@@ -86,7 +109,7 @@ impl<'a> Card<'a> {
                 header {
                     h3 {
                         @match self.change {
-                            Some(id) => a.title href=(place.links.change(id)) { (line(self.title)) },
+                            Some(id) => a href=(place.links.change(id)) { (line(self.title)) },
                             None => (line(self.title)),
                         }
                     }

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use crate::cli::dashboard::parts::{command, counted, hint, line, prose};
+use crate::cli::dashboard::parts::{command, counted, hint, line, prose, sentence};
 use crate::cli::hints;
 use crate::cli::texts::patch::file_facts;
 use crate::client::changes::findings::{Finding, SignedFinding};
@@ -123,7 +123,7 @@ fn finding(index: usize, signed: &SignedFinding, with_line: bool) -> Markup {
         p.finding.blocking[finding.blocking] id=(finding_id(index)) {
             b { (member) @if finding.blocking { " objects" } @else { " notes" } }
             @if with_line { @if let Some(number) = finding.line { " at line " (number) } }
-            ": " (line(&finding.what))
+            ": " (sentence(&finding.what))
         }
     }
 }

@@ -4,16 +4,19 @@ use maud::{Markup, html};
 
 use super::patch::anchor;
 use super::status::location;
+use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds};
+use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds, sentence};
 use crate::cli::texts::decision_record::check_marks;
 use crate::client::changes::findings::Finding;
 use crate::client::dashboard::change::{Change, Comment};
 use crate::client::evidence::decision_record::{CheckFact, ReviewFact};
+use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 struct Remark<'a> {
+    entry: EntryId,
     time: u64,
     tone: Tone,
     member: &'a MemberName,
@@ -43,7 +46,7 @@ pub fn remarks(change: &Change, place: &Place<'_>) -> Markup {
 
 fn render(remark: &Remark<'_>, place: &Place<'_>) -> Markup {
     html! {
-        li.remark {
+        li.remark id={ "entry-" (remark.entry.short()) } {
             (remark.tone.icon())
             p { b { (remark.member) } " " (remark.verb) " " (ago(remark.time, place.now)) }
             (remark.body)
@@ -64,6 +67,7 @@ fn check(fact: &CheckFact) -> Remark<'_> {
         (Tone::Bad, "failed", output(&fact.text))
     };
     Remark {
+        entry: fact.entry,
         time: seconds(&fact.time),
         tone,
         member: &fact.member.name,
@@ -91,12 +95,17 @@ fn review<'a>(fact: &'a ReviewFact, change: &Change) -> Remark<'a> {
                     Some(id) => a href={ "#" (id) } { (location(&finding)) },
                     None => (location(&finding)),
                 }
-                " " (line(&finding.what))
+                " " (sentence(&finding.what))
             }
         }
         (prose(&summary.join("\n")))
+        @if let Some(program) = Provenance::of(&fact.evidence) {
+            @for file in &program.not_read { p.fact { "It did not read " (line(file)) } }
+            @for other in &program.not_read_by { p.fact { "Not read by " (line(other)) } }
+        }
     };
     Remark {
+        entry: fact.entry,
         time: seconds(&fact.time),
         tone,
         member: &fact.member.name,
@@ -108,6 +117,7 @@ fn review<'a>(fact: &'a ReviewFact, change: &Change) -> Remark<'a> {
 
 fn comment(comment: &Comment) -> Remark<'_> {
     Remark {
+        entry: comment.entry,
         time: comment.time,
         tone: Tone::Quiet,
         member: &comment.member,

@@ -4,8 +4,9 @@ use maud::{Markup, html};
 
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, counted, duration, line};
+use crate::cli::dashboard::parts::{Tone, ago, branch, counted, duration, line, seconds};
 use crate::client::dashboard::board::Board;
+use crate::client::runtime::panel::mirror::{Condition, MirrorState};
 use crate::client::runtime::panel::{Health, ReviewerHealth, ReviewerState, Usage};
 use crate::wording::with_commas;
 
@@ -20,6 +21,7 @@ pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
                     ul.roster { @for (name, it) in &health.reviewers { (reviewer(name, it, place.now)) } }
                 }
             }
+            @if let Some(state) = &board.mirror { (mirror(state, place.now)) }
             (ledger(board))
         }
     }
@@ -80,13 +82,34 @@ fn usage(today: &Usage) -> String {
     parts.join(" · ")
 }
 
+fn mirror(mirror: &MirrorState, now: u64) -> Markup {
+    let (tone, words) = match mirror.condition {
+        Condition::Current => (Tone::Good, "The forge is up to date"),
+        Condition::Pending => (Tone::Waiting, "A push is due"),
+        Condition::Paused => (Tone::Quiet, "It is paused"),
+        _ => (Tone::Attention, "The forge is out of step"),
+    };
+    html! {
+        section #mirror {
+            h2 { "Mirror" }
+            ul.roster {
+                li {
+                    (tone.icon())
+                    p { (words) }
+                    p.meta { (line(&mirror.url)) (ago(seconds(&mirror.since), now)) }
+                }
+            }
+        }
+    }
+}
+
 fn ledger(board: &Board) -> Markup {
     html! {
         section #ledger {
             h2 { "Ledger" span.count { code { (board.ledger.short()) } } }
             dl.facts {
                 @for (name, value) in &board.refs.shown {
-                    dt { (line(name.as_str().trim_start_matches("refs/heads/"))) }
+                    dt { (branch(name.as_str())) }
                     dd { code { (value.short()) } }
                 }
                 @if board.refs.more > 0 { dt { "Other refs" } dd { (board.refs.more) } }
