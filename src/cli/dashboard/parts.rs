@@ -102,7 +102,7 @@ pub fn command(text: &str) -> Markup {
 
 /// Shows a hint: its words, then its command.
 pub fn hint(hint: &Hint) -> Markup {
-    let line = hint.command.as_deref();
+    let line = hint.command.as_deref().or(command_at_end(&hint.text));
     let words = hint.text.replace(line.unwrap_or_default(), "");
     html! {
         div.hint {
@@ -110,6 +110,13 @@ pub fn hint(hint: &Hint) -> Markup {
             @if let Some(line) = line { (command(line)) }
         }
     }
+}
+
+/// Returns the command with which some advice ends, if it has only plain words.
+fn command_at_end(advice: &str) -> Option<&str> {
+    let command = advice.get(advice.find(": git quorum ")? + 2..)?;
+    let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, ' ' | '-');
+    command.chars().all(is_plain).then_some(command)
 }
 
 /// Shows how long ago a time was. Both are in seconds since 1970.

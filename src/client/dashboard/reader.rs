@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
 use crate::client::changes::proposal::ProposalView;
-use crate::client::runtime::panel::{Health, RunningJob};
+use crate::client::runtime::panel::{Health, Report, RunningJob};
 use crate::client::{Context, Result, Session};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -14,16 +14,24 @@ pub(crate) struct Reader {
     pub(super) session: Session,
     /// `None` if no panel on this machine serves the ledger.
     pub(super) panel_directory: Option<PathBuf>,
-    /// `None` also if that panel has never run.
+    /// `None` also if that panel does not run.
     pub(super) health: Option<Health>,
+    /// Why the service does not run the panel.
+    pub(super) panel_failure: Option<String>,
 }
 
 impl Reader {
     pub fn open(repo: Repo, panel_directory: Option<&Path>, context: &Context) -> Result<Self> {
+        let report = panel_directory.and_then(Report::read);
+        let panel_failure = report.and_then(|report| report.failure);
         Ok(Self {
             session: Session::open(repo, context)?,
             panel_directory: panel_directory.map(Path::to_owned),
-            health: panel_directory.and_then(Health::read),
+            // The file of a panel that has failed tells of jobs that have ended.
+            health: panel_directory
+                .filter(|_| panel_failure.is_none())
+                .and_then(Health::read),
+            panel_failure,
         })
     }
 

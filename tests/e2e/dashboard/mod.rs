@@ -2,6 +2,7 @@
 
 mod browser;
 pub mod client;
+mod service;
 mod tab;
 
 use std::time::Duration;
@@ -101,7 +102,7 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     let (_, patch) = page.split_once("id=\"patch\"").unwrap();
     let patch = text(patch);
     let order = [
-        "at line 9 : Below",
+        "at line 9: Below",
         "1 + one",
         "2 + ",
         "\\u{202e} bob objects : Wrong",
@@ -146,7 +147,7 @@ fn nothing_is_fetched_while_no_page_is_open_and_an_outage_shows() {
     let site = dashboard(bob, &[]);
     let change = ann.propose("Unseen");
     std::thread::sleep(Duration::from_secs(2));
-    bob.no(6, "NOT_FOUND", &["status", &change]);
+    bob.no(3, "NOT_FOUND", &["status", &change]);
     site.until(&site.home, "Unseen");
 
     let away = team.world.path("away.git");
@@ -162,11 +163,11 @@ fn nothing_is_fetched_while_no_page_is_open_and_an_outage_shows() {
 fn the_history_has_what_landed_the_newest_first_and_says_why() {
     let team = Team::new(&["ann", "bob"]);
     let ann = &team.seats[0];
-    for title in ["Older", "Newer"] {
-        team.decide(title);
-        ann.ok(&["land"]);
-    }
-    let unlanded = team.decide("Unlanded");
+    team.decide("Older");
+    team.decide("Newer");
+    let unlanded = ann.propose("Unlanded");
+    team.seats[1].approve(&unlanded);
+    team.settle(&unlanded);
     let site = dashboard(ann, &[]);
     let ledger = site.ledger();
     let history = text(&site.page(&format!("{ledger}/landed/0")));

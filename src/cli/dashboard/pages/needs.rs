@@ -26,7 +26,8 @@ pub struct Card<'a> {
 
 /// Returns the cards of a board, the most urgent one first.
 pub fn cards(board: &Board) -> Vec<Card<'_>> {
-    let mut cards = Vec::from_iter(board.needs.iter().map(Card::of_need));
+    let mut cards = Vec::from_iter(board.panel_failure.as_deref().map(Card::of_panel_failure));
+    cards.extend(board.needs.iter().map(Card::of_need));
     cards.extend(board.mirror.as_ref().and_then(Card::of_mirror));
     cards.extend(board.turns.iter().map(Card::of_turn));
     cards
@@ -81,6 +82,18 @@ impl<'a> Card<'a> {
             body,
             steps: Vec::from_iter(mirror.next_step()),
         })
+    }
+
+    fn of_panel_failure(failure: &str) -> Self {
+        let step = "to try it again and see what helps: git quorum start";
+        Self {
+            tone: Tone::Bad,
+            label: "Nothing lands",
+            title: "The panel does not run",
+            change: None,
+            body: prose(failure),
+            steps: vec![NextStep::Do(step.to_owned())],
+        }
     }
 
     fn of_turn(turn: &'a OwnTurn) -> Self {
