@@ -6,7 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use zeroize::Zeroizing;
 
-use super::running::host;
+use super::run_options::host;
 use super::{CommandResult, environment, progress, shell};
 use crate::client::start::{Person, Site};
 use crate::client::{Code, Error, Result};

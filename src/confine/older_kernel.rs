@@ -2,12 +2,14 @@
 
 use std::ffi::OsString;
 
-/// Returns the version of Landlock that `GIT_QUORUM_TEST_LANDLOCK` names. 0 means no Landlock.
+/// Returns the version of Landlock that `GIT_QUORUM_TEST_LANDLOCK` names. 0 means no Landlock, and
+/// `None` means the real kernel.
 pub(super) fn version(environment: &[(OsString, OsString)]) -> Option<i32> {
     if !cfg!(debug_assertions) {
         return None;
     }
-    let mut variables = environment.iter();
-    let (_, value) = variables.find(|(name, _)| name == "GIT_QUORUM_TEST_LANDLOCK")?;
+    let (_, value) = environment
+        .iter()
+        .find(|(name, _)| name == "GIT_QUORUM_TEST_LANDLOCK")?;
     value.to_str()?.parse().ok()
 }

@@ -15,11 +15,11 @@ use crate::quote;
 use crate::repo::Repo;
 
 /// The size in bytes at which the log is renamed to `shadow.log.old`, and a new log begins.
-const MAX_LOG: u64 = 1 << 20;
+const MAX_LOG_BYTES: u64 = 1 << 20;
 /// The most refs of one push that are recorded.
 const MAX_REFS: usize = 20;
 /// The most characters of a field in the log.
-const MAX_FIELD: usize = 300;
+const MAX_FIELD_CHARS: usize = 300;
 
 /// When a push came, and from whom.
 #[derive(Debug, Clone)]
@@ -57,14 +57,15 @@ pub fn observe(
     if lines.is_empty() {
         return Vec::new();
     }
-    let mut texts = vec!["shadow mode: the push goes on. The gate would have said:".to_owned()];
-    texts.extend(messages::refusals(push, &judged));
-    if let Err(error) = record(server, &lines.concat()) {
-        texts.push(messages::fitted(&format!(
+    let mut for_pusher =
+        vec!["shadow mode: the push goes on. The gate would have said:".to_owned()];
+    for_pusher.extend(messages::refusals(push, &judged));
+    if let Err(error) = append_to_log(server, &lines.concat()) {
+        for_pusher.push(messages::fitted(&format!(
             "this could not be recorded: {error}"
         )));
     }
-    texts
+    for_pusher
 }
 
 fn log_line(arrival: &Arrival, pushed: &PushedRef, refusal: &Refusal) -> String {
@@ -75,18 +76,19 @@ fn log_line(arrival: &Arrival, pushed: &PushedRef, refusal: &Refusal) -> String 
         refusal.code.code(),
         &refusal.reason,
     ];
-    fields.map(field).join("\t") + "\n"
+    fields.map(log_field).join("\t") + "\n"
 }
 
-fn field(text: &str) -> String {
-    let short: String = text.chars().take(MAX_FIELD).collect();
+/// Returns untrusted text as one field of the log: short, on one line, and without tabs.
+fn log_field(text: &str) -> String {
+    let short: String = text.chars().take(MAX_FIELD_CHARS).collect();
     quote::line(&short.replace('\t', " "))
 }
 
-fn record(server: &ServerRepository, lines: &str) -> io::Result<()> {
+fn append_to_log(server: &ServerRepository, lines: &str) -> io::Result<()> {
     let repo = Repo::open_in_hook(&server.git_dir).map_err(io::Error::other)?;
     let path = log_path(&repo);
-    if fs::metadata(&path).is_ok_and(|file| file.len() >= MAX_LOG) {
+    if fs::metadata(&path).is_ok_and(|file| file.len() >= MAX_LOG_BYTES) {
         fs::rename(&path, path.with_extension("log.old"))?;
     }
     // Creates the file with the permissions of Git's own files.

@@ -103,7 +103,7 @@ fn not_found(output: &Output, start: &Path) -> RepoError {
         return RepoError::NotARepository { dir, message };
     }
     // Git names the directory that must be trusted. It can be above `dir`.
-    if let Some(Cause::Owner(directory)) = Cause::of(&message) {
+    if let Some(Cause::OtherOwner(directory)) = Cause::of(&message) {
         return RepoError::NotSafe {
             dir: directory.into(),
             message: message.lines().next().unwrap_or_default().to_owned(),

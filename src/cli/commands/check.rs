@@ -10,8 +10,9 @@ use sha2::{Digest as _, Sha256};
 
 use crate::charter::MemberName;
 use crate::cli::output::note;
+use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
-use crate::cli::running::{QuotedOutput, TIMEOUT, check_options};
+use crate::cli::run_options::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};

@@ -1,4 +1,4 @@
-//! `git quorum checkpoint`: a file with what this clone has seen of its ledger.
+//! `git quorum checkpoint`: saves what this clone has seen of its ledger.
 
 use std::path::PathBuf;
 
@@ -16,10 +16,10 @@ use crate::quote;
 /// whether a server hides entries or has moved a ref back.
 ///
 /// If the clone has a member, the member's key signs the file. This signature is neither an
-/// approval nor a vote. Nobody can check the time in the file.
+/// approval nor a vote. The time in the file is only a claim.
 #[derive(Debug, clap::Args)]
 pub struct CheckpointArgs {
-    /// The file. It must not exist yet.
+    /// The file to write. It must not exist yet.
     #[arg(short = 'o', long, value_name = "FILE")]
     output: PathBuf,
 }
@@ -40,10 +40,10 @@ pub const DATA: Data = Data::of::<Checkpointed>();
 pub fn run(args: CheckpointArgs) -> CommandResult {
     let repo = shell::open_repo()?;
     let answer = write_checkpoint(repo, &shell::context(), &args.output)?;
-    reply(answer, written_text, never)
+    reply(answer, summary, never)
 }
 
-fn written_text(written: &Checkpointed) -> Text {
+fn summary(written: &Checkpointed) -> Text {
     let signed = match &written.signed_by {
         Some(member) => format!("signed by {member}"),
         None => "not signed, because this clone has no member".to_owned(),

@@ -1,4 +1,4 @@
-//! `git quorum compare`: whether another copy of the ledger shows the same.
+//! `git quorum compare`: compares this clone's ledger with another copy.
 
 use std::path::Path;
 
@@ -31,7 +31,7 @@ use crate::wording::broken_slot;
 #[derive(Debug, clap::Args)]
 pub struct CompareArgs {
     /// A configured remote; the path or address of another clone, a bare repository or a bundle; or
-    /// a file of `git quorum checkpoint`.
+    /// a file from `git quorum checkpoint`.
     other: String,
 }
 
@@ -64,40 +64,40 @@ pub fn run(args: CompareArgs) -> CommandResult {
 }
 
 /// Why the result is negative.
-fn refusal(found: &Comparison) -> String {
-    let forked = found
-        .lanes
-        .iter()
-        .filter(|lane| lane.fork.is_some())
-        .map(|lane| lane.member.clone())
-        .collect();
-    if found.relation == Relation::Forked {
+fn refusal(comparison: &Comparison) -> String {
+    if comparison.relation == Relation::Forked {
+        let forked = comparison
+            .lanes
+            .iter()
+            .filter(|lane| lane.fork.is_some())
+            .map(|lane| lane.member.clone())
+            .collect();
         let members = texts::proposal::names(&forked);
         return format!(
             "The two copies contradict each other: each has entries of {members} that the other \
              lacks."
         );
     }
-    if let Some(moved) = found.set_back.first() {
+    if let Some(moved) = comparison.set_back.first() {
         return format!(
             "{} is at an earlier decision than when the checkpoint was written. Somebody moved it back.",
             moved.name
         );
     }
-    if found.faults.shown.is_empty() && found.broken.shown.is_empty() {
+    if comparison.faults.shown.is_empty() && comparison.broken.shown.is_empty() {
         return format!(
             "A lane of {} does not lead to an entry of its owner.",
-            quote::path(&found.other)
+            quote::path(&comparison.other)
         );
     }
     format!(
         "{} has entries that convict members, and that are missing here.",
-        quote::path(&found.other)
+        quote::path(&comparison.other)
     )
 }
 
-fn compared_text(found: &Comparison) -> Text {
-    let (role, whole) = match found.relation {
+fn compared_text(comparison: &Comparison) -> Text {
+    let (role, summary) = match comparison.relation {
         Relation::Same => (Role::Good, "both copies have the same entries"),
         Relation::Behind => (Role::Pending, "entries of the other copy are missing here"),
         Relation::Ahead => (Role::Pending, "entries of this copy are missing there"),
@@ -107,19 +107,19 @@ fn compared_text(found: &Comparison) -> Text {
         ),
         Relation::Forked => (Role::Bad, "the copies CONTRADICT each other"),
     };
-    let ledger = format!("ledger {}: ", found.ledger);
-    let mut lines = vec![Text::from(ledger).with(role, whole)];
-    if let Some(CheckpointView { signed_by, time }) = &found.checkpoint {
+    let ledger = format!("ledger {}: ", comparison.ledger);
+    let mut lines = vec![Text::from(ledger).with(role, summary)];
+    if let Some(CheckpointView { signed_by, time }) = &comparison.checkpoint {
         let signer = signed_by.as_ref().map_or("nobody", MemberName::as_str);
         lines.push(Text::from(format!(
             "the other copy is a checkpoint of {time}, signed by {signer}"
         )));
     }
-    lines.extend(found.lanes.iter().map(lane_text));
-    let broken = found.broken.shown.iter().map(broken_slot);
+    lines.extend(comparison.lanes.iter().map(lane_text));
+    let broken = comparison.broken.shown.iter().map(broken_slot);
     lines.extend(broken.map(|line| Text::of(Role::Bad, line)));
-    lines.extend(found.faults.shown.iter().map(texts::fault::line));
-    for RefSetBack { name, seen, now } in &found.set_back {
+    lines.extend(comparison.faults.shown.iter().map(texts::fault::line));
+    for RefSetBack { name, seen, now } in &comparison.set_back {
         let now = now.map_or("before its first decision".to_owned(), |id| id.short());
         let line = format!(
             "MOVED BACK: {name} had {}, and is now at {now}",
@@ -127,7 +127,7 @@ fn compared_text(found: &Comparison) -> Text {
         );
         lines.push(Text::of(Role::Bad, line));
     }
-    for lane in &found.damaged {
+    for lane in &comparison.damaged {
         let line = format!(
             "damaged there: {}: {}",
             quote::line(&lane.name),
@@ -154,11 +154,11 @@ fn lane_text(lane: &LaneComparison) -> Text {
     text
 }
 
-fn fork_line(place: &str, fork: &ForkEntry) -> String {
+fn fork_line(side: &str, fork: &ForkEntry) -> String {
     let commit = match fork.commit {
         Some(commit) => format!("commit {commit}"),
         None => "as the checkpoint says".to_owned(),
     };
     let (entry, seq) = (fork.entry, fork.seq);
-    format!("\n    only {place}: entry {entry}, number {seq}, {commit}")
+    format!("\n    only {side}: entry {entry}, number {seq}, {commit}")
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use crate::cli::dashboard::{Site, Source};
 use crate::cli::output::{note, print_one};
-use crate::cli::running::host;
+use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::{event_text, goes_on};
 use crate::cli::{CommandResult, Reply, environment, notes, shell};

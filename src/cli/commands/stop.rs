@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
-use crate::cli::running::host;
+use crate::cli::run_options::host;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment};

@@ -2,8 +2,9 @@
 
 use std::ffi::OsString;
 
+use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
-use crate::cli::running::{QuotedOutput, TIMEOUT, check_options, trial_options};
+use crate::cli::run_options::{TIMEOUT, check_options, trial_options};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use crate::cli::output::{note, print_one};
 use crate::cli::reply::{never, reply};
-use crate::cli::running::{TIMEOUT, check_options};
+use crate::cli::run_options::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};

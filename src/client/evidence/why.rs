@@ -92,7 +92,7 @@ pub struct Origin {
     pub cherry_pick: Option<Oid>,
 }
 
-/// Lines that follow each other.
+/// A range of lines.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
 pub struct LineRange {
     /// The first line, from 1.
@@ -102,7 +102,7 @@ pub struct LineRange {
 }
 
 /// The commit or file that the caller asks about.
-enum Asked {
+enum Query {
     Commit(Oid),
     /// A file, and lines of it if any were named.
     File(String, Option<LineRange>),
@@ -112,7 +112,7 @@ enum Asked {
 /// decided.
 pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
     check_whole(&session.repo)?;
-    if let Some(id) = proposal_called(session, &request.asked)? {
+    if let Some(id) = proposal_with_prefix(session, &request.asked)? {
         return explain_proposal(session, id);
     }
     let (name, value) = match &request.name {
@@ -124,24 +124,28 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
         None => implied_ref(session)?,
     };
     let mut history = History::new(&session.loaded.tally, session.loaded.objects(), &name);
-    let (path, origins) = match parse_asked(session, request, value)? {
-        Asked::Commit(commit) => (None, vec![Origin::of(Some(commit))]),
-        Asked::File(path, lines) => {
+    let (path, origins) = match parse_query(session, request, value)? {
+        Query::Commit(commit) => (None, vec![Origin::new(Some(commit))]),
+        Query::File(path, lines) => {
             let origins = origins_of_lines(session, value, &path, lines, &mut history)?;
             (Some(path), origins)
         }
     };
     let answer = explain(session, (name, value), path, origins, history)?;
-    match look_elsewhere(session, request, &answer.view)? {
+    match suggest_other_branch(session, request, &answer.view)? {
         Some(next) => Ok(answer.next(next)),
         None => Ok(answer),
     }
 }
 
 /// Suggests another protected branch if this one lacks what was asked about.
-fn look_elsewhere(session: &Session, request: &Why, view: &WhyView) -> Result<Option<NextStep>> {
-    let mut origins = view.origins.shown.iter();
-    let Some(missing) = origins.find(|origin| origin.state == OriginState::NotInRef) else {
+fn suggest_other_branch(
+    session: &Session,
+    request: &Why,
+    view: &WhyView,
+) -> Result<Option<NextStep>> {
+    let is_missing = |origin: &&Origin| origin.state == OriginState::NotInRef;
+    let Some(missing) = view.origins.shown.iter().find(is_missing) else {
         return Ok(None);
     };
     if !session.protects_several_branches()? {
@@ -162,7 +166,7 @@ fn look_elsewhere(session: &Session, request: &Why, view: &WhyView) -> Result<Op
     ))))
 }
 
-/// Finds the decisions behind the origins.
+/// Builds the response, with the decisions behind the origins.
 fn explain(
     session: &Session,
     (name, value): (RefName, Oid),
@@ -170,55 +174,14 @@ fn explain(
     mut origins: Vec<Origin>,
     history: History<'_>,
 ) -> Result<Answer<WhyView>> {
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let commits = origins.iter().filter_map(|origin| origin.commit);
-    let arrivals = arrivals(history, commits);
-    for origin in &mut origins {
-        let Some(commit) = origin.commit else {
-            continue;
-        };
-        let head = objects.commit_head(commit)?;
-        (origin.title, origin.author) = (head.title, head.author);
-        (origin.state, origin.decision) = match arrivals.found.get(&commit).copied() {
-            Some(Arrival::Decided(id)) => {
-                let part = part_with(tally, objects, id, commit)?;
-                (OriginState::Decided, Some(part.unwrap_or(id)))
-            }
-            Some(Arrival::OlderThan(id)) => (OriginState::OlderThanDecisions, Some(id)),
-            Some(Arrival::Unexplained(id)) => (OriginState::Unexplained, Some(id)),
-            // A part of the history is missing, so nothing can be said about the rest.
-            None if arrivals.unread.is_some() => {
-                let message = format!(
-                    "Some commits of the decisions about {name} are not here, so nobody can tell \
-                     which one contains {}.",
-                    commit.short()
-                );
-                return Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch));
-            }
-            None if objects.is_ancestor(commit, value)? => {
-                let state = if arrivals.has_decisions {
-                    OriginState::NotDecided
-                } else {
-                    OriginState::OlderThanDecisions
-                };
-                (state, None)
-            }
-            None => match decided_cherry_pick(tally, objects, &name, commit) {
-                Some((id, pick)) => {
-                    origin.cherry_pick = Some(pick);
-                    (OriginState::Decided, Some(id))
-                }
-                None => (OriginState::NotInRef, None),
-            },
-        };
-    }
+    trace_origins(session, (&name, value), &mut origins, history)?;
     let decided = origins
         .iter()
         .filter(|origin| origin.state == OriginState::Decided);
     let ids: BTreeSet<_> = decided.filter_map(|origin| origin.decision).collect();
     let decisions: Vec<_> = ids
         .iter()
-        .filter_map(|id| dossier(tally, session.loaded.objects(), *id))
+        .filter_map(|id| dossier(&session.loaded.tally, session.loaded.objects(), *id))
         .collect();
     let is_decided = origins
         .iter()
@@ -250,8 +213,60 @@ fn explain(
     Ok(answer.notes(session.notes.iter().cloned().chain(earlier)))
 }
 
-/// The part of a decided batch that brought a commit. `None` if the decision is no batch, or if the
-/// commit is one of the merges that join the parts.
+/// Fills in the title and the author of each origin, and how it came into the ref.
+fn trace_origins(
+    session: &Session,
+    (name, value): (&RefName, Oid),
+    origins: &mut [Origin],
+    history: History<'_>,
+) -> Result<()> {
+    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
+    let commits = origins.iter().filter_map(|origin| origin.commit);
+    let arrivals = arrivals(history, commits);
+    for origin in origins {
+        let Some(commit) = origin.commit else {
+            continue;
+        };
+        let head = objects.commit_head(commit)?;
+        (origin.title, origin.author) = (head.title, head.author);
+        (origin.state, origin.decision) = match arrivals.found.get(&commit).copied() {
+            Some(Arrival::Decided(id)) => {
+                let part = part_with(tally, objects, id, commit)?;
+                (OriginState::Decided, Some(part.unwrap_or(id)))
+            }
+            Some(Arrival::OlderThan(id)) => (OriginState::OlderThanDecisions, Some(id)),
+            Some(Arrival::Unexplained(id)) => (OriginState::Unexplained, Some(id)),
+            // A part of the history is missing, so nothing can be said about the rest.
+            None if arrivals.unread.is_some() => {
+                let message = format!(
+                    "Some commits of the decisions about {name} are not here, so nobody can tell \
+                     which one contains {}.",
+                    commit.short()
+                );
+                return Err(Error::new(Code::Incomplete, message).next(NextStep::SyncAndFetch));
+            }
+            None if objects.is_ancestor(commit, value)? => {
+                let state = if arrivals.has_decisions {
+                    OriginState::NotDecided
+                } else {
+                    OriginState::OlderThanDecisions
+                };
+                (state, None)
+            }
+            None => match decided_cherry_pick(tally, objects, name, commit) {
+                Some((id, pick)) => {
+                    origin.cherry_pick = Some(pick);
+                    (OriginState::Decided, Some(id))
+                }
+                None => (OriginState::NotInRef, None),
+            },
+        };
+    }
+    Ok(())
+}
+
+/// The part of a decided batch that brought a commit. `None` if the decision is not a batch, or if
+/// the commit is one of the merges that join the parts.
 fn part_with(
     tally: &Tally,
     objects: &Objects,
@@ -323,7 +338,7 @@ fn explain_proposal(session: &Session, id: EntryId) -> Result<Answer<WhyView>> {
 ///
 /// # Errors
 /// If several proposals, or a proposal and a commit, begin with them.
-fn proposal_called(session: &Session, typed: &str) -> Result<Option<EntryId>> {
+fn proposal_with_prefix(session: &Session, typed: &str) -> Result<Option<EntryId>> {
     let id = match session.change(typed) {
         Ok(id) => id,
         Err(error) if error.code == Code::Ambiguous => return Err(error),
@@ -387,18 +402,18 @@ fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
 }
 
 /// Interprets the request: first as lines of a file, then as a file, then as a commit.
-fn parse_asked(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
+fn parse_query(session: &Session, request: &Why, value: Oid) -> Result<Query> {
     let asked = request.asked.as_str();
     if let Some((path, lines)) = split_lines(asked)? {
-        return Ok(Asked::File(in_tree(&request.folder, path), Some(lines)));
+        return Ok(Query::File(in_tree(&request.folder, path), Some(lines)));
     }
     let path = in_tree(&request.folder, asked);
     let is_here = !session.repo.is_bare() && session.repo.work_dir().join(&path).is_file();
     if is_here || session.loaded.objects().file_lines(value, &path)? != FileLines::Missing {
-        return Ok(Asked::File(path, None));
+        return Ok(Query::File(path, None));
     }
     match session.repo.resolve(asked)? {
-        Some(commit) => Ok(Asked::Commit(commit)),
+        Some(commit) => Ok(Query::Commit(commit)),
         None => {
             let message = format!("No file, commit or proposal here is called {asked:?}.");
             Err(Error::new(Code::NotFound, message))
@@ -406,7 +421,7 @@ fn parse_asked(session: &Session, request: &Why, value: Oid) -> Result<Asked> {
     }
 }
 
-/// Splits `PATH:LINE` or `PATH:LINE,LINE`. `None` if the text does not end so.
+/// Splits `PATH:LINE` or `PATH:LINE,LINE`. `None` if the text has neither form.
 fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
     let Some((path, lines)) = text.rsplit_once(':') else {
         return Ok(None);
@@ -419,7 +434,9 @@ fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
         return Ok(None);
     };
     if first == 0 || last < first {
-        let message = format!("{lines} names no lines: they count from 1, the first one first.");
+        let message = format!(
+            "{lines} is not a range of lines: lines count from 1, and the lower comes first."
+        );
         return Err(Error::new(Code::Usage, message).next(NextStep::Do(
             "write it as src/main.rs:12 or src/main.rs:12,20".to_owned(),
         )));
@@ -428,9 +445,9 @@ fn split_lines(text: &str) -> Result<Option<(&str, LineRange)>> {
 }
 
 /// The path from the top directory of the working tree.
-fn in_tree(folder: &str, path: &str) -> String {
+fn in_tree(directory: &str, path: &str) -> String {
     let mut names: Vec<&str> = Vec::new();
-    for name in folder.split('/').chain(path.split('/')) {
+    for name in directory.split('/').chain(path.split('/')) {
         match name {
             "" | "." => {}
             ".." => {
@@ -462,7 +479,7 @@ fn origins_of_lines(
             return Err(Error::new(Code::NotText, message).next(NextStep::Do(next.to_owned())));
         }
         FileLines::Missing if lines.is_none() => {
-            return Ok(vec![Origin::of(None)]);
+            return Ok(vec![Origin::new(None)]);
         }
         FileLines::Missing => 0,
     };
@@ -506,9 +523,9 @@ fn origins_of_lines(
         }
     }
     if !unknown.is_empty() {
-        let mut origin = Origin::of(None);
+        let mut origin = Origin::new(None);
         for line in unknown {
-            origin.add(line);
+            origin.push_line(line);
         }
         found.push(origin);
     }
@@ -539,11 +556,11 @@ fn blame_and_read_ahead(
 fn add_line(origins: &mut Vec<Origin>, path: &str, asked: usize, line: BlamedLine) {
     let known = origins.iter_mut().find(|o| o.commit == Some(line.commit));
     if let Some(known) = known {
-        known.add(asked);
+        known.push_line(asked);
         return;
     }
-    let mut origin = Origin::of(Some(line.commit));
-    origin.add(asked);
+    let mut origin = Origin::new(Some(line.commit));
+    origin.push_line(asked);
     if line.path != path {
         origin.moved_from = Some(line.path);
     }
@@ -553,7 +570,7 @@ fn add_line(origins: &mut Vec<Origin>, path: &str, asked: usize, line: BlamedLin
 
 impl Origin {
     /// An origin of which nothing else is known yet.
-    fn of(commit: Option<Oid>) -> Self {
+    fn new(commit: Option<Oid>) -> Self {
         Self {
             state: OriginState::NotInRef,
             commit,
@@ -568,7 +585,7 @@ impl Origin {
     }
 
     /// Adds a line that comes after those that are there.
-    fn add(&mut self, line: usize) {
+    fn push_line(&mut self, line: usize) {
         match self.lines.last_mut() {
             Some(range) if range.last.checked_add(1) == Some(line) => range.last = line,
             _ => self.lines.push(LineRange {

@@ -1,4 +1,4 @@
-//! Finds out which commits contain which other ones.
+//! Finds out whether one commit is an ancestor of another, and which commits are new since a base.
 //!
 //! Reads raw objects only. Ignores replace refs, grafts, commit graphs and shallow boundaries.
 
@@ -10,33 +10,33 @@ use super::tree::Links;
 use crate::id::Oid;
 use crate::repo::RepoError;
 
-/// The part of a history that was read so far. Several questions read each commit once.
+/// Caches the parents and times of commits, so that several queries read each commit only once.
 pub struct Ancestry<'a> {
     objects: &'a Objects,
     links: HashMap<Oid, Links>,
 }
 
-/// Which ends of a walk lead to a commit.
+/// From which of the two ends of a walk a commit is reachable.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-struct LedTo {
-    by_start: bool,
-    by_base: bool,
+struct Reachable {
+    from_start: bool,
+    from_base: bool,
 }
 
-impl LedTo {
-    const BY_START: Self = Self {
-        by_start: true,
-        by_base: false,
+impl Reachable {
+    const FROM_START: Self = Self {
+        from_start: true,
+        from_base: false,
     };
-    const BY_BASE: Self = Self {
-        by_start: false,
-        by_base: true,
+    const FROM_BASE: Self = Self {
+        from_start: false,
+        from_base: true,
     };
 
-    fn or(self, other: Self) -> Self {
+    fn union(self, other: Self) -> Self {
         Self {
-            by_start: self.by_start || other.by_start,
-            by_base: self.by_base || other.by_base,
+            from_start: self.from_start || other.from_start,
+            from_base: self.from_base || other.from_base,
         }
     }
 }
@@ -44,47 +44,47 @@ impl LedTo {
 /// The commits that a walk still has to follow, the latest first.
 ///
 /// Commit times can be false, so they only choose the order, which keeps a walk short. The walk
-/// ends when no commit is left that only the start leads to.
+/// ends when no commit is left that is reachable only from the start.
 #[derive(Default)]
 struct Frontier {
-    led_to: HashMap<Oid, LedTo>,
+    reachable: HashMap<Oid, Reachable>,
     by_time: BinaryHeap<(u64, Oid)>,
-    /// The commits ahead that only the start leads to.
-    new: HashSet<Oid>,
+    /// The queued commits that are reachable only from the start.
+    only_from_start: HashSet<Oid>,
 }
 
 impl Frontier {
-    fn add(&mut self, commit: Oid, by: LedTo, time: u64) {
-        let known = self.led_to.entry(commit).or_default();
-        let now = known.or(by);
+    fn add(&mut self, commit: Oid, from: Reachable, time: u64) {
+        let known = self.reachable.entry(commit).or_default();
+        let now = known.union(from);
         if *known == now {
             return;
         }
         *known = now;
-        if now == LedTo::BY_START {
-            self.new.insert(commit);
+        if now == Reachable::FROM_START {
+            self.only_from_start.insert(commit);
         } else {
-            self.new.remove(&commit);
+            self.only_from_start.remove(&commit);
         }
         self.by_time.push((time, commit));
     }
 
-    fn next(&mut self) -> Option<(Oid, LedTo)> {
-        if self.new.is_empty() {
+    fn next(&mut self) -> Option<(Oid, Reachable)> {
+        if self.only_from_start.is_empty() {
             return None;
         }
         let (_, commit) = self.by_time.pop()?;
-        self.new.remove(&commit);
-        Some((commit, self.led_to.get(&commit).copied()?))
+        self.only_from_start.remove(&commit);
+        Some((commit, self.reachable.get(&commit).copied()?))
     }
 
-    fn start_leads_to(&self, commit: Oid) -> bool {
-        self.led_to.get(&commit).is_some_and(|led| led.by_start)
+    fn is_reachable_from_start(&self, commit: Oid) -> bool {
+        self.reachable.get(&commit).is_some_and(|it| it.from_start)
     }
 }
 
 impl<'a> Ancestry<'a> {
-    /// Begins with nothing read.
+    /// Creates an empty cache.
     pub fn new(objects: &'a Objects) -> Self {
         Self {
             objects,
@@ -170,21 +170,21 @@ impl<'a> Ancestry<'a> {
         base: Option<Oid>,
         mut visit: impl FnMut(Oid) -> ControlFlow<()>,
     ) -> Result<bool, RepoError> {
-        let mut ahead = Frontier::default();
+        let mut frontier = Frontier::default();
         let mut first_error = None;
         if let Some(base) = base {
-            ahead.add(base, LedTo::BY_BASE, self.time(base));
+            frontier.add(base, Reachable::FROM_BASE, self.time(base));
         }
-        ahead.add(start, LedTo::BY_START, self.time(start));
-        while let Some((commit, by)) = ahead.next() {
-            let is_new = by == LedTo::BY_START;
+        frontier.add(start, Reachable::FROM_START, self.time(start));
+        while let Some((commit, from)) = frontier.next() {
+            let is_new = from == Reachable::FROM_START;
             if is_new && visit(commit).is_break() {
                 return Ok(false);
             }
             match self.links(commit) {
                 Ok(links) => {
                     for parent in links.parents.clone() {
-                        ahead.add(parent, by, self.time(parent));
+                        frontier.add(parent, from, self.time(parent));
                     }
                 }
                 // The rest of the history may still lead to the base.
@@ -192,7 +192,7 @@ impl<'a> Ancestry<'a> {
                 Err(_) => {}
             }
         }
-        if base.is_some_and(|base| ahead.start_leads_to(base)) {
+        if base.is_some_and(|base| frontier.is_reachable_from_start(base)) {
             return Ok(true);
         }
         match first_error {

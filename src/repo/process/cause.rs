@@ -1,6 +1,6 @@
 //! Finds the cause of a failed git command in its messages, because Git gives no error codes.
 //!
-//! This file has all phrases of Git that the program looks for. Git prints them in English, because
+//! Git prints these phrases in English, because
 //! every command runs with `LC_ALL=C`. Knows nothing of what the commands are for.
 
 /// Why a git command failed, where git's message says it clearly.
@@ -9,7 +9,7 @@ pub(in crate::repo) enum Cause {
     /// A setting has a value that git cannot use.
     Setting(BadSetting),
     /// The repository in this directory belongs to another user, so git does not use it.
-    Owner(String),
+    OtherOwner(String),
 }
 
 /// Where a setting is that git cannot use.
@@ -27,11 +27,11 @@ impl Cause {
         if let Some(setting) = bad_setting(message) {
             return Some(Self::Setting(setting));
         }
-        directory_of_other_user(message).map(Self::Owner)
+        directory_of_other_user(message).map(Self::OtherOwner)
     }
 }
 
-/// Returns the text between two others. Returns `None` if they are not there in this order.
+/// Returns the text between two markers. Returns `None` if they are not there in this order.
 fn between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
     let (_, rest) = text.split_once(before)?;
     Some(rest.split_once(after)?.0)
@@ -68,13 +68,13 @@ fn bad_setting(message: &str) -> Option<BadSetting> {
 
 /// Returns the directory of a repository that git refuses, because it belongs to another user.
 fn directory_of_other_user(message: &str) -> Option<String> {
-    let folder = between(
+    let directory = between(
         message,
         "detected dubious ownership in repository at '",
         "'\n",
     )
     .or_else(|| between(message, "unsafe repository ('", "' is owned by"))?;
-    Some(folder.to_owned())
+    Some(directory.to_owned())
 }
 
 /// Returns the name of a ref that cannot be created, and of the ref that is in the way.
@@ -88,8 +88,9 @@ pub(in crate::repo) fn blocked_name(message: &str) -> Option<(String, String)> {
 /// Returns whether a message says that a ref of this repository names no object.
 pub(in crate::repo) fn reports_bad_ref(message: &str) -> bool {
     // A line of the remote is about a ref over there.
-    let mut lines = message.lines();
-    lines.any(|line| line.starts_with("fatal: bad object refs/"))
+    message
+        .lines()
+        .any(|line| line.starts_with("fatal: bad object refs/"))
 }
 
 /// Returns whether a message of Git or libgit2 means that a file cannot be written.
@@ -104,7 +105,7 @@ pub fn reports_failed_write(message: &str) -> bool {
         "unable to write",
         "insufficient permission",
     ];
-    phrases.iter().any(|phrase| message.contains(phrase))
+    contains_any(message, &phrases)
 }
 
 /// Returns the remedy for a failed write. Returns `None` if the message names no known cause.
@@ -187,8 +188,8 @@ pub enum RemoteFeature {
     AtomicPush,
 }
 
-/// Phrases that name a cause. The first cause with a phrase in the message counts: git goes on to
-/// report that the connection ended, whatever the reason.
+/// Phrases that name a cause. The first match counts, so general causes come last: git also reports
+/// that the connection ended, whatever the reason.
 const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
     (
         RemoteCause::OtherFormat,
@@ -273,7 +274,7 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
 ];
 
 /// Phrases with which git reports only that the connection ended.
-const ENDED: &[&str] = &[
+const CONNECTION_ENDED: &[&str] = &[
     "Could not read from remote repository",
     "hung up unexpectedly",
     "unexpected disconnect",
@@ -281,20 +282,20 @@ const ENDED: &[&str] = &[
 ];
 
 /// Phrases that only follow from another error, and explain nothing.
-const AFTERMATH: &[&str] = &["error in sideband demultiplexer", FAILED_TO_PUSH];
+const FOLLOW_UP_ERRORS: &[&str] = &["error in sideband demultiplexer", FAILED_TO_PUSH];
 
 /// Returns whether a failed push says no more than that it failed. Then a `pre-push` hook stopped
 /// it, and the other lines are the hook's.
 pub(in crate::repo) fn is_stopped_by_hook(message: &str) -> bool {
-    let mut of_git = message.lines().filter(|line| is_of_git(line));
-    let Some(first) = of_git.next() else {
+    let mut from_git = message.lines().filter(|line| is_from_git(line));
+    let Some(first) = from_git.next() else {
         return false;
     };
-    first.contains(FAILED_TO_PUSH) && of_git.next().is_none()
+    first.contains(FAILED_TO_PUSH) && from_git.next().is_none()
 }
 
 /// Returns whether a line begins like a message of Git.
-fn is_of_git(line: &str) -> bool {
+fn is_from_git(line: &str) -> bool {
     let prefixes = ["fatal: ", "error: ", "send-pack: ", "remote: "];
     prefixes.iter().any(|prefix| line.starts_with(prefix))
 }
@@ -307,19 +308,22 @@ impl RemoteCause {
     /// is in this repository, or is unknown.
     pub fn of(message: &str) -> Option<Self> {
         // Lines of the remote's hooks do not count: they come from a remote that was reached.
-        let own: Vec<_> = message
+        let local: Vec<_> = message
             .lines()
             .filter(|line| !line.starts_with("remote: "))
             .collect();
         for (cause, phrases) in REMOTE_PHRASES {
-            if own.iter().any(|line| contains_any(line, phrases)) {
+            if local.iter().any(|line| contains_any(line, phrases)) {
                 return Some(cause.clone());
             }
         }
-        if !own.iter().any(|line| contains_any(line, ENDED)) {
+        if !local
+            .iter()
+            .any(|line| contains_any(line, CONNECTION_ENDED))
+        {
             return None;
         }
-        if own.iter().any(|line| gives_reason(line)) {
+        if local.iter().any(|line| gives_reason(line)) {
             Some(Self::Stopped)
         } else {
             Some(Self::Unreachable)
@@ -330,7 +334,7 @@ impl RemoteCause {
 /// Returns whether a line is an error that says more than that the connection ended.
 fn gives_reason(line: &str) -> bool {
     let is_error = line.starts_with("fatal: ") || line.starts_with("error: ");
-    is_error && !contains_any(line, ENDED) && !contains_any(line, AFTERMATH)
+    is_error && !contains_any(line, CONNECTION_ENDED) && !contains_any(line, FOLLOW_UP_ERRORS)
 }
 
 fn contains_any(line: &str, phrases: &[&str]) -> bool {
@@ -378,8 +382,11 @@ mod tests {
         let new = "fatal: detected dubious ownership in repository at '/srv/it's'\nTo add an \
                    exception for this directory, call:\n\n\tgit config ...";
         let old = "fatal: unsafe repository ('/srv/a' is owned by someone else)";
-        assert_eq!(Cause::of(new), Some(Cause::Owner("/srv/it's".to_owned())));
-        assert_eq!(Cause::of(old), Some(Cause::Owner("/srv/a".to_owned())));
+        assert_eq!(
+            Cause::of(new),
+            Some(Cause::OtherOwner("/srv/it's".to_owned()))
+        );
+        assert_eq!(Cause::of(old), Some(Cause::OtherOwner("/srv/a".to_owned())));
     }
 
     /// Messages as git 2.39 and ssh print them.
@@ -442,7 +449,7 @@ mod tests {
 
     /// Messages of curl with OpenSSL and with GnuTLS.
     #[test]
-    fn a_bad_certificate_is_no_outage_in_any_wording() {
+    fn a_bad_certificate_is_not_an_outage_in_any_wording() {
         for words in [
             "SSL certificate problem: self-signed certificate",
             "SSL certificate OpenSSL verify result: self-signed certificate (18)",
@@ -481,7 +488,7 @@ mod tests {
     }
 
     #[test]
-    fn words_of_a_hook_are_no_cause_of_git() {
+    fn words_of_a_hook_are_no_cause_from_git() {
         let end = "error: failed to push some refs to '/x'";
         for (message, stopped) in [
             (format!("the tests timed out\n{end}"), true),

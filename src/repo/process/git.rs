@@ -469,7 +469,7 @@ pub(in crate::repo) fn failed(command: &'static str, output: &Output) -> GitErro
             setting,
             message: quoted_lines(&message),
         },
-        Some(Cause::Owner(folder)) => GitError::Owner { folder },
+        Some(Cause::OtherOwner(folder)) => GitError::Owner { folder },
         None => GitError::Failed {
             command,
             status: output.status,

@@ -194,7 +194,7 @@ impl Repo {
             return git::failed(command, output).into();
         };
         // If the remote is a local directory, this user can mark it as safe without anybody's help.
-        if let Some(Cause::Owner(folder)) = Cause::of(&message)
+        if let Some(Cause::OtherOwner(folder)) = Cause::of(&message)
             && self.directory_of(remote).is_some()
         {
             return GitError::Owner { folder }.into();

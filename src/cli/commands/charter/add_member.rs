@@ -1,6 +1,6 @@
 //! `git quorum charter add-member`: proposes a new member.
 
-use super::change::{EditArgs, key_of, kind_of, propose};
+use super::edit_args::{EditArgs, key_of, kind_of, propose};
 use crate::charter::Member;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};

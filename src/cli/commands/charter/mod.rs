@@ -1,9 +1,9 @@
 //! `git quorum charter`: shows charters, and proposes the next one.
 
 mod add_member;
-mod change;
 mod diff;
 mod edit;
+mod edit_args;
 mod history;
 mod import;
 mod propose;
@@ -52,15 +52,15 @@ command_table! {
 pub const EXAMPLES: Examples = &[
     (
         "git quorum charter show",
-        "Who decides, and what is protected.",
+        "See who decides, and what is protected.",
     ),
     (
         "git quorum charter show --toml > next.toml",
-        "The charter as a file to edit.",
+        "Save the charter as a file to edit.",
     ),
     (
         "git quorum charter propose --file next.toml -m 'Add frank'",
-        "Propose the edited one.",
+        "Propose the edited file.",
     ),
 ];
 

@@ -1,6 +1,6 @@
 //! `git quorum charter protect`: proposes to protect a ref.
 
-use super::change::{EditArgs, propose};
+use super::edit_args::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::propose::Proposed;

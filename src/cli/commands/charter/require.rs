@@ -1,6 +1,6 @@
 //! `git quorum charter require`: proposes a requirement for approvals.
 
-use super::change::{ConditionArgs, EditArgs, propose};
+use super::edit_args::{ConditionArgs, EditArgs, propose};
 use crate::charter::Condition;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};

@@ -1,6 +1,6 @@
 //! `git quorum charter require-check`: proposes a required check.
 
-use super::change::{ConditionArgs, EditArgs, propose};
+use super::edit_args::{ConditionArgs, EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::propose::Proposed;

@@ -1,6 +1,6 @@
 //! `git quorum charter rotate`: proposes another key for a member.
 
-use super::change::{EditArgs, key_of, propose};
+use super::edit_args::{EditArgs, key_of, propose};
 use crate::charter::MemberName;
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};

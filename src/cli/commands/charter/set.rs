@@ -1,6 +1,6 @@
 //! `git quorum charter set`: proposes other rules.
 
-use super::change::{EditArgs, propose};
+use super::edit_args::{EditArgs, propose};
 use crate::charter::History;
 use crate::cli::CommandResult;
 use crate::cli::commands::policy_args::parse_history;

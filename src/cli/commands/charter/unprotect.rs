@@ -1,6 +1,6 @@
 //! `git quorum charter unprotect`: proposes to end the protection of a ref.
 
-use super::change::{EditArgs, propose};
+use super::edit_args::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::propose::Proposed;

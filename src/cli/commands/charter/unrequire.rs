@@ -1,6 +1,6 @@
 //! `git quorum charter unrequire`: proposes to remove a requirement or a check.
 
-use super::change::{EditArgs, propose};
+use super::edit_args::{EditArgs, propose};
 use crate::cli::CommandResult;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::propose::Proposed;
