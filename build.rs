@@ -118,8 +118,8 @@ fn program(name: &str) -> bool {
         "/sbin",
         "/usr/share/gitolite3",
     ];
-    let mut folders = std::env::split_paths(&path).chain(servers.map(PathBuf::from));
-    folders.any(|folder| folder.join(name).is_file())
+    let mut directories = std::env::split_paths(&path).chain(servers.map(PathBuf::from));
+    directories.any(|directory| directory.join(name).is_file())
 }
 
 /// Whether an environment variable is set.
@@ -141,8 +141,9 @@ fn git_is_older() -> bool {
     }
 }
 
-/// Whether the file system of temporary folders keeps names apart that differ in case or Unicode
-/// form, and accepts names that are not UTF-8. The usual file systems of macOS and Windows do not.
+/// Whether the file system of temporary directories keeps names apart that differ in case or
+/// Unicode form, and accepts names that are not UTF-8. The usual file systems of macOS and Windows
+/// do not.
 fn keeps_names_exact() -> bool {
     // The tests make the same choice.
     let memory = Path::new("/dev/shm");
@@ -151,8 +152,8 @@ fn keeps_names_exact() -> bool {
     } else {
         std::env::temp_dir()
     };
-    let folder = parent.join(format!("git-quorum-names-{}", std::process::id()));
-    if std::fs::create_dir(&folder).is_err() {
+    let directory = parent.join(format!("git-quorum-names-{}", std::process::id()));
+    if std::fs::create_dir(&directory).is_err() {
         return false;
     }
     let names = [
@@ -165,8 +166,8 @@ fn keeps_names_exact() -> bool {
     ];
     let is_exact = names
         .into_iter()
-        .all(|name| File::create_new(folder.join(name)).is_ok());
-    let _ = std::fs::remove_dir_all(&folder);
+        .all(|name| File::create_new(directory.join(name)).is_ok());
+    let _ = std::fs::remove_dir_all(&directory);
     is_exact
 }
 

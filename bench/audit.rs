@@ -26,7 +26,7 @@ const ENTRIES: usize = 10;
 /// Runs a program with these arguments.
 type Run<'a> = Box<dyn Fn(&str, &[&str]) -> Output + 'a>;
 
-/// A repository to measure in, and a folder for files beside it.
+/// A repository to measure in, and a directory for files beside it.
 struct Place<'a> {
     run: Run<'a>,
     folder: PathBuf,
@@ -78,7 +78,7 @@ impl Place<'_> {
         }
     }
 
-    /// The repository that `examples/history` made in this folder.
+    /// The repository that `examples/history` made in this directory.
     fn of_history(folder: &Path) -> Place<'static> {
         let folder = folder.canonicalize().unwrap();
         let repo = folder.join("repo");

@@ -50,8 +50,8 @@ fn branches(form: Form) {
     std::fs::write(&source, "int main(void) { return 0; }\n").unwrap();
     let [hook, source] = [hook, source].map(|path| path.display().to_string());
     world.run("cc", &world.path("."), &["-O2", "-o", &hook, &source]);
-    let lines = |verb: &str, folder: &str, value: &str| -> Vec<u8> {
-        let line = |n| format!("{verb} refs/{folder}/b/{n}{value}\n").into_bytes();
+    let lines = |verb: &str, directory: &str, value: &str| -> Vec<u8> {
+        let line = |n| format!("{verb} refs/{directory}/b/{n}{value}\n").into_bytes();
         (0..count).flat_map(line).collect()
     };
     let value = format!(" {}", world.open_commit());
@@ -110,7 +110,7 @@ fn fetch(form: Form, entries: usize) {
     ratio("the hooks over no git-quorum", medians[1], medians[0]);
 }
 
-/// Makes a server with the ledger, and both clones of it. Returns the folder of the server.
+/// Makes a server with the ledger, and both clones of it. Returns the directory of the server.
 fn serve(world: &World) -> String {
     let server = world.path("server").display().to_string();
     world.git(&["clone", "--quiet", "--mirror", ".", &server]);

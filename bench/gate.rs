@@ -98,22 +98,25 @@ fn loading(form: Form) {
 
 /// Returns the cached verdicts of all entries without a snapshot, and the snapshot.
 fn remembered(world: &World) -> (Vec<u8>, Vec<u8>) {
-    let folder = world.git_dir().join("quorum");
+    let directory = world.git_dir().join("quorum");
     // A file in its place prevents that a snapshot is written.
-    std::fs::create_dir_all(folder.join("snapshot/x")).unwrap();
+    std::fs::create_dir_all(directory.join("snapshot/x")).unwrap();
     load(&world.repo(), world.ledger, Trust::Cache).unwrap();
-    let signatures = std::fs::read(folder.join("verified")).unwrap();
+    let signatures = std::fs::read(directory.join("verified")).unwrap();
     world.forget();
     load(&world.repo(), world.ledger, Trust::Cache).unwrap();
-    (signatures, std::fs::read(folder.join("snapshot")).unwrap())
+    (
+        signatures,
+        std::fs::read(directory.join("snapshot")).unwrap(),
+    )
 }
 
 /// Replaces everything that a clone has cached with this file.
 fn only(world: &World, name: &str, bytes: &[u8]) {
     world.forget();
-    let folder = world.git_dir().join("quorum");
-    std::fs::create_dir_all(&folder).unwrap();
-    std::fs::write(folder.join(name), bytes).unwrap();
+    let directory = world.git_dir().join("quorum");
+    std::fs::create_dir_all(&directory).unwrap();
+    std::fs::write(directory.join(name), bytes).unwrap();
 }
 
 /// Prints the cost of the gate at both sizes, and how it grows.

@@ -52,12 +52,15 @@ fn main() {
     sizes(&peer, entries);
 }
 
-/// Builds gittuf in this folder. Returns `None` if there is no Go.
-fn build(folder: &Path) -> Option<PathBuf> {
+/// Builds gittuf in this directory. Returns `None` if there is no Go.
+fn build(directory: &Path) -> Option<PathBuf> {
     let mut go = Command::new("go");
-    let status = go.args(["install", VERSION]).env("GOBIN", folder).status();
+    let status = go
+        .args(["install", VERSION])
+        .env("GOBIN", directory)
+        .status();
     assert!(status.ok()?.success(), "Go cannot build {VERSION}");
-    Some(folder.join("gittuf"))
+    Some(directory.join("gittuf"))
 }
 
 /// A repository with gittuf.

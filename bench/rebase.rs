@@ -87,7 +87,7 @@ fn script(hook: &Path, text: &str) {
     std::fs::set_permissions(hook, std::fs::Permissions::from_mode(0o755)).unwrap();
 }
 
-/// A folder of repositories that differ only in their hook.
+/// A directory of repositories that differ only in their hook.
 struct Bench {
     dir: tempfile::TempDir,
 }

@@ -206,11 +206,13 @@ fn megabytes(kilobytes: u64) -> String {
     format!("{:.1} MB", kilobytes as f64 / 1000.0)
 }
 
-/// Returns the bytes of all files in a folder.
-fn size_of(folder: &Path) -> u64 {
-    let files = std::fs::read_dir(folder).unwrap().map(|file| file.unwrap());
+/// Returns the bytes of all files in a directory.
+fn size_of(directory: &Path) -> u64 {
+    let files = std::fs::read_dir(directory)
+        .unwrap()
+        .map(|file| file.unwrap());
     let size = |file: std::fs::DirEntry| match file.metadata().unwrap() {
-        folder if folder.is_dir() => size_of(&file.path()),
+        directory if directory.is_dir() => size_of(&file.path()),
         file => file.len(),
     };
     files.map(size).sum()

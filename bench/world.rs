@@ -30,7 +30,7 @@ pub enum Storage {
 /// A bare repository with a ledger, and a key and a sign state for the member that writes.
 pub struct World {
     dir: PathBuf,
-    /// Deletes the folder at the end. `None` if the world is kept.
+    /// Deletes the directory at the end. `None` if the world is kept.
     temporary: Option<tempfile::TempDir>,
     /// The id of the ledger.
     pub ledger: EntryId,
@@ -63,7 +63,7 @@ pub struct Undecided {
     seen: Vec<EntryId>,
 }
 
-/// Returns the folder for worlds: the one that the environment names, or one in memory if the
+/// Returns the directory for worlds: the one that the environment names, or one in memory if the
 /// system has such a place.
 fn root() -> PathBuf {
     let asked = std::env::var_os("GIT_QUORUM_BENCH_DIR").map(PathBuf::from);
@@ -80,7 +80,7 @@ impl World {
     /// Does the same, with commits for this many more decisions.
     pub fn with_spare(members: usize, entries: usize, storage: Storage, spare: usize) -> World {
         let temporary = tempfile::tempdir_in(root()).unwrap();
-        let mut world = World::in_folder(temporary.path().to_owned(), members);
+        let mut world = World::in_directory(temporary.path().to_owned(), members);
         world.temporary = Some(temporary);
         let members = world.members.clone();
         let names: Vec<_> = members.iter().map(String::as_str).collect();
@@ -92,25 +92,26 @@ impl World {
         world
     }
 
-    /// Returns a ledger of four members from the folder that `GIT_QUORUM_BENCH_KEPT` names. If it is not
-    /// there yet, makes it, which takes long for a long ledger. Without the variable, keeps nothing.
+    /// Returns a ledger of four members from the directory that `GIT_QUORUM_BENCH_KEPT` names. If
+    /// it is not there yet, makes it, which takes long for a long ledger. Without the variable,
+    /// keeps nothing.
     ///
     /// Only the program can add entries to such a ledger, because `lab` does not know it.
     pub fn kept(entries: usize) -> World {
-        let Some(folder) = std::env::var_os("GIT_QUORUM_BENCH_KEPT").map(PathBuf::from) else {
+        let Some(directory) = std::env::var_os("GIT_QUORUM_BENCH_KEPT").map(PathBuf::from) else {
             return World::new(4, entries, Storage::Packed);
         };
-        // The name leads to a temporary folder, because the settings in there contain its path.
-        let name = folder.join(entries.to_string());
+        // The name leads to a temporary directory, because the settings in there contain its path.
+        let name = directory.join(entries.to_string());
         if !name.exists() {
             let world = World::new(4, entries, Storage::Packed);
             std::fs::write(world.path("open"), world.open.to_string()).unwrap();
             let made = world.temporary.unwrap().keep();
-            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::create_dir_all(&directory).unwrap();
             std::fs::write(&name, made.to_str().unwrap()).unwrap();
         }
         let dir = PathBuf::from(std::fs::read_to_string(&name).unwrap());
-        let mut world = World::in_folder(dir, 4);
+        let mut world = World::in_directory(dir, 4);
         let open = std::fs::read_to_string(world.path("open")).unwrap();
         world.open = open.parse().unwrap();
         let ledger = text(&world.git(&["config", "quorum.ledger"]));
@@ -119,7 +120,7 @@ impl World {
     }
 
     /// Returns a world whose lab has only a genesis by this many members. Writes nothing.
-    fn in_folder(dir: PathBuf, members: usize) -> World {
+    fn in_directory(dir: PathBuf, members: usize) -> World {
         let members: Vec<_> = (0..members).map(|n| format!("m{n:03}")).collect();
         let lab = Lab::new(&members.iter().map(String::as_str).collect::<Vec<_>>());
         World {
@@ -412,7 +413,7 @@ impl World {
         self.forget();
     }
 
-    /// Returns the path of a file or folder beside the repository.
+    /// Returns the path of a file or directory beside the repository.
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.join(name)
     }

@@ -1,9 +1,9 @@
-//! An orchestrator built on the library: it founds a ledger for three members, lets one propose a
+//! An orchestrator built on the library: it creates a ledger for three members, lets one propose a
 //! change and another approve it, and moves `main` to the decision.
 //!
 //! ```sh
-//! cargo run --example orchestrator            # in a temporary folder
-//! cargo run --example orchestrator -- DIR     # in an empty folder that stays
+//! cargo run --example orchestrator            # in a temporary directory
+//! cargo run --example orchestrator -- DIR     # in an empty directory that stays
 //! ```
 //!
 //! Each member has a clone, a key and a sign state of its own, as it would on a machine of its own.
@@ -49,7 +49,7 @@ struct Seat {
     context: Context,
 }
 
-/// The folder of the example, and an environment that hides the user's settings.
+/// The directory of the example, and an environment that hides the user's settings.
 struct Stage {
     folder: PathBuf,
 }
@@ -141,7 +141,7 @@ impl Stage {
         Ok(Participant::open(session, &seat.context, &options)?)
     }
 
-    /// The first member founds a ledger in which all of them vote, and `main` is protected.
+    /// The first member creates a ledger in which all of them vote, and `main` is protected.
     fn found(&self, seats: &[Seat]) -> Result<Founded> {
         let members: Result<Vec<_>> = seats.iter().map(voter).collect();
         let protect: Vec<RefPattern> = vec![parse_pattern("main")?];
@@ -195,7 +195,7 @@ fn print<V: Serialize>(answer: Answer<V>) -> Result<V> {
     Ok(answer.view)
 }
 
-/// Plays the whole story in an empty folder.
+/// Plays the whole story in an empty directory.
 pub fn run(folder: &Path) -> Result<Finished> {
     let folder = folder.canonicalize()?;
     let stage = Stage { folder };

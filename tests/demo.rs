@@ -1,5 +1,5 @@
 //! Tests `git quorum demo`. Its story is true, it leaves no files behind, and `--keep` leaves a
-//! folder that the reader can explore.
+//! directory that the reader can explore.
 
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
@@ -32,8 +32,8 @@ fn demo(place: &Path, args: &[&str]) -> Command {
     command
 }
 
-fn entries(folder: &Path) -> usize {
-    std::fs::read_dir(folder).unwrap().count()
+fn entries(directory: &Path) -> usize {
+    std::fs::read_dir(directory).unwrap().count()
 }
 
 fn told(output: &Output) -> Value {
@@ -177,8 +177,8 @@ fn the_commands_that_a_kept_demo_suggests_work() {
     let place = tempfile::tempdir().unwrap();
     let output = demo(place.path(), &["--keep", "--json"]).output().unwrap();
     let story = told(&output);
-    let folder = Path::new(story["folder"].as_str().unwrap());
-    assert!(folder.join("server.git").is_dir());
+    let directory = Path::new(story["folder"].as_str().unwrap());
+    assert!(directory.join("server.git").is_dir());
     assert_eq!(entries(&place.path().join("tmp")), 1);
     let commands = story["explore"].as_array().unwrap();
     assert!(commands.len() >= 3);
@@ -189,7 +189,7 @@ fn the_commands_that_a_kept_demo_suggests_work() {
             .iter()
             .map(|word| word.as_str().unwrap())
             .collect();
-        // The commands must work from any folder, and with the reader's own settings.
+        // The commands must work from any directory, and with the reader's own settings.
         let output = Command::new(words[0])
             .args(&words[1..])
             .current_dir(place.path())
@@ -234,16 +234,19 @@ fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
 }
 
 #[test]
-fn the_demo_deletes_no_folder_that_is_not_its_own() {
+fn the_demo_deletes_no_directory_that_is_not_its_own() {
     let place = tempfile::tempdir().unwrap();
     for name in ["precious", "git-quorum-demo-precious"] {
-        let folder = place.path().join(name);
-        std::fs::create_dir(&folder).unwrap();
-        std::fs::write(folder.join("file"), "").unwrap();
-        let status = demo(place.path(), &["--sweep", folder.to_str().unwrap()])
+        let directory = place.path().join(name);
+        std::fs::create_dir(&directory).unwrap();
+        std::fs::write(directory.join("file"), "").unwrap();
+        let status = demo(place.path(), &["--sweep", directory.to_str().unwrap()])
             .stdin(Stdio::null())
             .status()
             .unwrap();
-        assert!(status.success() && folder.join("file").exists(), "{name}");
+        assert!(
+            status.success() && directory.join("file").exists(),
+            "{name}"
+        );
     }
 }

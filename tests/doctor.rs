@@ -389,7 +389,7 @@ fn the_doctor_names_stray_files_among_the_refs_and_what_killed_pushes_left() {
     }
 }
 
-/// GitHub Enterprise Server, CVE-2026-116637: a link led hooks out of their folder.
+/// GitHub Enterprise Server, CVE-2026-116637: a link led hooks out of their directory.
 #[test]
 fn links_among_the_hooks_and_refs_lead_to_no_other_hook_or_ref() {
     let (mut site, first) = Site::new();

@@ -16,34 +16,34 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors")
 }
 
-/// The checked-in files, by their path below the folder.
+/// The checked-in files, by their path below the directory.
 fn checked_in() -> BTreeMap<String, Vec<u8>> {
     let mut files = BTreeMap::new();
-    for folder in ["", "valid/", "invalid/", "ledgers/", "proofs/"] {
-        for found in fs::read_dir(root().join(folder)).unwrap() {
+    for directory in ["", "valid/", "invalid/", "ledgers/", "proofs/"] {
+        for found in fs::read_dir(root().join(directory)).unwrap() {
             let path = found.unwrap().path();
             if path.is_file() {
                 let name = path.file_name().unwrap().to_str().unwrap();
-                files.insert(format!("{folder}{name}"), fs::read(&path).unwrap());
+                files.insert(format!("{directory}{name}"), fs::read(&path).unwrap());
             }
         }
     }
     files
 }
 
-/// The vectors of a folder: name, bytes, and the contents of the JSON file.
-fn vectors_of(folder: &str) -> Vec<(String, Vec<u8>, Value)> {
+/// The vectors of a directory: name, bytes, and the contents of the JSON file.
+fn vectors_of(directory: &str) -> Vec<(String, Vec<u8>, Value)> {
     let files = checked_in();
     let name = |path: &str| {
-        path.strip_prefix(folder)?
+        path.strip_prefix(directory)?
             .strip_suffix(".entry")
             .map(str::to_owned)
     };
     let read = |name: String| {
-        let beside = serde_json::from_slice(&files[&format!("{folder}{name}.json")]).unwrap();
+        let beside = serde_json::from_slice(&files[&format!("{directory}{name}.json")]).unwrap();
         (
             name.clone(),
-            files[&format!("{folder}{name}.entry")].clone(),
+            files[&format!("{directory}{name}.entry")].clone(),
             beside,
         )
     };
@@ -98,10 +98,10 @@ fn write_the_vectors() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors");
     // A story that does not hold ends the test here, before anything is deleted.
     let files = vectors::files();
-    for folder in ["valid", "invalid", "ledgers", "proofs"] {
+    for directory in ["valid", "invalid", "ledgers", "proofs"] {
         // Files of vectors that are no longer generated would look like vectors.
-        let _ = fs::remove_dir_all(root.join(folder));
-        fs::create_dir_all(root.join(folder)).unwrap();
+        let _ = fs::remove_dir_all(root.join(directory));
+        fs::create_dir_all(root.join(directory)).unwrap();
     }
     for (path, bytes) in files {
         fs::write(root.join(path), bytes).unwrap();

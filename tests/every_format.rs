@@ -263,16 +263,16 @@ fn symbolic_refs_are_the_same_in_files_and_in_tables() {
         git(&["update-ref", "--no-deref", "refs/heads/3/10", &commit]);
         git(&["symbolic-ref", "refs/heads/3/3", "refs/heads/4/4"]);
 
-        let symbolic = |folder: &str| {
+        let symbolic = |directory: &str| {
             let repo = world.open(&server);
-            let below = repo.symbolic_below(folder).unwrap();
+            let below = repo.symbolic_below(directory).unwrap();
             let names = below.keys().map(String::as_bytes).chain([&b"HEAD"[..]]);
             (repo.symbolic_among(names).unwrap(), below)
         };
-        let folders = ["refs/", "refs/heads/3", "refs/heads/1/"];
-        let in_tables = folders.map(symbolic);
+        let directories = ["refs/", "refs/heads/3", "refs/heads/1/"];
+        let in_tables = directories.map(symbolic);
         assert_eq!(in_tables[0].1.len(), 599);
         git(&["refs", "migrate", "--ref-format=files"]);
-        assert_eq!(folders.map(symbolic), in_tables);
+        assert_eq!(directories.map(symbolic), in_tables);
     }
 }

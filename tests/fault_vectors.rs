@@ -419,13 +419,13 @@ fn convicting() -> Vec<(String, Value)> {
 
 /// Whether stock Git can fetch everything from the file.
 fn git_takes(file: &str) -> bool {
-    let folder = TempDir::new().unwrap();
+    let directory = TempDir::new().unwrap();
     let run = |args: &[&str]| {
         let mut git = Command::new("git");
         git.env_remove("GIT_DIR")
             .env("GIT_CONFIG_GLOBAL", "/dev/null")
             .env("GIT_CONFIG_NOSYSTEM", "1");
-        git.current_dir(folder.path())
+        git.current_dir(directory.path())
             .args(args)
             .output()
             .unwrap()
@@ -471,12 +471,12 @@ fn the_program_makes_proofs_with_the_refs_and_commits_of_the_vectors() {
         let bytes = proof(&file);
         let found = check(&bytes).unwrap();
         let whole = Bundle::read(&bytes).unwrap();
-        let folder = TempDir::new().unwrap();
+        let directory = TempDir::new().unwrap();
         assert!(
             Command::new("git")
                 .env_remove("GIT_DIR")
                 .args(["init", "-q", "--bare"])
-                .arg(folder.path())
+                .arg(directory.path())
                 .status()
                 .unwrap()
                 .success()
@@ -484,7 +484,7 @@ fn the_program_makes_proofs_with_the_refs_and_commits_of_the_vectors() {
         let mut env = Environment::scrubbed(std::env::vars_os());
         env.set("GIT_CONFIG_GLOBAL", "/dev/null");
         env.set("GIT_CONFIG_NOSYSTEM", "1");
-        let repo = Repo::open_with(folder.path(), env).unwrap();
+        let repo = Repo::open_with(directory.path(), env).unwrap();
         let objects = repo.objects().unwrap();
         for raw in &whole.commits {
             objects.write_commit(raw).unwrap();

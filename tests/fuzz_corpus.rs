@@ -10,9 +10,9 @@ use std::path::Path;
 
 use git_quorum::consensus::{DiscountReason, FaultKind};
 
-/// The files of a folder, by name. Empty if the folder does not exist.
-fn files(folder: &Path) -> Vec<(String, Vec<u8>)> {
-    let found = fs::read_dir(folder)
+/// The files of a directory, by name. Empty if the directory does not exist.
+fn files(directory: &Path) -> Vec<(String, Vec<u8>)> {
+    let found = fs::read_dir(directory)
         .into_iter()
         .flatten()
         .map(|file| file.unwrap().path());

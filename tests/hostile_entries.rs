@@ -23,8 +23,8 @@ const LONGEST: Duration = Duration::from_secs(5);
 
 /// The valid vectors that are small enough for thousands of variations.
 fn corpus() -> Vec<Vec<u8>> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors/valid");
-    let mut paths: Vec<_> = fs::read_dir(folder)
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors/valid");
+    let mut paths: Vec<_> = fs::read_dir(directory)
         .unwrap()
         .map(|found| found.unwrap().path())
         .collect();

@@ -228,8 +228,8 @@ fn site_in(world: Arc<World>) -> (Team, String) {
     let team = Team::within(world, &MEMBERS, MEMBERS.len());
     std::fs::create_dir(team.world.path("stubs")).unwrap();
     let install = "install --locked --git https://git.example.org/git-quorum.git --rev 0000000000000000000000000000000000000000 git-quorum";
-    // The program must not run in a folder with files of the proposer, because they could tell it
-    // what to do.
+    // The program must not run in a directory with files of the proposer, because they could tell
+    // it what to do.
     team.world.script(
         "stubs/cargo",
         &format!("test \"$*\" = '{install}' && test \"$PWD\" != \"$WORKSPACE\""),

@@ -18,7 +18,7 @@ const SIGNALS: [(&str, i32); 3] = [("HUP", 1), ("INT", 2), ("TERM", 15)];
 /// keep the machine busy.
 const LIMIT: Duration = Duration::from_secs(5);
 
-/// Starts a command of a seat, with a folder for temporary files that is its own.
+/// Starts a command of a seat, with a directory for temporary files that is its own.
 fn start(seat: &Seat, args: &[&str]) -> Child {
     let temporary = seat.world.path("tmp");
     std::fs::create_dir_all(&temporary).unwrap();
@@ -48,7 +48,7 @@ fn signal(name: &str, process: u32) {
     assert!(done.unwrap().success());
 }
 
-/// The processes that belong to a world, by the home folder in their environment.
+/// The processes that belong to a world, by the home directory in their environment.
 fn processes(world: &Path) -> Vec<String> {
     let home = format!("HOME={}", world.join("home").display());
     let ids = std::fs::read_dir("/proc").unwrap().flatten();
@@ -64,15 +64,15 @@ fn processes(world: &Path) -> Vec<String> {
 }
 
 /// All files of a world, without objects: an object that nothing leads to is no trace that matters.
-fn files(folder: &Path) -> BTreeSet<PathBuf> {
+fn files(directory: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).unwrap().flatten() {
+    let mut directories = vec![directory.to_owned()];
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(directory).unwrap().flatten() {
             if !entry.file_type().unwrap().is_dir() {
                 found.insert(entry.path());
             } else if entry.file_name() != "objects" {
-                folders.push(entry.path());
+                directories.push(entry.path());
             }
         }
     }
@@ -82,7 +82,7 @@ fn files(folder: &Path) -> BTreeSet<PathBuf> {
 /// Runs a command once for each signal. `waits` says when it has come to where it waits.
 fn interrupt(seat: &Seat, args: &[&str], waits: impl Fn(&Child) -> bool) {
     let world = seat.world.path("");
-    // The first run creates folders and lock files that stay.
+    // The first run creates directories and lock files that stay.
     for (run, (name, number)) in [SIGNALS[0]].into_iter().chain(SIGNALS).enumerate() {
         let before = files(&world);
         let mut child = start(seat, args);

@@ -7,16 +7,16 @@ use crate::ledger_form::{LedgerVector, expected};
 use crate::random_ledgers;
 use crate::rng::cases;
 
-/// Writes `random-<seed>.json` files to the folder `LEDGERS_TO`, with what the tally finds. The
+/// Writes `random-<seed>.json` files to the directory `LEDGERS_TO`, with what the tally finds. The
 /// same seed gives the same file each time. `LEDGERS_SEED` is the first seed [default: 0], and
 /// `LEDGERS` the number of files [default: 100]. `LEDGERS_VERSION` is the highest format version in
 /// them [default: 1].
 #[test]
 #[ignore = "writes files: ledger-spec/vectors/README.md"]
 fn write_random_ledgers() {
-    let folder = std::env::var_os("LEDGERS_TO").map(PathBuf::from);
-    let folder = folder.expect("LEDGERS_TO names no folder");
-    fs::create_dir_all(&folder).unwrap();
+    let directory = std::env::var_os("LEDGERS_TO").map(PathBuf::from);
+    let directory = directory.expect("LEDGERS_TO names no folder");
+    fs::create_dir_all(&directory).unwrap();
     let first = cases("LEDGERS_SEED", 0);
     for seed in first..first + cases("LEDGERS", 100) {
         let lab = match cases("LEDGERS_VERSION", 1) {
@@ -32,6 +32,10 @@ fn write_random_ledgers() {
             expected: expected(&lab.tally),
             entries: lab.made.into_iter().map(|made| made.raw).collect(),
         };
-        fs::write(folder.join(format!("random-{seed}.json")), vector.to_json()).unwrap();
+        fs::write(
+            directory.join(format!("random-{seed}.json")),
+            vector.to_json(),
+        )
+        .unwrap();
     }
 }

@@ -7,8 +7,8 @@ use std::process::Command;
 
 #[test]
 fn the_example_decides_a_change_and_moves_main_on_the_server() {
-    let folder = tempfile::tempdir().unwrap();
-    let finished = example::run(folder.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let finished = example::run(directory.path()).unwrap();
     let output = Command::new("git")
         .args(["rev-parse", "refs/heads/main"])
         .env("GIT_DIR", &finished.server)

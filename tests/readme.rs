@@ -19,10 +19,10 @@ const SEQUELS: [&[&str]; 5] = [
     &["reference/charter-file"],
 ];
 
-/// The README's session and the sequels continue from the folder that the tutorial leaves. So the
-/// tutorial runs once, and the test copies its folder for each of them. The copy keeps the folder's
-/// name, because Git's settings contain it. The pages also use the variables of the tutorial's
-/// shell.
+/// The README's session and the sequels continue from the directory that the tutorial leaves. So
+/// the tutorial runs once, and the test copies its directory for each of them. The copy keeps the
+/// directory's name, because Git's settings contain it. The pages also use the variables of the
+/// tutorial's shell.
 #[test]
 fn the_tutorial_the_readme_and_the_pages_after_them_run_as_written_and_answer_as_shown() {
     let command = |script: &str| Step {
@@ -48,13 +48,13 @@ fn the_tutorial_the_readme_and_the_pages_after_them_run_as_written_and_answer_as
         all.push(command(")"));
     }
     let parent = empty_folder();
-    let folder = parent.path().join("here");
-    fs::create_dir(&folder).unwrap();
-    run_steps(&folder, &all);
+    let directory = parent.path().join("here");
+    fs::create_dir(&directory).unwrap();
+    run_steps(&directory, &all);
 
-    let outcome = run(&folder, &go_back_to("for-the-readme"));
+    let outcome = run(&directory, &go_back_to("for-the-readme"));
     assert!(outcome.succeeded, "{}", outcome.output);
-    run_readme(&folder);
+    run_readme(&directory);
 }
 
 /// Returns a script that replaces the working directory `here` by a copy that was kept beside it.
@@ -92,8 +92,8 @@ fn leading_id(line: &str) -> Option<&str> {
     (without_ids(word) == "#").then_some(word)
 }
 
-/// Runs the README's session in a folder where the tutorial has reached its mark.
-fn run_readme(folder: &Path) {
+/// Runs the README's session in a directory where the tutorial has reached its mark.
+fn run_readme(directory: &Path) {
     // Maps each id on the page to the id in this run.
     let mut ids: BTreeMap<String, String> = BTreeMap::new();
     for step in readme_session(&page("README.md")) {
@@ -101,7 +101,7 @@ fn run_readme(folder: &Path) {
         for (shown, actual) in &ids {
             script = script.replace(shown, actual);
         }
-        let outcome = run(folder, &script);
+        let outcome = run(directory, &script);
         let is_refused = step.answer.iter().any(|line| line.contains("refused"));
         assert_eq!(
             outcome.succeeded, !is_refused,
@@ -117,9 +117,9 @@ fn run_readme(folder: &Path) {
     }
 }
 
-/// Runs the story of a charter to copy, in a folder that has its files as this repository does.
+/// Runs the story of a charter to copy, in a directory that has its files as this repository does.
 fn run_story(name: &str) {
-    let folder = empty_folder();
+    let directory = empty_folder();
     let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/charters");
     let prepare = Step {
         script: format!(
@@ -130,7 +130,7 @@ fn run_story(name: &str) {
     };
     let mut all = vec![prepare];
     all.extend(steps(&page(&format!("docs/reference/charters/{name}.md"))));
-    run_steps(folder.path(), &all);
+    run_steps(directory.path(), &all);
 }
 
 #[test]

@@ -31,9 +31,9 @@ use crate::{ledger_form, random_ledgers};
 
 const VECTORS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/ledger-spec/vectors");
 
-/// Returns the number of vectors in a folder.
-fn count(folder: &str) -> usize {
-    let files = std::fs::read_dir(Path::new(VECTORS).join(folder)).unwrap();
+/// Returns the number of vectors in a directory.
+fn count(directory: &str) -> usize {
+    let files = std::fs::read_dir(Path::new(VECTORS).join(directory)).unwrap();
     files
         .filter(|file| {
             file.as_ref()
@@ -299,8 +299,8 @@ fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
 )]
 fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
     let mut files = vec![];
-    for folder in ["invalid", "ledgers"] {
-        for file in std::fs::read_dir(Path::new(VECTORS).join(folder)).unwrap() {
+    for directory in ["invalid", "ledgers"] {
+        for file in std::fs::read_dir(Path::new(VECTORS).join(directory)).unwrap() {
             let file = file.unwrap();
             let name = file.file_name().into_string().unwrap();
             if name.contains("version-3") && name.ends_with(".json") {
@@ -319,8 +319,8 @@ fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
     let whole = std::fs::read_to_string(VERIFIER)
         .unwrap()
         .replace(report, &format!("{report}; break"));
-    let folder = TempDir::new().unwrap();
-    let verifier = folder.path().join("verify.py");
+    let directory = TempDir::new().unwrap();
+    let verifier = directory.path().join("verify.py");
     for (rule, instead) in rules {
         assert_eq!(whole.matches(rule).count(), 1, "{rule}");
         std::fs::write(&verifier, whole.replace(rule, instead)).unwrap();
@@ -366,8 +366,8 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
     ] {
         let active = mutation.activate();
         let place = TempDir::new().unwrap();
-        let folder = place.path().join("ledgers");
-        std::fs::create_dir(&folder).unwrap();
+        let directory = place.path().join("ledgers");
+        std::fs::create_dir(&directory).unwrap();
         let judged = ledgers
             .iter()
             .map(|ledger| (ledger, expected(&ledger_form::tally_of(&ledger.entries))));
@@ -379,10 +379,10 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
                 expected: judged.clone(),
                 ..(*ledger).clone()
             };
-            std::fs::write(folder.join(format!("{number}.json")), claimed.to_json()).unwrap();
+            std::fs::write(directory.join(format!("{number}.json")), claimed.to_json()).unwrap();
         }
         drop(active);
-        let (_, text) = check(&python, Path::new(VERIFIER), &[folder]);
+        let (_, text) = check(&python, Path::new(VERIFIER), &[directory]);
         assert!(
             !wrong.is_empty() && text.contains(&format!(": {} differ", wrong.len())),
             "{mutation:?}: {text}"
@@ -671,7 +671,7 @@ impl Liars {
 }
 
 /// Writes the ledger in the form of a vector. Its name has the seed.
-fn save(folder: &Path, name: &str, lab: Lab) -> Value {
+fn save(directory: &Path, name: &str, lab: Lab) -> Value {
     let expected = expected(&lab.tally);
     let vector = LedgerVector {
         about: name.to_owned(),
@@ -680,7 +680,7 @@ fn save(folder: &Path, name: &str, lab: Lab) -> Value {
         expected: expected.clone(),
         entries: lab.made.into_iter().map(|made| made.raw).collect(),
     };
-    std::fs::write(folder.join(format!("{name}.json")), vector.to_json()).unwrap();
+    std::fs::write(directory.join(format!("{name}.json")), vector.to_json()).unwrap();
     expected
 }
 
@@ -695,21 +695,21 @@ fn it_agrees_on_random_ledgers() {
     let (mut broken, mut decided, mut discounted, mut convicted, mut upgrades) = (0, 0, 0, 0, 0);
     let batches = (first..first + count).collect::<Vec<_>>();
     for seeds in batches.chunks(100) {
-        let folder = TempDir::new().unwrap();
+        let directory = TempDir::new().unwrap();
         for seed in seeds {
-            let lie = save(folder.path(), &format!("liars-{seed}"), liars(*seed));
+            let lie = save(directory.path(), &format!("liars-{seed}"), liars(*seed));
             let random = save(
-                folder.path(),
+                directory.path(),
                 &format!("random-{seed}"),
                 random_ledgers::ledger(*seed),
             );
             save(
-                folder.path(),
+                directory.path(),
                 &format!("version-2-{seed}"),
                 random_ledgers::ledger_of_version_2(*seed),
             );
             save(
-                folder.path(),
+                directory.path(),
                 &format!("version-3-{seed}"),
                 random_ledgers::ledger_of_version_3(*seed),
             );
@@ -728,7 +728,7 @@ fn it_agrees_on_random_ledgers() {
                 .filter(|e| e.get("upgrade").is_some())
                 .count();
         }
-        let (agrees, text) = check(&python, Path::new(VERIFIER), &[folder.path().to_owned()]);
+        let (agrees, text) = check(&python, Path::new(VERIFIER), &[directory.path().to_owned()]);
         assert!(
             agrees && text == format!("{} ledgers: 0 differ\n", 4 * seeds.len()),
             "{text}"

@@ -119,7 +119,7 @@ impl Place {
             old: Expect::Any,
             new,
         };
-        // Deletions come first: a new ref can have the name of a folder that held old refs.
+        // Deletions come first: a new ref can have the name of a directory that held old refs.
         self.repo
             .transaction(&gone.map(edit).collect::<Vec<_>>())
             .unwrap();
@@ -468,16 +468,16 @@ fn entries_in_the_snapshot_are_not_read_again_and_a_missing_tip_is_reported() {
 fn a_read_only_load_writes_no_file() {
     let place = Place::new(&mut Rng::new(8), 100);
     place.set_refs(&place.refs_up_to(90));
-    let folder = place.repo.git_dir().join("quorum");
+    let directory = place.repo.git_dir().join("quorum");
     let read_only = || {
         let loaded = place.load(Trust::CacheReadOnly);
         loaded.save_cache();
         told(&loaded)
     };
     let cold = read_only();
-    assert!(!folder.exists());
+    assert!(!directory.exists());
     assert_eq!(told(&place.load(Trust::Nothing)), cold);
-    assert!(!folder.exists());
+    assert!(!directory.exists());
     assert_eq!(told(&place.load(Trust::Cache)), cold);
     let before = files(&place);
     assert!(!before.is_empty());
@@ -561,18 +561,18 @@ fn commands_print_the_same_with_and_without_a_snapshot() {
         &["charter", "--json"],
     ];
     let kept = std::fs::read(place.snapshot()).unwrap();
-    let folder = place.repo.git_dir().join("quorum");
+    let directory = place.repo.git_dir().join("quorum");
     let aside = place.repo.git_dir().join("quorum-aside");
     for args in commands {
         let with = output(place.program(args));
         assert_eq!(std::fs::read(place.snapshot()).unwrap(), kept);
-        std::fs::rename(&folder, &aside).unwrap();
+        std::fs::rename(&directory, &aside).unwrap();
         let without = output(place.program(args));
         assert_eq!(with, without, "{args:?}");
         assert!(!with.1.is_empty(), "{args:?}: {}", with.2);
-        // Only some of the commands create the folder again, so an error does not matter.
-        let _ = std::fs::remove_dir_all(&folder);
-        std::fs::rename(&aside, &folder).unwrap();
+        // Only some of the commands create the directory again, so an error does not matter.
+        let _ = std::fs::remove_dir_all(&directory);
+        std::fs::rename(&aside, &directory).unwrap();
     }
 }
 
@@ -587,16 +587,16 @@ fn is_whole(path: &Path) -> bool {
 /// Returns the program's files in the git directory. They include the head of the snapshot and its
 /// layers.
 fn files(place: &Place) -> BTreeMap<PathBuf, Vec<u8>> {
-    let folder = place.repo.git_dir().join("quorum");
-    let list = |folder: &Path| {
-        std::fs::read_dir(folder)
+    let directory = place.repo.git_dir().join("quorum");
+    let list = |directory: &Path| {
+        std::fs::read_dir(directory)
             .into_iter()
             .flatten()
             .collect::<Vec<_>>()
     };
-    let all = list(&folder)
+    let all = list(&directory)
         .into_iter()
-        .chain(list(&folder.join("layers")));
+        .chain(list(&directory.join("layers")));
     let paths = all
         .map(|file| file.unwrap().path())
         .filter(|path| path.is_file());

@@ -1,4 +1,4 @@
-//! `docs/guides/leave.md` removes a mistaken ledger as it says, and another one can be founded.
+//! `docs/guides/leave.md` removes a mistaken ledger as it says, and another one can be created.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use crate::session::{Step, empty_folder, page, run, steps};
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
-/// A server with a ledger that protects the wrong branch. Alice has founded it.
+/// A server with a ledger that protects the wrong branch. Alice has created it.
 const MISTAKE: &str = "
 git init --quiet --bare --initial-branch main server.git
 git clone --quiet server.git alice
@@ -15,31 +15,31 @@ for name in bob carol dave; do git clone --quiet server.git $name; done
 for name in alice bob carol dave; do git quorum keygen $name --dir keys; done
 ";
 
-/// Runs a script, which must succeed, in a folder below this one. Returns what it printed.
-fn succeed(folder: &Path, place: &str, script: &str) -> String {
-    let outcome = run(folder, &format!("cd {place}\n{script}"));
+/// Runs a script, which must succeed, in a directory below this one. Returns what it printed.
+fn succeed(directory: &Path, place: &str, script: &str) -> String {
+    let outcome = run(directory, &format!("cd {place}\n{script}"));
     assert!(outcome.succeeded, "{place}: {script}\n{}", outcome.output);
     outcome.output
 }
 
-/// Alice founds a ledger that protects this branch.
-fn found(folder: &Path, branch: &str) -> String {
+/// Alice creates a ledger that protects this branch.
+fn found(directory: &Path, branch: &str) -> String {
     let mut script = format!("git quorum init --as alice --key ../keys/alice --protect {branch}");
     for name in MEMBERS {
         script += &format!(" --member {name}=../keys/{name}.pub");
     }
-    succeed(folder, "alice", &script)
+    succeed(directory, "alice", &script)
 }
 
-fn join(folder: &Path, members: &[&str]) {
+fn join(directory: &Path, members: &[&str]) {
     for name in members {
         let script = format!("git quorum join --as {name} --key ../keys/{name}");
-        succeed(folder, name, &script);
+        succeed(directory, name, &script);
     }
 }
 
-/// Makes a mistake, lets these members join, removes the ledger as the page says, and founds another
-/// one that everybody can use.
+/// Makes a mistake, lets these members join, removes the ledger as the page says, and creates
+/// another one that everybody can use.
 fn start_over(joined: &[&str], gate: bool) {
     let page = page("docs/guides/leave.md");
     let (_, for_teams) = page.split_once("## If you are a team").unwrap();
@@ -48,18 +48,18 @@ fn start_over(joined: &[&str], gate: bool) {
         panic!("the page has three blocks");
     };
     let temporary = empty_folder();
-    let folder = temporary.path();
-    succeed(folder, ".", MISTAKE);
-    let said = found(folder, "nope");
+    let directory = temporary.path();
+    succeed(directory, ".", MISTAKE);
+    let said = found(directory, "nope");
     assert!(
         said.contains("refs/heads/nope is protected, but no such ref"),
         "{said}"
     );
     if gate {
-        succeed(folder, "server.git", "git quorum install --server");
+        succeed(directory, "server.git", "git quorum install --server");
     }
-    join(folder, joined);
-    let run_step = |place: &str, step: &Step| succeed(folder, place, &step.script);
+    join(directory, joined);
+    let run_step = |place: &str, step: &Step| succeed(directory, place, &step.script);
     for name in [&["alice"], joined].concat() {
         run_step(name, forget);
     }
@@ -68,16 +68,16 @@ fn start_over(joined: &[&str], gate: bool) {
     } else {
         run_step("alice", delete);
     }
-    let said = found(folder, "main");
+    let said = found(directory, "main");
     assert!(said.contains("git quorum install --server"), "{said}");
     assert!(!said.contains("no such ref"), "{said}");
     succeed(
-        folder,
+        directory,
         "server.git",
         "git quorum install --server && git quorum doctor",
     );
-    join(folder, &MEMBERS[1..]);
-    succeed(folder, "bob", "git quorum sync && git quorum verify");
+    join(directory, &MEMBERS[1..]);
+    succeed(directory, "bob", "git quorum sync && git quorum verify");
 }
 
 #[test]

@@ -21,7 +21,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors")
 }
 
-/// A folder with an empty configuration and a bare repository.
+/// A directory with an empty configuration and a bare repository.
 struct Stock {
     home: tempfile::TempDir,
 }
@@ -112,9 +112,9 @@ impl Stock {
     }
 }
 
-/// The vectors of a folder.
-fn vectors_of(folder: &str) -> Vec<(String, Vec<u8>, Value)> {
-    let paths = fs::read_dir(root().join(folder))
+/// The vectors of a directory.
+fn vectors_of(directory: &str) -> Vec<(String, Vec<u8>, Value)> {
+    let paths = fs::read_dir(root().join(directory))
         .unwrap()
         .map(|found| found.unwrap().path());
     let mut paths: Vec<_> = paths

@@ -47,7 +47,7 @@ impl Drop for Crew {
 
 impl Crew {
     /// Founds a ledger that protects `main`. Each member comes with what `init --member` says about
-    /// it after the key. The first one is the founder.
+    /// it after the key. The first one is the creator.
     pub fn new(members: &[(&'static str, &str)], rules: &[&str]) -> Crew {
         let names: Vec<_> = members.iter().map(|(name, _)| *name).collect();
         let crew = Crew::with_clones(&names);
@@ -82,7 +82,7 @@ impl Crew {
         crew
     }
 
-    /// Pushes the founder's commit to `main`, founds the ledger, and installs the gate.
+    /// Pushes the creator's commit to `main`, creates the ledger, and installs the gate.
     pub fn found(&self, members: &[(&str, &str)], rules: &[&str]) {
         let founder = self.members[0];
         let dir = self.path(founder);
@@ -124,7 +124,7 @@ impl Crew {
         }
     }
 
-    /// Returns a folder of the team: the clone of a member, or the server.
+    /// Returns a directory of the team: the clone of a member, or the server.
     pub fn path(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }

@@ -53,12 +53,12 @@ impl Change {
     }
 
     fn file(&self) -> String {
-        let folder = if self.kind == Kind::Text {
+        let directory = if self.kind == Kind::Text {
             "text"
         } else {
             "src"
         };
-        format!("{folder}/{}", self.title)
+        format!("{directory}/{}", self.title)
     }
 }
 
@@ -142,7 +142,7 @@ fn act(crew: &Crew, member: &str, task: &Value, changes: &[Change]) -> bool {
     let id = text("proposal");
     match text("kind") {
         "review" => approve(crew, member, id),
-        // Another member may have decided the matter since the last exchange.
+        // Another member may have decided the matter since the last sync.
         "check" => drop(crew.try_quorum(member, &["check", id, "--name", "unit", "--pass"])),
         "propose-again" => {
             let change = changes.iter().find(|change| change.title == text("title"));

@@ -365,10 +365,10 @@ impl<'a> Replay<'a> {
             .git(&self.crew.path("server"), &["rev-parse", "main"])
     }
 
-    fn tree(&self, folder: &str, commit: &str) -> String {
+    fn tree(&self, directory: &str, commit: &str) -> String {
         let tree = format!("{commit}^{{tree}}");
         self.crew
-            .git(&self.crew.path(folder), &["rev-parse", &tree])
+            .git(&self.crew.path(directory), &["rev-parse", &tree])
     }
 
     /// Returns the tree of Git's merge of a commit with `main`, or `None` for a conflict.

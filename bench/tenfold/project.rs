@@ -138,10 +138,10 @@ impl Project {
     /// Writes the branches as packed refs, as `git gc` and `git clone` do. No other ref is packed.
     fn add_branches(&self) {
         let commits = self.on_server(&["rev-list", "--max-count=100", "main"]);
-        for (git_dir, folder) in [("server", "heads"), ("alice/.git", "remotes/origin")] {
+        for (git_dir, directory) in [("server", "heads"), ("alice/.git", "remotes/origin")] {
             let mut packed = "# pack-refs with: peeled fully-peeled sorted \n".to_owned();
             for (number, commit) in (0..self.size.branches).zip(commits.lines().cycle()) {
-                writeln!(packed, "{commit} refs/{folder}/topic/{number:07}").unwrap();
+                writeln!(packed, "{commit} refs/{directory}/topic/{number:07}").unwrap();
             }
             fs::write(self.crew.path(git_dir).join("packed-refs"), packed).unwrap();
         }
@@ -163,9 +163,9 @@ impl Project {
 fn history(size: Size) -> String {
     const START: u64 = 1_600_000_000;
     let mut stream = head("main", START);
-    let folders = size.files.div_ceil(200);
+    let directories = size.files.div_ceil(200);
     for number in 0..size.files {
-        let path = format!("d{}/f{number}", number % folders);
+        let path = format!("d{}/f{number}", number % directories);
         stream.push_str(&file(&path, &format!("{}\n", number % 1000)));
     }
     stream.extend((1..size.commits as u64).map(|number| head("main", START + number)));

@@ -1,5 +1,5 @@
-//! Turns releases into a line of plausible commits: single files, folders, renames, branches that
-//! are merged, and changes that are taken back.
+//! Turns releases into a line of plausible commits: single files, directories, renames, branches
+//! that are merged, and changes that are taken back.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -269,15 +269,15 @@ struct Planner {
 impl Planner {
     fn add_release(&mut self, release: Changes, most: usize) {
         let mut items = release.items;
-        items.sort_by(|a, b| (folder(&a.path), &a.path).cmp(&(folder(&b.path), &b.path)));
+        items.sort_by(|a, b| (directory(&a.path), &a.path).cmp(&(directory(&b.path), &b.path)));
         let mut left = items.into_iter().peekable();
         while let Some(first) = left.peek() {
             let number = self.steps.len() + 1;
             if number > most {
                 return;
             }
-            let place = folder(&first.path).to_owned();
-            // One, two or three files of a folder.
+            let place = directory(&first.path).to_owned();
+            // One, two or three files of a directory.
             let size = match number % 4 {
                 1 => 2,
                 3 => 3,
@@ -285,7 +285,7 @@ impl Planner {
             };
             let mut group = Vec::new();
             while group.len() < size {
-                let Some(item) = left.next_if(|item| folder(&item.path) == place) else {
+                let Some(item) = left.next_if(|item| directory(&item.path) == place) else {
                     break;
                 };
                 group.push(item);
@@ -358,6 +358,6 @@ impl Planner {
     }
 }
 
-fn folder(path: &str) -> &str {
-    path.rsplit_once('/').map_or("", |(folder, _)| folder)
+fn directory(path: &str) -> &str {
+    path.rsplit_once('/').map_or("", |(directory, _)| directory)
 }

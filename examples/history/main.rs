@@ -8,8 +8,8 @@
 //! ```
 //!
 //! `FOLDER/repo` becomes a bare repository in which `main` moved by as many decisions. Each of them
-//! is a real change between two releases, cut into single files or folders. Beside them there are
-//! renames, merged branches, reverts, questions, rejected and withdrawn proposals, reports of
+//! is a real change between two releases, cut into single files or directories. Beside them there
+//! are renames, merged branches, reverts, questions, rejected and withdrawn proposals, reports of
 //! tests, new keys, and one move of `main` that nobody decided. Every run makes the same ledger.
 
 mod commits;
@@ -40,9 +40,9 @@ pub struct History {
     pub decided: usize,
 }
 
-/// Replays this many steps of `main` in an empty folder.
-pub fn replay(folder: &Path, releases: &Releases, steps: usize) -> Result<History> {
-    let stage = Stage::new(folder)?;
+/// Replays this many steps of `main` in an empty directory.
+pub fn replay(directory: &Path, releases: &Releases, steps: usize) -> Result<History> {
+    let stage = Stage::new(directory)?;
     let repo = stage.path("repo");
     let init = ["init", "-q", "--bare", "--initial-branch", "main", "repo"];
     stage.git(&stage.path(""), &init)?;
@@ -92,19 +92,19 @@ pub fn replay(folder: &Path, releases: &Releases, steps: usize) -> Result<Histor
 #[allow(dead_code, reason = "tests and benchmarks run `replay`")]
 fn main() -> Result<()> {
     let arguments: Vec<_> = std::env::args().skip(1).collect();
-    let (folder, steps, releases) = match arguments.as_slice() {
-        [folder, steps] => (folder, steps, own_sources()),
-        [folder, steps, releases] => {
+    let (directory, steps, releases) = match arguments.as_slice() {
+        [directory, steps] => (directory, steps, own_sources()),
+        [directory, steps, releases] => {
             let list = Path::new(env!("CARGO_MANIFEST_DIR")).join("bench/history/releases.txt");
             (
-                folder,
+                directory,
                 steps,
                 Releases::fetched(Path::new(releases), &list)?,
             )
         }
         _ => return Err("usage: history FOLDER STEPS [RELEASES]".into()),
     };
-    let history = replay(Path::new(folder), &releases, steps.parse()?)?;
+    let history = replay(Path::new(directory), &releases, steps.parse()?)?;
     println!(
         "{}: ledger {}, {} decisions",
         history.repo.display(),
@@ -117,7 +117,7 @@ fn main() -> Result<()> {
 /// A history that needs no download: part of this project's own sources, written bit by bit.
 pub fn own_sources() -> Releases {
     Releases::Growing {
-        folder: Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/core/src/ledger/statement"),
+        directory: Path::new(env!("CARGO_MANIFEST_DIR")).join("crates/core/src/ledger/statement"),
         count: 8,
     }
 }

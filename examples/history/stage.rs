@@ -1,4 +1,5 @@
-//! The folder of the history: plain git, keys, and an environment that hides the user's settings.
+//! The directory of the history: plain git, keys, and an environment that hides the user's
+//! settings.
 
 use std::ffi::OsString;
 use std::io::Write as _;
@@ -10,20 +11,20 @@ use git_quorum::repo::{Environment, Repo};
 
 use super::Result;
 
-/// A folder with a repository, keys and sign states.
+/// A directory with a repository, keys and sign states.
 pub struct Stage {
     folder: PathBuf,
 }
 
 impl Stage {
-    /// Uses this folder.
+    /// Uses this directory.
     pub fn new(folder: &Path) -> Result<Stage> {
         std::fs::create_dir_all(folder)?;
         let folder = folder.canonicalize()?;
         Ok(Stage { folder })
     }
 
-    /// The path of a file or folder.
+    /// The path of a file or directory.
     pub fn path(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }

@@ -19,7 +19,7 @@ use super::{answer, dsse, known, proof};
 /// limits.
 const MOST: usize = 4096;
 
-/// Returns the seeds of a target. `spec` is the folder `ledger-spec`.
+/// Returns the seeds of a target. `spec` is the directory `ledger-spec`.
 pub fn of(target: &str, spec: &Path) -> Vec<Vec<u8>> {
     match target {
         "entry" => [vectors(spec, "valid"), vectors(spec, "invalid")].concat(),
@@ -44,22 +44,25 @@ fn damage() -> Vec<Vec<u8>> {
     alone.chain(together).chain([Vec::new()]).collect()
 }
 
-/// Writes the seeds of a target into the folder that `FUZZ_SEEDS` names, and ends the program. Does
-/// nothing if the variable is not set.
+/// Writes the seeds of a target into the directory that `FUZZ_SEEDS` names, and ends the program.
+/// Does nothing if the variable is not set.
 pub fn write_if_asked(target: &str, spec: &Path) {
-    let Some(folder) = std::env::var_os("FUZZ_SEEDS") else {
+    let Some(directory) = std::env::var_os("FUZZ_SEEDS") else {
         return;
     };
     for (n, seed) in of(target, spec).into_iter().enumerate() {
-        fs::write(Path::new(&folder).join(format!("seed-{n:03}")), seed)
+        fs::write(Path::new(&directory).join(format!("seed-{n:03}")), seed)
             .expect("a seed can be written");
     }
     std::process::exit(0);
 }
 
-fn vectors(spec: &Path, folder: &str) -> Vec<Vec<u8>> {
-    let folder = fs::read_dir(spec.join("vectors").join(folder)).expect("the vectors are there");
-    let mut paths: Vec<_> = folder.map(|found| found.expect("a file").path()).collect();
+fn vectors(spec: &Path, directory: &str) -> Vec<Vec<u8>> {
+    let directory =
+        fs::read_dir(spec.join("vectors").join(directory)).expect("the vectors are there");
+    let mut paths: Vec<_> = directory
+        .map(|found| found.expect("a file").path())
+        .collect();
     paths.retain(|path| path.extension().is_some_and(|e| e == "entry"));
     paths.sort();
     let read = paths

@@ -1,6 +1,6 @@
 //! Damage to the files of a snapshot, as a disk, a crash or another program can leave it behind.
 //!
-//! Bytes are changed. Files are cut, exchanged or missing, or come from an earlier snapshot.
+//! Bytes are changed. Files are cut, synced or missing, or come from an earlier snapshot.
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
@@ -33,7 +33,7 @@ type Files = BTreeMap<PathBuf, Vec<u8>>;
 
 /// A repository with a ledger of the vectors, and two snapshots of it.
 struct Place {
-    _folder: TempDir,
+    _directory: TempDir,
     repo: Repo,
     ledger: EntryId,
     expected: String,
@@ -48,18 +48,18 @@ thread_local! {
 
 impl Place {
     fn new() -> Self {
-        let folder = tempfile::tempdir().expect("a temporary folder");
+        let directory = tempfile::tempdir().expect("a temporary folder");
         let mut options = git2::RepositoryInitOptions::new();
         options.bare(true).external_template(false);
-        git2::Repository::init_opts(folder.path(), &options).expect("a repository");
+        git2::Repository::init_opts(directory.path(), &options).expect("a repository");
         let path = std::env::var_os("PATH").unwrap_or_default();
         let variables = [
             ("PATH", path),
-            ("HOME", folder.path().into()),
+            ("HOME", directory.path().into()),
             ("GIT_CONFIG_NOSYSTEM", "1".into()),
         ];
         let variables = variables.map(|(name, value)| (OsString::from(name), value));
-        let repo = Repo::open_with(folder.path(), Environment::scrubbed(variables));
+        let repo = Repo::open_with(directory.path(), Environment::scrubbed(variables));
         let repo = repo.expect("the repository opens");
         let objects = repo.objects().expect("objects");
         for raw in known::ENTRIES {
@@ -69,7 +69,7 @@ impl Place {
         let snapshot = |entries| {
             point_to(&repo, &ledger_of(entries));
             load(&repo, ledger, Trust::Cache).expect("the ledger loads");
-            let written = folder.path().join("quorum");
+            let written = directory.path().join("quorum");
             let files = files_below(&written);
             fs::remove_dir_all(written).expect("the folder is there");
             files
@@ -83,7 +83,7 @@ impl Place {
             repo,
             old,
             new,
-            _folder: folder,
+            _directory: directory,
         }
     }
 
@@ -92,9 +92,9 @@ impl Place {
         for change in input.chunks_exact(CHANGE).take(CHANGES) {
             self.change(&mut files, change);
         }
-        let folder = self.repo.git_dir().join("quorum");
-        let _ = fs::remove_dir_all(&folder);
-        fs::create_dir_all(folder.join("layers")).expect("a folder");
+        let directory = self.repo.git_dir().join("quorum");
+        let _ = fs::remove_dir_all(&directory);
+        fs::create_dir_all(directory.join("layers")).expect("a folder");
         for (path, bytes) in &files {
             fs::write(path, bytes).expect("a file is written");
         }
@@ -174,9 +174,9 @@ fn point_to(repo: &Repo, tally: &Tally) {
     repo.transaction(&edits).expect("the refs move");
 }
 
-fn files_below(folder: &Path) -> Files {
+fn files_below(directory: &Path) -> Files {
     let mut found = Files::new();
-    for file in fs::read_dir(folder).expect("a folder").flatten() {
+    for file in fs::read_dir(directory).expect("a folder").flatten() {
         if file.path().is_dir() {
             found.extend(files_below(&file.path()));
         } else {

@@ -38,7 +38,7 @@ fn two_copies_are_compared_lane_by_lane() {
 }
 
 #[test]
-fn an_exported_folder_is_announced_with_its_digest() {
+fn an_exported_directory_is_announced_with_its_digest() {
     let mut stage = Stage::new();
     let seats = team(&stage);
     let alice = &seats[0];

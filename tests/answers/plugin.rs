@@ -7,12 +7,12 @@ use crate::session::page;
 #[test]
 fn the_plugin_has_this_version_and_a_skill_that_points_to_prime() {
     let market: Value = serde_json::from_str(&page(".claude-plugin/marketplace.json")).unwrap();
-    let folder = market["plugins"][0]["source"].as_str().unwrap();
-    let plugin: Value = serde_json::from_str(&page(&format!("{folder}/plugin.json"))).unwrap();
+    let directory = market["plugins"][0]["source"].as_str().unwrap();
+    let plugin: Value = serde_json::from_str(&page(&format!("{directory}/plugin.json"))).unwrap();
     assert_eq!(plugin["name"], market["plugins"][0]["name"]);
     assert_eq!(plugin["version"], env!("CARGO_PKG_VERSION"));
 
-    let skill = page(&format!("{folder}/skills/git-quorum/SKILL.md"));
+    let skill = page(&format!("{directory}/skills/git-quorum/SKILL.md"));
     let (head, body) = skill
         .strip_prefix("---\n")
         .unwrap()

@@ -136,10 +136,10 @@ impl Stage {
         assert!(errors.is_empty(), "{args:?}: {errors:#?}\n{envelope:#}");
     }
 
-    /// The same text with numbered ids, and without the path of the temporary folder.
+    /// The same text with numbered ids, and without the path of the temporary directory.
     pub fn readable(&mut self, text: &str) -> String {
-        let folder = self.world.path("");
-        let text = text.replace(folder.to_str().unwrap(), "/world/");
+        let directory = self.world.path("");
+        let text = text.replace(directory.to_str().unwrap(), "/world/");
         let mut readable = String::new();
         let mut digits = String::new();
         for c in text.chars().chain(['\0']) {

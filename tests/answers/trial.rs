@@ -17,9 +17,9 @@ fn a_proposal_is_read_tried_and_approved() {
     bob.sync();
     assert_snapshot!("diff", stage.show(bob, &["diff", short]));
     let tried = bob.ok(&["try", short, "--", "true"]);
-    let folder = stage.readable(tried["folder"].as_str().unwrap());
+    let directory = stage.readable(tried["folder"].as_str().unwrap());
     let shown = stage.show(bob, &["try", short, "--", "cat", "greeting"]);
-    assert_snapshot!("try", shown.replace(&folder, "FOLDER"));
+    assert_snapshot!("try", shown.replace(&directory, "FOLDER"));
     assert_snapshot!(
         "review_run_fails",
         stage.show(bob, &["review", short, "--run", "exit 3"])

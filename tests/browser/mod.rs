@@ -19,7 +19,7 @@ const HOSTILE: &str =
 /// Parts of the addresses that Chromium asks for on its own.
 const MAKER: [&str; 2] = ["google", "gvt1.com"];
 
-/// Chromium without a window, with a folder for its settings and for pages.
+/// Chromium without a window, with a directory for its settings and for pages.
 struct Browser {
     folder: TempDir,
 }

@@ -25,9 +25,9 @@ impl Git {
 
     /// The Git that `GIT_QUORUM_NEWER_GIT` names.
     pub fn newer() -> Git {
-        let folder = needs::newer_git();
+        let directory = needs::newer_git();
         Git {
-            path: format!("{folder}:{}", Git::stock().path),
+            path: format!("{directory}:{}", Git::stock().path),
         }
     }
 
@@ -198,7 +198,7 @@ impl Seat {
         ran.text
     }
 
-    /// The same machine in another folder.
+    /// The same machine in another directory.
     pub fn at_dir(&self, name: &str) -> Seat {
         self.at(self.world.path(name))
     }

@@ -87,7 +87,7 @@ fn a_hook_without_its_run_bit_is_noticed(git: &Git) {
     let seat = clone(&team);
     seat.ok(&["install"]);
     let places = [".git/quorum/hooks", ".git/hooks"]
-        .map(|folder| seat.dir.join(folder).join("reference-transaction"));
+        .map(|directory| seat.dir.join(directory).join("reference-transaction"));
     let hook = places.iter().find(|path| path.exists()).unwrap();
     executable(hook, false);
     let (code, checks) = missing(seat);

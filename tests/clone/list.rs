@@ -12,7 +12,7 @@ with_each_git!(
     the_program_is_not_started_for_other_refs,
     without_a_list_the_program_is_asked_and_writes_it,
     a_charter_that_comes_by_fetch_protects_at_the_next_update,
-    the_scripts_find_the_list_from_every_folder_and_worktree,
+    the_scripts_find_the_list_from_every_directory_and_worktree,
 );
 
 fn file(seat: &Seat, name: &str) -> PathBuf {
@@ -158,7 +158,7 @@ fn a_charter_that_comes_by_fetch_protects_at_the_next_update(git: &Git) {
     );
 }
 
-fn the_scripts_find_the_list_from_every_folder_and_worktree(git: &Git) {
+fn the_scripts_find_the_list_from_every_directory_and_worktree(git: &Git) {
     let team = git.team();
     team.decide("one");
     let desk = observer(&team, "desk");

@@ -15,7 +15,7 @@ fn edit(seat: &Seat, script: &str) -> String {
     finished(command.args(["-qec", &line, "/dev/null"]))
 }
 
-/// Charter files that the command left in the folder.
+/// Charter files that the command left in the directory.
 fn kept(seat: &Seat) -> Vec<String> {
     let files = std::fs::read_dir(&seat.dir).unwrap();
     let names = files.map(|file| file.unwrap().file_name().into_string().unwrap());

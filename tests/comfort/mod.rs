@@ -19,7 +19,7 @@ use crate::world::World;
 /// The program under test.
 pub const PROGRAM: &str = env!("CARGO_BIN_EXE_git-quorum");
 
-/// Runs `make install` into a folder of this world. Returns the folder.
+/// Runs `make install` into a directory of this world. Returns the directory.
 pub fn install(world: &World) -> PathBuf {
     let prefix = world.path("prefix");
     let mut make = world.command("make", Path::new(env!("CARGO_MANIFEST_DIR")));

@@ -17,16 +17,16 @@ fn seat(world: &std::sync::Arc<World>) -> Seat {
     }
 }
 
-fn files(folder: &Path) -> BTreeSet<String> {
+fn files(directory: &Path) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
-    let mut folders = vec![folder.to_owned()];
-    while let Some(next) = folders.pop() {
+    let mut directories = vec![directory.to_owned()];
+    while let Some(next) = directories.pop() {
         for file in std::fs::read_dir(next).unwrap() {
             let path = file.unwrap().path();
             match path.is_dir() {
-                true => folders.push(path),
+                true => directories.push(path),
                 false => found.extend(
-                    path.strip_prefix(folder)
+                    path.strip_prefix(directory)
                         .unwrap()
                         .to_str()
                         .map(str::to_owned),
@@ -39,7 +39,7 @@ fn files(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 #[cfg_attr(not(has_make), ignore = "make is not installed")]
-fn make_installs_into_a_package_folder_and_removes_everything_again() {
+fn make_installs_into_a_package_directory_and_removes_everything_again() {
     let world = World::new();
     let make = |target: &str| {
         let mut make = world.command("make", Path::new(env!("CARGO_MANIFEST_DIR")));
@@ -99,7 +99,7 @@ fn assert_help(world: &World, prefix: &Path) {
 #[test]
 #[cfg_attr(not(has_man), ignore = "man is not installed")]
 fn git_quorum_help_opens_the_page_after_man_install() {
-    // As after `cargo install`: the program alone, in a folder of the `PATH`.
+    // As after `cargo install`: the program alone, in a directory of the `PATH`.
     let world = World::new();
     let (prefix, here) = (world.path("cargo"), world.path(""));
     std::fs::create_dir_all(prefix.join("bin")).unwrap();

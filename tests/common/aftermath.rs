@@ -62,12 +62,12 @@ pub fn locks_in(repo: &Path) -> Vec<PathBuf> {
         repo.to_owned()
     };
     let mut found = Vec::new();
-    let mut folders = vec![git_dir];
-    while let Some(folder) = folders.pop() {
-        for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+    let mut directories = vec![git_dir];
+    while let Some(directory) = directories.pop() {
+        for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
             let path = entry.path();
             if path.is_dir() {
-                folders.push(path);
+                directories.push(path);
             } else if path.extension().is_some_and(|e| e == "lock")
                 && !path.ends_with("quorum/gate.lock")
             {
@@ -81,12 +81,12 @@ pub fn locks_in(repo: &Path) -> Vec<PathBuf> {
 /// Returns what a key has signed on a machine: the lines of its sign state. An incomplete last line
 /// does not count.
 pub fn signed(seat: &Seat) -> Vec<Value> {
-    let folders = std::fs::read_dir(&seat.state)
+    let directories = std::fs::read_dir(&seat.state)
         .into_iter()
         .flatten()
         .flatten();
-    let logs = folders.map(|folder| {
-        std::fs::read_to_string(folder.path().join("signed.log")).unwrap_or_default()
+    let logs = directories.map(|directory| {
+        std::fs::read_to_string(directory.path().join("signed.log")).unwrap_or_default()
     });
     let text: String = logs.collect();
     text.split_inclusive('\n')

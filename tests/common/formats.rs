@@ -68,8 +68,8 @@ impl Formats {
         .map(|(name, value)| (name.to_owned(), value.to_owned()))
     }
 
-    /// Returns the folders to look for programs in: those of `path`, and before them that of the
-    /// newer Git if only that one knows the formats.
+    /// Returns the directories to look for programs in: those of `path`, and before them that of
+    /// the newer Git if only that one knows the formats.
     ///
     /// # Panics
     /// If the newer Git is needed and `GIT_QUORUM_NEWER_GIT` does not name it. An older Git would
@@ -78,16 +78,16 @@ impl Formats {
         if self.refs == RefFormat::Files {
             return path;
         }
-        let folder = std::env::var("GIT_QUORUM_NEWER_GIT").unwrap_or_default();
-        let git = Path::new(&folder).join("git");
+        let directory = std::env::var("GIT_QUORUM_NEWER_GIT").unwrap_or_default();
+        let git = Path::new(&directory).join("git");
         assert!(
             git.is_file(),
-            "reftable needs a newer Git in GIT_QUORUM_NEWER_GIT, and it is {folder:?}"
+            "reftable needs a newer Git in GIT_QUORUM_NEWER_GIT, and it is {directory:?}"
         );
-        if path.starts_with(&folder) {
+        if path.starts_with(&directory) {
             path
         } else {
-            format!("{folder}:{path}")
+            format!("{directory}:{path}")
         }
     }
 }

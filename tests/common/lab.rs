@@ -192,7 +192,7 @@ pub struct Lab {
 }
 
 impl Lab {
-    /// Creates a ledger of these voting members, founded by the first one.
+    /// Creates a ledger of these voting members, created by the first one.
     pub fn new(members: &[&str]) -> Lab {
         Lab::found(members[0], charter(members))
     }
@@ -202,7 +202,7 @@ impl Lab {
         Lab::found_with(NONCE, founder, charter)
     }
 
-    /// Creates a ledger of these voting members in the given object format, founded by the first
+    /// Creates a ledger of these voting members in the given object format, created by the first
     /// one.
     pub fn in_format(format: ObjectFormat, members: &[&str]) -> Lab {
         Lab::found_in(format, NONCE, members[0], charter(members))

@@ -12,8 +12,8 @@ pub fn present<T>(thing: Option<T>, name: &str) -> T {
     thing.unwrap_or_else(|| panic!("this test needs {name}, and `cargo test` ignores it without"))
 }
 
-/// Returns the folder of a newer git, for tests that run with two versions.
+/// Returns the directory of a newer git, for tests that run with two versions.
 pub fn newer_git() -> String {
-    let folder = std::env::var("GIT_QUORUM_NEWER_GIT").ok();
-    present(folder, "a newer git in the folder GIT_QUORUM_NEWER_GIT")
+    let directory = std::env::var("GIT_QUORUM_NEWER_GIT").ok();
+    present(directory, "a newer git in the folder GIT_QUORUM_NEWER_GIT")
 }

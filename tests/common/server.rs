@@ -138,7 +138,7 @@ impl Site {
         self.path("desk")
     }
 
-    /// Returns the folders to look for programs in.
+    /// Returns the directories to look for programs in.
     pub fn search(&self) -> String {
         self.formats.path(std::env::var("PATH").unwrap())
     }
@@ -146,7 +146,7 @@ impl Site {
     fn command(&self, program: &str, dir: &Path) -> Command {
         // The full path is needed: the system looks for a bare name in the PATH of the caller.
         let search = self.search();
-        let mut places = std::env::split_paths(&search).map(|folder| folder.join(program));
+        let mut places = std::env::split_paths(&search).map(|directory| directory.join(program));
         let found = places.find(|path| path.is_file());
         let mut command = Command::new(found.unwrap_or_else(|| program.into()));
         for (name, _) in
@@ -563,7 +563,7 @@ impl Site {
         ))
     }
 
-    /// Returns all files and folders of the object database.
+    /// Returns all files and directories of the object database.
     pub fn objects(&self) -> BTreeSet<PathBuf> {
         files_below(&self.server().join("objects"))
     }
@@ -587,12 +587,12 @@ impl Site {
     }
 }
 
-/// Returns all files and folders below a folder.
-pub fn files_below(folder: &Path) -> BTreeSet<PathBuf> {
+/// Returns all files and directories below a directory.
+pub fn files_below(directory: &Path) -> BTreeSet<PathBuf> {
     let mut found = BTreeSet::new();
-    let mut open = vec![folder.to_owned()];
-    while let Some(folder) = open.pop() {
-        for entry in std::fs::read_dir(&folder).unwrap() {
+    let mut open = vec![directory.to_owned()];
+    while let Some(directory) = open.pop() {
+        for entry in std::fs::read_dir(&directory).unwrap() {
             let path = entry.unwrap().path();
             open.extend(Some(path.clone()).filter(|path| path.is_dir() && !path.is_symlink()));
             found.insert(path);

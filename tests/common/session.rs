@@ -33,32 +33,32 @@ pub fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
 }
 
-/// Creates an empty folder, in memory if the system has a place for it.
+/// Creates an empty directory, in memory if the system has a place for it.
 pub fn empty_folder() -> TempDir {
     let memory = Path::new("/dev/shm");
-    let folder = if memory.is_dir() {
+    let directory = if memory.is_dir() {
         tempfile::tempdir_in(memory)
     } else {
         tempfile::tempdir()
     };
-    folder.unwrap()
+    directory.unwrap()
 }
 
-/// Runs a script as a reader would: in the folder, with the program on the `PATH`.
-pub fn run(folder: &Path, script: &str) -> Outcome {
-    let config = folder.join("gitconfig");
+/// Runs a script as a reader would: in the directory, with the program on the `PATH`.
+pub fn run(directory: &Path, script: &str) -> Outcome {
+    let config = directory.join("gitconfig");
     fs::write(&config, "[user]\nname = Test\nemail = test@example.org\n").unwrap();
     let binary = Path::new(env!("CARGO_BIN_EXE_git-quorum"));
     let programs = binary.parent().unwrap().display();
     let output = Command::new("sh")
         .args(["-euc", &format!("exec 2>&1\n{script}")])
-        .current_dir(folder)
+        .current_dir(directory)
         .env_clear()
         .env(
             "PATH",
             format!("{programs}:{}", std::env::var("PATH").unwrap()),
         )
-        .env("HOME", folder)
+        .env("HOME", directory)
         .env("GIT_CONFIG_GLOBAL", &config)
         .env("GIT_CONFIG_NOSYSTEM", "1")
         .output()
@@ -106,13 +106,13 @@ pub fn steps(page: &str) -> Vec<Step> {
 }
 
 /// Runs all steps in one shell, as a reader copies them, and compares each answer.
-pub fn run_steps(folder: &Path, steps: &[Step]) {
+pub fn run_steps(directory: &Path, steps: &[Step]) {
     let separator = "=== the next block";
     let script: String = steps
         .iter()
         .map(|step| format!("echo '{separator}'\n{}\n", step.script))
         .collect();
-    let outcome = run(folder, &script);
+    let outcome = run(directory, &script);
     assert!(outcome.succeeded, "{}", outcome.output);
     let outputs = outcome.output.split(separator).skip(1);
     for (step, output) in steps.iter().zip(outputs) {

@@ -19,12 +19,13 @@ pub fn python() -> String {
     needs::present(found.then_some(python), "Python with PyNaCl")
 }
 
-/// Lets a verifier check the vectors in these folders. Returns whether all agree, and the output.
-pub fn check(python: &str, verifier: &Path, folders: &[PathBuf]) -> (bool, String) {
+/// Lets a verifier check the vectors in these directories. Returns whether all agree, and the
+/// output.
+pub fn check(python: &str, verifier: &Path, directories: &[PathBuf]) -> (bool, String) {
     let output = Command::new(python)
         .arg(verifier)
         .arg("--vectors")
-        .args(folders)
+        .args(directories)
         .output()
         .unwrap();
     let text = printed(&output);

@@ -20,7 +20,7 @@ pub mod formats;
 
 use formats::Formats;
 
-/// A folder for machines and servers, with settings that isolate them from the user's.
+/// A directory for machines and servers, with settings that isolate them from the user's.
 pub struct World {
     dir: TempDir,
     path: String,
@@ -61,7 +61,7 @@ impl World {
         World::made(std::env::var("PATH").unwrap(), formats)
     }
 
-    /// Creates a world that looks for programs in these folders.
+    /// Creates a world that looks for programs in these directories.
     pub fn with_path(path: String) -> Arc<World> {
         World::made(path, Formats::chosen())
     }
@@ -78,8 +78,8 @@ impl World {
             path: formats.path(path),
             formats,
         };
-        for folder in ["home", "keys", "template/hooks"] {
-            std::fs::create_dir_all(world.path(folder)).unwrap();
+        for directory in ["home", "keys", "template/hooks"] {
+            std::fs::create_dir_all(world.path(directory)).unwrap();
         }
         let config = "[user]\nname = Test\nemail = test@example.org\n[init]\ndefaultBranch = main\n[advice]\ndetachedHead = false\n";
         std::fs::write(world.path("gitconfig"), format!("{config}[gc]\nauto = 0\n")).unwrap();
@@ -132,7 +132,7 @@ impl World {
             .collect()
     }
 
-    /// Returns the `PATH` of this world with the folder of this program before it, as after an
+    /// Returns the `PATH` of this world with the directory of this program before it, as after an
     /// installation.
     pub fn path_with_program(&self) -> String {
         let program = Path::new(env!("CARGO_BIN_EXE_git-quorum"));
@@ -347,7 +347,7 @@ impl Seat {
         seat
     }
 
-    /// Returns the same seat in another folder.
+    /// Returns the same seat in another directory.
     pub fn at(&self, dir: PathBuf) -> Seat {
         Seat {
             dir,
@@ -546,7 +546,7 @@ pub fn assert_clean(text: &str) {
 }
 
 impl Team {
-    /// Creates a ledger of these members that protects main, founded by the first one, with a seat
+    /// Creates a ledger of these members that protects main, created by the first one, with a seat
     /// for each.
     pub fn new(members: &[&str]) -> Team {
         let world = World::new();

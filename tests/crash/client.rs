@@ -394,7 +394,7 @@ fn a_half_written_record_is_dropped_and_the_member_can_sign_again() {
     for (torn, kept) in [(0, true), (1, true), (2, false), (500, false)] {
         start.restore();
         faulty(bob, "state.sync", &["review", &proposal, "--approve"]);
-        let folder = std::fs::read_dir(&bob.state)
+        let directory = std::fs::read_dir(&bob.state)
             .unwrap()
             .next()
             .unwrap()
@@ -402,7 +402,7 @@ fn a_half_written_record_is_dropped_and_the_member_can_sign_again() {
             .path();
         let file = std::fs::OpenOptions::new()
             .write(true)
-            .open(folder.join("signed.log"))
+            .open(directory.join("signed.log"))
             .unwrap();
         let whole = signed(bob);
         file.set_len(file.metadata().unwrap().len() - torn).unwrap();

@@ -1,4 +1,4 @@
-//! Full disks, read-only folders and limits on file sizes. The answer names what could not be
+//! Full disks, read-only directories and limits on file sizes. The answer names what could not be
 //! written, and nothing is lost, half done, or signed twice. A small file system needs the
 //! permission to mount one.
 
@@ -18,11 +18,12 @@ fn run(program: &str, args: &[&str]) -> bool {
         .is_ok_and(|output| output.status.success())
 }
 
-/// A folder with a file system of its own.
+/// A directory with a file system of its own.
 struct Mount(PathBuf);
 
 impl Mount {
-    /// Mounts a small file system in memory on the folder, with the former content of the folder.
+    /// Mounts a small file system in memory on the directory, with the former content of the
+    /// directory.
     fn small(folder: &Path, kilobytes: usize) -> Mount {
         let aside = folder.with_extension("aside");
         if folder.exists() {
@@ -53,7 +54,7 @@ impl Mount {
         Mount(folder.to_owned())
     }
 
-    /// Mounts the folder as read-only.
+    /// Mounts the directory as read-only.
     fn read_only(folder: &Path) -> Mount {
         let path = folder.to_str().unwrap();
         assert!(
@@ -217,7 +218,7 @@ fn a_fetch_onto_a_full_disk_fails_and_keeps_the_known_entries() {
 
 #[test]
 #[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
-fn a_folder_that_cannot_be_written_is_reported_and_nothing_is_lost() {
+fn a_directory_that_cannot_be_written_is_reported_and_nothing_is_lost() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
         panic!()

@@ -325,7 +325,7 @@ pub fn wait_until(done: impl Fn() -> bool) {
     panic!("it did not happen within a minute");
 }
 
-/// Returns the folders where a killed push left objects that nobody uses.
+/// Returns the directories where a killed push left objects that nobody uses.
 fn quarantines(server: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(server.join("objects"))
         .unwrap()

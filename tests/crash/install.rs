@@ -30,12 +30,15 @@ fn ran(team: &Team) -> std::path::PathBuf {
 
 /// Returns the hooks and settings of a clone, without unfinished files of a killed writer.
 fn standing(seat: &Seat) -> BTreeMap<String, Vec<u8>> {
-    let folder = seat.dir.join(".git");
+    let directory = seat.dir.join(".git");
     let mut found = BTreeMap::from([(
         "config".to_owned(),
-        std::fs::read(folder.join("config")).unwrap(),
+        std::fs::read(directory.join("config")).unwrap(),
     )]);
-    for entry in std::fs::read_dir(folder.join("hooks")).unwrap().flatten() {
+    for entry in std::fs::read_dir(directory.join("hooks"))
+        .unwrap()
+        .flatten()
+    {
         let name = entry.file_name().into_string().unwrap();
         if !name.starts_with(".tmp") {
             found.insert(name, std::fs::read(entry.path()).unwrap());

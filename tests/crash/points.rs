@@ -7,8 +7,8 @@ use std::process::Command;
 use crate::crash::harness::Mode;
 use crate::crash::{client, gate, install};
 
-fn sources(folder: &Path) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(folder)
+fn sources(directory: &Path) -> Vec<PathBuf> {
+    let entries = std::fs::read_dir(directory)
         .unwrap()
         .map(|entry| entry.unwrap().path());
     entries
@@ -56,15 +56,15 @@ fn a_test_crashes_at_every_fault_point() {
 /// variable nor the name of a fault point.
 #[test]
 fn a_release_build_contains_no_fault_points() {
-    let folder = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/fault.rs");
     let main = format!(
         "#[path = {:?}] mod fault;\nfn main() {{ fault::point(\"a.point.of.it\"); fault::check(\"a.point.of.it\").unwrap(); }}",
         module.display().to_string()
     );
-    std::fs::write(folder.path().join("main.rs"), main).unwrap();
+    std::fs::write(directory.path().join("main.rs"), main).unwrap();
     let holds = |assertions: &str| {
-        let program = folder.path().join("program");
+        let program = directory.path().join("program");
         let mut rustc = Command::new(option_env!("RUSTC").unwrap_or("rustc"));
         rustc.args([
             "--edition=2024",
@@ -77,7 +77,7 @@ fn a_release_build_contains_no_fault_points() {
             "-o",
             "program",
         ]);
-        let output = rustc.current_dir(&folder).output().unwrap();
+        let output = rustc.current_dir(&directory).output().unwrap();
         assert!(
             output.status.success(),
             "{}",

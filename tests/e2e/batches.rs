@@ -28,8 +28,8 @@ fn decisions(loaded: &Loaded) -> Vec<EntryId> {
 /// Proposes a change of one file on top of main.
 fn change(seat: &Seat, file: &str) -> String {
     seat.git(&["checkout", "-q", "--detach", "origin/main"]);
-    if let Some((folder, _)) = file.split_once('/') {
-        std::fs::create_dir_all(seat.dir.join(folder)).unwrap();
+    if let Some((directory, _)) = file.split_once('/') {
+        std::fs::create_dir_all(seat.dir.join(directory)).unwrap();
     }
     seat.commit(file, file);
     id(&seat.ok(&["propose", "-m", file]))

@@ -1,4 +1,4 @@
-//! Tests that a refusal names its real cause, and a next step that mends it.
+//! Tests that a refusal names its real cause, and a next step that fixes it.
 
 use crate::world::Team;
 use crate::world::formats::{Formats, RefFormat};
@@ -44,7 +44,7 @@ fn the_words_of_a_hook_that_stops_a_push_are_shown() {
     assert!(alice.sync()["known"].as_u64() >= Some(3));
 }
 
-/// Synchronized folders get files such as `desktop.ini`.
+/// Synchronized directories get files such as `desktop.ini`.
 #[test]
 fn a_stray_file_among_the_refs_is_named_with_its_removal() {
     if Formats::chosen().refs == RefFormat::Reftable {
@@ -112,8 +112,8 @@ fn a_commit_on_the_protected_branch_itself_is_named_as_the_cause() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];
     let solo = alice.at(team.world.path("solo"));
-    let folder = solo.dir.to_str().unwrap();
-    alice.git(&["init", "-q", "-b", "main", folder]);
+    let directory = solo.dir.to_str().unwrap();
+    alice.git(&["init", "-q", "-b", "main", directory]);
     solo.commit("f", "1");
     let key = team.world.key("alice");
     let key = key.to_str().unwrap();

@@ -11,12 +11,12 @@ use crate::world::{Run, Seat, Team, World};
 /// Returns a team in a world in which `git quorum` works.
 fn team(members: &[&str]) -> Team {
     let program = Path::new(env!("CARGO_BIN_EXE_git-quorum"));
-    let folder = program.parent().unwrap().display();
-    let path = format!("{folder}:{}", std::env::var("PATH").unwrap());
+    let directory = program.parent().unwrap().display();
+    let path = format!("{directory}:{}", std::env::var("PATH").unwrap());
     Team::within(World::with_path(path), members, 1)
 }
 
-/// Runs plain git in a folder, with these variables.
+/// Runs plain git in a directory, with these variables.
 fn git(seat: &Seat, dir: &Path, args: &[&str], vars: &[(&str, &str)]) -> Run {
     let mut command = seat.world.command("git", dir);
     command.env("GIT_QUORUM_STATE", &seat.state);
@@ -95,7 +95,7 @@ fn a_command_answers_for_the_repository_that_git_would_use() {
         let run = git(seat, dir, &[options, &status].concat(), vars);
         assert_eq!(shown(&run), expected, "{options:?} {vars:?}: {run:?}");
     }
-    // The command's own `-C` sets the folder, and paths in git's variables start there.
+    // The command's own `-C` sets the directory, and paths in git's variables start there.
     let run = git(
         seat,
         &other,

@@ -66,7 +66,7 @@ fn a_setting_that_git_cannot_use_is_named() {
 }
 
 #[test]
-fn a_folder_that_git_refuses_has_another_error_than_one_without_a_repository() {
+fn a_directory_that_git_refuses_has_another_error_than_one_without_a_repository() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
     alice.no(3, "NO_REPOSITORY", &["status", "-C", "/"]);
@@ -95,9 +95,9 @@ fn an_unusable_remote_has_another_error_than_one_that_does_not_answer() {
     let answer = alice.no(3, "NO_REMOTE", &["sync", "--remote", "orign"]);
     assert!(follow(alice, &answer).contains("origin"));
     let url = alice.git(&["config", "remote.origin.url"]);
-    let folder = team.world.path("home").to_str().unwrap().to_owned();
+    let directory = team.world.path("home").to_str().unwrap().to_owned();
     for (other, exit, code) in [
-        (folder.as_str(), 3, "NO_REMOTE_REPOSITORY"),
+        (directory.as_str(), 3, "NO_REMOTE_REPOSITORY"),
         ("/nowhere/at/all", 4, "UNREACHABLE"),
         ("git://127.0.0.1:9/x", 4, "UNREACHABLE"),
     ] {
@@ -179,7 +179,7 @@ fn a_clone_of_a_server_without_a_ledger_is_told_to_found_one() {
 }
 
 #[test]
-fn a_relative_key_file_in_the_settings_is_found_from_every_folder() {
+fn a_relative_key_file_in_the_settings_is_found_from_every_directory() {
     let team = Team::new(&FOUR);
     let proposal = team.seats[0].propose("a");
     let bob = &team.seats[1];

@@ -58,10 +58,11 @@ fn tick(seat: &Seat) {
     assert_eq!(run.code, 0, "{run:?}");
 }
 
-fn refs_below(team: &Team, git_dir: &Path, folder: &str) -> String {
+fn refs_below(team: &Team, git_dir: &Path, directory: &str) -> String {
     let args = ["for-each-ref", "--format=%(refname)"];
-    let folder = team.ledger_ref(folder);
-    team.world.git(git_dir, &[&args[..], &[&folder]].concat())
+    let directory = team.ledger_ref(directory);
+    team.world
+        .git(git_dir, &[&args[..], &[&directory]].concat())
 }
 
 fn prune(team: &Team, dir: &Path) {

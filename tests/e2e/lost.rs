@@ -191,7 +191,7 @@ fn a_ref_that_is_fetched_before_its_votes_makes_nobody_propose_again() {
         others.iter().for_each(|other| drop(other.sync()));
         others[0].ok(&["land"]);
     }
-    // An exchange fetches everything at once. Then it checks the lanes, and this command runs
+    // A sync fetches everything at once. Then it checks the lanes, and this command runs
     // meanwhile.
     let incoming = team.ledger_ref("incoming/");
     let refs = ["for-each-ref", "--format=%(refname)", &incoming];

@@ -236,11 +236,11 @@ fn the_queue_names_eight_conflicts_of_a_change_and_counts_the_others() {
     assert!(text.contains("… and with 3 more"), "{text}");
 }
 
-/// Git's merge stops where one side renames a folder and the other one adds a file to it. Both changes
-/// were approved, and they share no path.
+/// Git's merge stops where one side renames a directory and the other one adds a file to it. Both
+/// changes were approved, and they share no path.
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
-fn a_new_file_lands_although_its_folder_was_renamed() {
+fn a_new_file_lands_although_its_directory_was_renamed() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -250,11 +250,11 @@ fn a_new_file_lands_although_its_folder_was_renamed() {
     for name in ["old/1", "old/2", "old/3"] {
         alice.commit(name, &format!("{name}\nand more\n"));
     }
-    let folder = id(&alice.ok(&["propose", "-m", "a folder"]));
+    let directory = id(&alice.ok(&["propose", "-m", "a folder"]));
     team.seats[1..]
         .iter()
-        .for_each(|seat| drop(seat.approve(&folder)));
-    team.settle(&folder);
+        .for_each(|seat| drop(seat.approve(&directory)));
+    team.settle(&directory);
     alice.ok(&["land"]);
 
     for seat in [alice, bob] {

@@ -21,8 +21,13 @@ fn take_pushes(team: &Team) {
 
 /// The commits of the entries that a seat has signed, in order.
 fn signed(seat: &Seat) -> Vec<String> {
-    let folders = std::fs::read_dir(&seat.state).unwrap();
-    let log = folders.last().unwrap().unwrap().path().join("signed.log");
+    let directories = std::fs::read_dir(&seat.state).unwrap();
+    let log = directories
+        .last()
+        .unwrap()
+        .unwrap()
+        .path()
+        .join("signed.log");
     let lines = std::fs::read_to_string(log).unwrap();
     let oid = |line: &str| {
         let record: serde_json::Value = serde_json::from_str(line).unwrap();

@@ -23,7 +23,7 @@ fn team() -> (Team, String) {
     (team, first)
 }
 
-/// The command with which the first of these members founds a successor.
+/// The command with which the first of these members creates a successor.
 fn found(team: &Team, members: &[&str]) -> Vec<String> {
     let key = |member: &str| team.world.key(member).display().to_string();
     let founder = members[0];
@@ -143,7 +143,7 @@ fn a_member_refuses_a_successor_that_lacks_a_known_decision() {
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
         panic!()
     };
-    // Dave founds a successor. Then the others decide another proposal.
+    // Dave creates a successor. Then the others decide another proposal.
     let founded = ok(dave, &found(&team, &["dave"]));
     let ledger = founded["ledger"].as_str().unwrap().to_owned();
     let second = alice.propose("second");

@@ -115,7 +115,7 @@ fn the_error_names_what_a_repository_lacks() {
             .contains("git merge --ff-only")
     );
 
-    // The same ledger from a subfolder, from a linked worktree, and from the git directory.
+    // The same ledger from a subdirectory, from a linked worktree, and from the git directory.
     std::fs::create_dir_all(alone.dir.join("sub/folder")).unwrap();
     alone.git(&["worktree", "add", "-q", "--detach", "../linked"]);
     for dir in ["alone/sub/folder", "linked", "alone/.git"] {
@@ -166,7 +166,7 @@ fn a_ledger_founded_while_the_remote_is_away_is_pushed_later() {
         json!(ledger)
     );
 
-    // Somebody else founds a ledger at the same time. The two must not be confused.
+    // Somebody else creates a ledger at the same time. The two must not be confused.
     let three = world.seat("three", server.to_str().unwrap());
     let exists = three.no(
         4,
@@ -177,7 +177,7 @@ fn a_ledger_founded_while_the_remote_is_away_is_pushed_later() {
         exists["hint"].as_str().unwrap().contains("join"),
         "{exists}"
     );
-    // Nothing was founded there, so nothing can be pushed later.
+    // Nothing was created there, so nothing can be pushed later.
     three.no(3, "NO_LEDGER", &["status"]);
     // A genesis ref without a genesis entry must not disturb anybody.
     let blob = world.store(&server, "blob", b"\x1b[31m");

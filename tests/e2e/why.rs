@@ -91,7 +91,8 @@ fn a_line_leads_to_the_decision_that_let_its_commit_in() {
     let both = bob.ok(&["why", "src/a"]);
     assert_eq!(both["decisions"]["shown"].as_array().unwrap().len(), 2);
 
-    // The command looks up the line that the reader sees. A path is relative to the current folder.
+    // The command looks up the line that the reader sees. A path is relative to the current
+    // directory.
     fs::write(bob.dir.join("src/a"), "zero\none\ntwo\nthree\n").unwrap();
     let below = bob.at(bob.dir.join("src"));
     let answer = below.ok(&["why", "a:2"]);

@@ -96,7 +96,7 @@ fn no_branch_lands_under_another_working_tree() {
     let advice = refused["hint"].as_str().unwrap();
     let expected = format!("git -C {} merge --ff-only", holder.display());
     assert!(advice.starts_with(&expected), "{advice}");
-    // Git keeps the branch for a working tree whose folder somebody deleted.
+    // Git keeps the branch for a working tree whose directory somebody deleted.
     std::fs::remove_dir_all(holder).unwrap();
     let refused = alice.no(6, "CHECKED_OUT", &["land", &proposal, "--local"]);
     assert_eq!(refused["next"], "git worktree prune", "{refused}");

@@ -1,4 +1,4 @@
-//! `git quorum export`: a folder that anybody can check, and that nobody can change unnoticed.
+//! `git quorum export`: a directory that anybody can check, and that nobody can change unnoticed.
 
 use std::path::{Path, PathBuf};
 
@@ -30,10 +30,10 @@ fn ledger(team: &Team) -> String {
     team.seats[0].git(&["config", "quorum.ledger"])
 }
 
-/// Runs the script of a folder. Returns its exit status, and what it prints.
-fn verify(team: &Team, folder: &Path, args: &[&str]) -> (i32, String) {
+/// Runs the script of a directory. Returns its exit status, and what it prints.
+fn verify(team: &Team, directory: &Path, args: &[&str]) -> (i32, String) {
     let mut command = team.world.command("sh", &team.world.path(""));
-    let output = command.arg(folder.join("verify.sh")).args(args).output();
+    let output = command.arg(directory.join("verify.sh")).args(args).output();
     let output = output.unwrap();
     let printed = [output.stdout, output.stderr].concat();
     let printed = String::from_utf8(printed).unwrap();
@@ -41,10 +41,10 @@ fn verify(team: &Team, folder: &Path, args: &[&str]) -> (i32, String) {
 }
 
 /// Writes the digest of a file into the manifest, as a forger does.
-fn seal(folder: &Path, name: &str) {
-    let path = folder.join("manifest.json");
+fn seal(directory: &Path, name: &str) {
+    let path = directory.join("manifest.json");
     let mut manifest: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
-    let digest = Digest::of(&std::fs::read(folder.join(name)).unwrap());
+    let digest = Digest::of(&std::fs::read(directory.join(name)).unwrap());
     manifest["files"][name]["sha256"] = json!(digest);
     std::fs::write(&path, manifest.to_string()).unwrap();
 }
@@ -54,15 +54,15 @@ fn seal(folder: &Path, name: &str) {
     not(all(has_openssl, has_time)),
     ignore = "takes long, and needs OpenSSL 3 and Python 3: GIT_QUORUM_REQUIRE=long,evidence"
 )]
-fn a_reader_checks_a_folder_without_git_quorum_and_notices_each_change() {
+fn a_reader_checks_a_directory_without_git_quorum_and_notices_each_change() {
     let team = decided();
     let alice = &team.seats[0];
     let ledger = ledger(&team);
-    let folder = team.world.path("evidence");
+    let directory = team.world.path("evidence");
     let exported = alice.ok(&["export", "../evidence"]);
     assert_eq!(exported["decisions"], 3);
 
-    let (status, printed) = verify(&team, &folder, &[&ledger]);
+    let (status, printed) = verify(&team, &directory, &[&ledger]);
     assert_eq!(status, 0, "{printed}");
     assert!(printed.contains("\nVERIFIED: "), "{printed}");
     assert!(printed.contains("certificates: 3"), "{printed}");
@@ -70,21 +70,21 @@ fn a_reader_checks_a_folder_without_git_quorum_and_notices_each_change() {
     let main = alice.git(&["rev-parse", "origin/main"]);
     let decided = format!("refs/heads/main is {}: decided as ", &main[..12]);
     assert!(printed.contains(&decided), "{printed}");
-    let (status, printed) = verify(&team, &folder, &[]);
+    let (status, printed) = verify(&team, &directory, &[]);
     assert!(status == 7 && printed.contains("\nUNPINNED: "), "{printed}");
-    let (status, printed) = verify(&team, &folder, &[&"7".repeat(64)]);
+    let (status, printed) = verify(&team, &directory, &[&"7".repeat(64)]);
     assert!(status == 7 && printed.starts_with("FAILED: "), "{printed}");
 
-    let certificate = files(&folder.join("certificates"))
+    let certificate = files(&directory.join("certificates"))
         .into_keys()
         .find(|name| {
-            let text = std::fs::read(folder.join("certificates").join(name)).unwrap();
+            let text = std::fs::read(directory.join("certificates").join(name)).unwrap();
             let value: Value = serde_json::from_slice(&text).unwrap();
             value["charter"]["rules"]["patience_seconds"] == 20
         });
     let certificate = format!("certificates/{}", certificate.unwrap().display());
     let edit_json = |change: &dyn Fn(&mut Value)| {
-        let path = folder.join(&certificate);
+        let path = directory.join(&certificate);
         let mut value: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
         change(&mut value);
         value.to_string().into_bytes()
@@ -100,7 +100,7 @@ fn a_reader_checks_a_folder_without_git_quorum_and_notices_each_change() {
             .iter_mut()
             .for_each(|member| member["key"] = key.clone());
     });
-    let bundle = std::fs::read(folder.join("ledger.bundle")).unwrap();
+    let bundle = std::fs::read(directory.join("ledger.bundle")).unwrap();
     let cut = bundle[..bundle.len() - 40].to_vec();
     for (name, forged, is_sealed, why) in [
         (
@@ -124,40 +124,40 @@ fn a_reader_checks_a_folder_without_git_quorum_and_notices_each_change() {
         ),
         (&certificate, one_key_for_all, true, "has another charter"),
     ] {
-        let before = files(&folder);
-        std::fs::write(folder.join(name), forged).unwrap();
+        let before = files(&directory);
+        std::fs::write(directory.join(name), forged).unwrap();
         if is_sealed {
-            seal(&folder, name);
+            seal(&directory, name);
         }
-        let (status, printed) = verify(&team, &folder, &[&ledger]);
+        let (status, printed) = verify(&team, &directory, &[&ledger]);
         assert!(status == 7 && printed.contains(why), "{name}: {printed}");
         if name == certificate {
-            let path = folder.join(name);
+            let path = directory.join(name);
             let check = ["check-certificate", path.to_str().unwrap()];
             alice.no(7, "BAD_PROOF", &check);
         }
-        std::fs::remove_file(folder.join(name)).unwrap();
+        std::fs::remove_file(directory.join(name)).unwrap();
         for (path, content) in before {
-            std::fs::write(folder.join(path), content).unwrap();
+            std::fs::write(directory.join(path), content).unwrap();
         }
     }
     // Without its certificate, nobody decided the second charter.
     let charters: Value =
-        serde_json::from_slice(&std::fs::read(folder.join("charters.json")).unwrap()).unwrap();
+        serde_json::from_slice(&std::fs::read(directory.join("charters.json")).unwrap()).unwrap();
     let change = charters[1]["charter"].as_str().unwrap();
     let lost = format!("certificates/{change}.json");
-    std::fs::remove_file(folder.join(&lost)).unwrap();
-    let path = folder.join("manifest.json");
+    std::fs::remove_file(directory.join(&lost)).unwrap();
+    let path = directory.join("manifest.json");
     let mut manifest: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
     manifest["files"].as_object_mut().unwrap().remove(&lost);
     std::fs::write(&path, manifest.to_string()).unwrap();
-    let (status, printed) = verify(&team, &folder, &[&ledger]);
+    let (status, printed) = verify(&team, &directory, &[&ledger]);
     let why = "nobody decided the charter in it";
     assert!(status == 7 && printed.contains(why), "{printed}");
 }
 
 #[test]
-fn the_same_clone_makes_the_same_folder_however_it_stores_its_objects() {
+fn the_same_clone_makes_the_same_directory_however_it_stores_its_objects() {
     let team = Team::with_seats(&MEMBERS, 3);
     team.decide("one");
     let alice = &team.seats[0];
@@ -223,7 +223,7 @@ fn the_imported_bundle_gives_the_verdict_of_the_clone() {
 }
 
 #[test]
-fn an_exported_folder_appears_completely_or_not_at_all() {
+fn an_exported_directory_appears_completely_or_not_at_all() {
     let team = Team::with_seats(&MEMBERS, 1);
     let alice = &team.seats[0];
     let world = &team.world;

@@ -38,7 +38,7 @@ pub fn replayed() -> Arc<Replayed> {
     // The generator makes repositories of the usual formats only.
     let world = World::in_formats(Formats::SHA1_FILES);
     let server = match std::env::var_os("GIT_QUORUM_HISTORY") {
-        Some(folder) => Path::new(&folder).join("repo"),
+        Some(directory) => Path::new(&directory).join("repo"),
         None => {
             replay(&world.path("history"), &own_sources(), STEPS)
                 .unwrap()
@@ -56,7 +56,7 @@ pub fn replayed() -> Arc<Replayed> {
 }
 
 impl Replayed {
-    /// Returns an auditor with a clone of a server, who knows the ledger id from the founder.
+    /// Returns an auditor with a clone of a server, who knows the ledger id from the creator.
     pub fn auditor(&self, name: &str, server: &Path) -> Seat {
         let seat = self.world.seat(name, server.to_str().unwrap());
         seat.ok(&["join", "--genesis", &self.ledger]);

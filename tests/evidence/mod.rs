@@ -16,10 +16,10 @@ mod tampering;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// Returns the content of every file below a folder, by its path from there.
-pub fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+/// Returns the content of every file below a directory, by its path from there.
+pub fn files(directory: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
-    for entry in std::fs::read_dir(folder).unwrap() {
+    for entry in std::fs::read_dir(directory).unwrap() {
         let path = entry.unwrap().path();
         let name = PathBuf::from(path.file_name().unwrap());
         if path.is_dir() {

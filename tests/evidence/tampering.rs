@@ -15,7 +15,7 @@ struct Tampering {
     what: &'static str,
     /// Does it, and returns where the auditor stands afterwards.
     act: fn(&Scene) -> Seat,
-    /// What the auditor runs. `sh` runs the script of the evidence folder, everything else is a
+    /// What the auditor runs. `sh` runs the script of the evidence directory, everything else is a
     /// command of git-quorum. `LEDGER` stands for the id of the ledger.
     command: &'static str,
     /// The exit status.
@@ -275,7 +275,7 @@ const TABLE: &[Tampering] = &[
         what: "a checkpoint is edited",
         act: |scene| {
             let member = scene.newcomer();
-            let key = scene.server_folder().join("anna");
+            let key = scene.server_directory().join("anna");
             member.ok(&["join", "--as", "anna", "--key", key.to_str().unwrap()]);
             member.ok(&["checkpoint", "-o", "seen.json"]);
             let path = member.dir.join("seen.json");
@@ -367,7 +367,7 @@ struct Honest {
     report: Value,
     /// The certificate of the last decision.
     certificate: Value,
-    /// The evidence folder.
+    /// The evidence directory.
     evidence: PathBuf,
 }
 
@@ -483,11 +483,11 @@ impl<'a> Scene<'a> {
         self.replayed.auditor(&self.name("new"), &self.server)
     }
 
-    fn server_folder(&self) -> &Path {
+    fn server_directory(&self) -> &Path {
         self.replayed.server.parent().unwrap()
     }
 
-    /// A folder without a repository.
+    /// A directory without a repository.
     fn folder(&self) -> Seat {
         let world = &self.replayed.world;
         let name = self.name("folder");
@@ -509,7 +509,7 @@ impl<'a> Scene<'a> {
         reader
     }
 
-    /// Copies the evidence folder, and edits a file of it.
+    /// Copies the evidence directory, and edits a file of it.
     fn edit_evidence(&self, name: &str, change: &dyn Fn(&str) -> String) -> Seat {
         let reader = self.folder();
         for (path, content) in files(&self.honest.evidence) {

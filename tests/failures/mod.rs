@@ -49,10 +49,10 @@ fn sections(page: &str) -> Vec<Section> {
     sections
 }
 
-/// Reads a script of this folder.
+/// Reads a script of this directory.
 fn script(name: &str) -> String {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/failures");
-    fs::read_to_string(folder.join(format!("{name}.sh"))).unwrap()
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/failures");
+    fs::read_to_string(directory.join(format!("{name}.sh"))).unwrap()
 }
 
 /// Returns a part of a script as a step, with the answer that the part itself expects.

@@ -158,8 +158,8 @@ fn two_parents_with_one_commit_id_change_no_history() {
     assert_eq!(reader.dag().entry(index).id, above);
 }
 
-/// A genesis with the same members and names founds another ledger. Only the key that its charter
-/// has for the founder can sign it.
+/// A genesis with the same members and names creates another ledger. Only the key that its charter
+/// has for the creator can sign it.
 #[test]
 fn a_second_genesis_is_another_ledger() {
     let lab = Lab::new(&FOUR);

@@ -1,4 +1,4 @@
-//! Tests that two ledgers with the same charter, founder and time share nothing, because their
+//! Tests that two ledgers with the same charter, creator and time share nothing, because their
 //! nonces differ. Also tests that two different proposals of one member never have the same id.
 
 use ed25519_dalek::Signer as _;
@@ -112,7 +112,7 @@ fn the_same_proposal_at_the_same_place_in_the_same_second_is_one_entry() {
     assert_eq!(lab.tally.dag().tips(&name("a")).len(), 1);
 }
 
-/// A server with a gate, and a ledger on it that alice founds.
+/// A server with a gate, and a ledger on it that alice creates.
 fn project(world: &std::sync::Arc<World>, name: &str, first: Option<&Seat>) -> Seat {
     let server = world.server(&format!("{name}.git"));
     let seat = world.seat(name, server.to_str().unwrap());
@@ -147,8 +147,8 @@ fn a_decision_of_one_of_two_ledgers_founded_in_one_second_lands_in_no_other() {
     web.ok(&["land"]);
     let server = world.path("pay.git");
     let before = world.git(&server, &["for-each-ref"]);
-    let folder = |seat: &Seat| format!("refs/quorum/{}", &ledger(seat)[..16]);
-    let (from, to) = (folder(&web), folder(&pay));
+    let directory = |seat: &Seat| format!("refs/quorum/{}", &ledger(seat)[..16]);
+    let (from, to) = (directory(&web), directory(&pay));
     let lane = format!("{from}/lane/alice");
     let commit = format!("HEAD:{to}/proposal/{proposal}");
     for refs in [

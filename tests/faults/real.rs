@@ -67,23 +67,23 @@ fn kinds(data: &Value) -> Vec<(String, String)> {
 }
 
 fn nowhere(world: &World) -> PathBuf {
-    let folder = world.path("nowhere");
-    std::fs::create_dir_all(&folder).unwrap();
-    folder
+    let directory = world.path("nowhere");
+    std::fs::create_dir_all(&directory).unwrap();
+    directory
 }
 
-/// Proves the first fault, in a folder that is not a repository. Returns the ledger id and a seat
-/// in that folder.
+/// Proves the first fault, in a directory that is not a repository. Returns the ledger id and a
+/// seat in that directory.
 fn proved(team: &Team) -> (String, Seat) {
-    let folder = nowhere(&team.world);
+    let directory = nowhere(&team.world);
     let bob = &team.seats[1];
     let found = bob.no(7, "FAULTS", &["faults"]);
     let id = found["data"]["faults"]["shown"][0]["id"].as_str().unwrap();
-    let file = folder.join("dave.proof");
+    let file = directory.join("dave.proof");
     bob.ok(&["faults", "--prove", &id[..8], "-o", file.to_str().unwrap()]);
     (
         found["data"]["ledger"].as_str().unwrap().to_owned(),
-        bob.at(folder),
+        bob.at(directory),
     )
 }
 

@@ -52,7 +52,7 @@ fn settings_of_the_pusher_do_not_affect_the_gate() {
     let (main, lane) = (format!("{second}:{MAIN}"), site.lane("a"));
     let stranger = "0".repeat(64);
     for settings in [
-        // Under the id of a ledger that nobody founded, main would be free.
+        // Under the id of a ledger that nobody created, main would be free.
         format!("GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=quorum.ledger GIT_CONFIG_VALUE_0={stranger}"),
         format!("GIT_CONFIG_PARAMETERS=\"'quorum.ledger'='{stranger}'\""),
         format!("GIT_CONFIG_PARAMETERS=\"'quorum.ledger={stranger}'\""),

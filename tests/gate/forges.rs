@@ -4,7 +4,7 @@ use git_quorum::id::Oid;
 
 use crate::server::*;
 
-/// Gitea runs every file of a folder, from a hook of the repository. Forgejo does so from a hook
+/// Gitea runs every file of a directory, from a hook of the repository. Forgejo does so from a hook
 /// that all repositories share.
 const GITEA: &str = r#"#!/bin/sh
 input=$(cat)

@@ -127,8 +127,8 @@ fn a_link_of_the_file_system_does_not_get_past_the_gate() {
         site.refused(&[&format!("{second}:{name}")], &["SYMBOLIC_REF"]);
     }
     assert_eq!(site.at(MAIN), Some(first));
-    // A link replaces the folder of a protected ref. So the gate cannot know which pushes move the
-    // ref.
+    // A link replaces the directory of a protected ref. So the gate cannot know which pushes move
+    // the ref.
     std::fs::rename(refs.join("heads"), refs.join("tops")).unwrap();
     symlink("tops", refs.join("heads")).unwrap();
     for name in ["refs/tops/main", "refs/tops/x", "refs/heads/x"] {
@@ -142,7 +142,7 @@ fn a_link_of_the_file_system_does_not_get_past_the_gate() {
 /// A push below the target of the link would move refs that the pattern covers.
 #[test]
 #[cfg(unix)]
-fn a_link_at_the_folder_of_a_protected_pattern_stops_the_gate() {
+fn a_link_at_the_directory_of_a_protected_pattern_stops_the_gate() {
     let (mut site, first) = Site::with(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
     let heads = site.server().join("refs/heads");
     std::os::unix::fs::symlink("elsewhere", heads.join("release")).unwrap();

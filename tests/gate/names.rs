@@ -350,7 +350,7 @@ fn remote_branches_with_the_name_of_a_protected_branch_are_refused() {
         "refs/notes/commits",
         "refs/stash",
     ] {
-        // Git itself takes no ref without a folder.
+        // Git itself takes no ref without a directory.
         if name.matches('/').count() > 1 {
             site.accepted(&[&format!("{second}:{name}")]);
         }

@@ -28,8 +28,8 @@ fn every_user_of_a_shared_repository_can_push() {
     for value in ["group", "0660"] {
         let (mut site, first) = Site::new();
         let server = site.server();
-        let folder = server.parent().unwrap().to_owned();
-        std::fs::set_permissions(&folder, PermissionsExt::from_mode(0o755)).unwrap();
+        let directory = server.parent().unwrap().to_owned();
+        std::fs::set_permissions(&directory, PermissionsExt::from_mode(0o755)).unwrap();
         site.set("core.sharedRepository", value);
         let everywhere = ["config", "--global", "safe.directory", "*"];
         site.git(&server, &everywhere, b"");

@@ -46,9 +46,9 @@ impl Bench {
         if here.has_config_hooks || !cfg!(has_newer_git) {
             return vec![here];
         }
-        let folder = newer_git();
-        let newer = Bench::on(&format!("{folder}:{}", std::env::var("PATH").unwrap()));
-        assert!(newer.has_config_hooks, "{folder}");
+        let directory = newer_git();
+        let newer = Bench::on(&format!("{directory}:{}", std::env::var("PATH").unwrap()));
+        assert!(newer.has_config_hooks, "{directory}");
         vec![newer, here]
     }
 
@@ -96,7 +96,7 @@ impl Bench {
         std::fs::read(self.git_dir().join("config")).unwrap()
     }
 
-    /// Moves the bench to another folder.
+    /// Moves the bench to another directory.
     pub fn at(&mut self, dir: PathBuf) -> &mut Bench {
         self.dir = dir;
         self
@@ -330,7 +330,7 @@ impl Bench {
     }
 }
 
-/// Adds everything below a folder to the tree.
+/// Adds everything below a directory to the tree.
 pub fn walk(top: &Path, below: &Path, tree: &mut Tree) {
     for entry in std::fs::read_dir(top.join(below))
         .unwrap()

@@ -225,8 +225,8 @@ fn a_fetch_does_not_walk_all_commits_that_are_newer_than_the_genesis() {
 
     // Git complains if it needs this commit.
     let walked = bench.git(&["rev-parse", "origin/long~15"]);
-    let (folder, file) = walked.split_at(2);
-    std::fs::remove_file(bench.git_dir().join("objects").join(folder).join(file)).unwrap();
+    let (directory, file) = walked.split_at(2);
+    std::fs::remove_file(bench.git_dir().join("objects").join(directory).join(file)).unwrap();
 
     let next = young_commit("next", 31);
     import(&bench, &format!("{next}from refs/heads/long^0\n\n"));

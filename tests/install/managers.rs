@@ -1,5 +1,5 @@
 //! Tests `install` together with the real hook managers husky, lefthook, pre-commit and prek.
-//! `.ci/managers` puts them into the folder that `GIT_QUORUM_MANAGERS` names.
+//! `.ci/managers` puts them into the directory that `GIT_QUORUM_MANAGERS` names.
 
 use std::path::PathBuf;
 
@@ -35,7 +35,7 @@ fn with(manager: Manager, test: fn(&Bench, Set)) {
     }
 }
 
-/// A manager, and the folder of all managers.
+/// A manager, and the directory of all managers.
 struct Set {
     manager: Manager,
     folder: PathBuf,
@@ -219,8 +219,8 @@ fn between(bench: &Bench, set: Set) {
     bench.assert_free();
 }
 
-/// Here a hook is a link. With an older Git, `install` then uses a hook folder of its own, and the
-/// manager writes its hooks into that folder.
+/// Here a hook is a link. With an older Git, `install` then uses a hook directory of its own, and
+/// the manager writes its hooks into that directory.
 fn into_ours(bench: &Bench, set: Set) {
     if bench.has_config_hooks {
         return;
@@ -262,12 +262,12 @@ tests! {
     lefthook_before_us: Lefthook, before;
     lefthook_after_us: Lefthook, after;
     lefthook_after_us_and_a_plain_hook: Lefthook, between;
-    lefthook_into_our_folder: Lefthook, into_ours;
+    lefthook_into_our_directory: Lefthook, into_ours;
     pre_commit_before_us: PreCommit, before;
     pre_commit_after_us: PreCommit, after;
     pre_commit_after_us_and_a_plain_hook: PreCommit, between;
     prek_before_us: Prek, before;
     prek_after_us: Prek, after;
     prek_after_us_and_a_plain_hook: Prek, between;
-    prek_into_our_folder: Prek, into_ours;
+    prek_into_our_directory: Prek, into_ours;
 }

@@ -21,7 +21,7 @@ fn check(bench: &Bench, runs: &[&str]) {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
-fn a_tracked_hooks_folder_stays_unchanged_and_its_hooks_still_run() {
+fn a_tracked_hooks_directory_stays_unchanged_and_its_hooks_still_run() {
     for bench in Bench::all() {
         for event in ["pre-commit", "pre-push", "post-commit"] {
             bench.hook(&format!(".githooks/{event}"), event);
@@ -44,7 +44,7 @@ fn a_tracked_hooks_folder_stays_unchanged_and_its_hooks_still_run() {
 }
 
 #[test]
-fn hooks_in_a_users_own_folder_still_run() {
+fn hooks_in_a_users_own_directory_still_run() {
     for bench in Bench::all() {
         bench.hook("../home/my hooks/pre-push", "mine");
         bench.hook("../home/my hooks/pre-commit", "mine too");
@@ -85,8 +85,8 @@ fn a_hooks_path_that_changes_later_is_followed() {
         assert_eq!(bench.work(), ["plain"]);
         bench.assert_gated();
 
-        // The setting no longer leads to our folder. So an older Git does not find our hooks, and
-        // `status` must report that.
+        // The setting no longer leads to our directory. So an older Git does not find our hooks,
+        // and `status` must report that.
         bench.git(&["config", "core.hooksPath", ".one"]);
         match bench.has_config_hooks {
             true => assert_eq!(bench.note(), None),
@@ -117,7 +117,7 @@ fn a_hooks_path_that_changes_later_is_followed() {
     not(has_older_git),
     ignore = "the git on PATH takes hooks from its settings"
 )]
-fn a_path_that_leads_to_the_repositorys_own_folder_changes_nothing() {
+fn a_path_that_leads_to_the_repositorys_own_directory_changes_nothing() {
     let bench = Bench::older();
     bench.hook(".git/hooks/pre-push", "plain");
     let own = bench.git_dir().join("hooks");
@@ -301,7 +301,7 @@ fn a_clone_that_was_moved_reports_it_and_a_new_installation_mends_it() {
 }
 
 #[test]
-fn a_hooks_folder_that_is_a_link_is_not_written_into() {
+fn a_hooks_directory_that_is_a_link_is_not_written_into() {
     for bench in Bench::all() {
         bench.hook("tracked/pre-push", "tracked");
         std::fs::remove_dir_all(bench.git_dir().join("hooks")).unwrap();

@@ -2,7 +2,7 @@
 
 use crate::install::bench::{Bench, assert_same};
 
-/// A bench whose folder is the server.
+/// A bench whose directory is the server.
 fn server() -> Bench {
     let mut bench = Bench::new();
     let server = bench.team.server.clone();
@@ -106,7 +106,7 @@ fn a_foreign_proc_receive_hook_is_never_replaced() {
 }
 
 #[test]
-fn links_that_a_host_keeps_in_the_hooks_folder_are_kept() {
+fn links_that_a_host_keeps_in_the_hooks_directory_are_kept() {
     let bench = server();
     bench.hook("../common/update", "host");
     bench.link("../../common/update", "hooks/update");

@@ -37,7 +37,7 @@ impl Table {
         Table::found_at(n, 0)
     }
 
-    /// The same, founded `seconds` later. So the ledger id differs.
+    /// The same, created `seconds` later. So the ledger id differs.
     pub fn found_at(n: usize, seconds: u64) -> Table {
         Table::under(lab::charter(&NAMES[..n]), seconds)
     }

@@ -43,8 +43,8 @@ fn ledger(draw: fn(u64) -> Plan, seed: u64) -> LedgerVector {
     }
 }
 
-fn save(folder: &Path, name: &str, ledger: &LedgerVector) {
-    std::fs::write(folder.join(format!("{name}.json")), ledger.to_json()).unwrap();
+fn save(directory: &Path, name: &str, ledger: &LedgerVector) {
+    std::fs::write(directory.join(format!("{name}.json")), ledger.to_json()).unwrap();
 }
 
 /// What the ledgers contained.
@@ -69,17 +69,17 @@ impl Seen {
 }
 
 /// Lets the second verifier judge the ledgers of these seeds. If it disagrees, the files stay on
-/// disk and the message names their folder.
+/// disk and the message names their directory.
 fn agree(python: &str, draw: fn(u64) -> Plan, seeds: Range<u64>, seen: &mut Seen) {
-    let folder = TempDir::new().unwrap();
+    let directory = TempDir::new().unwrap();
     for seed in seeds.clone() {
         let ledger = ledger(draw, seed);
         seen.add(&ledger);
-        save(folder.path(), &format!("simulator-{seed}"), &ledger);
+        save(directory.path(), &format!("simulator-{seed}"), &ledger);
     }
-    let (agrees, text) = check(python, Path::new(VERIFIER), &[folder.path().to_owned()]);
+    let (agrees, text) = check(python, Path::new(VERIFIER), &[directory.path().to_owned()]);
     if !agrees || text != format!("{} ledgers: 0 differ\n", seeds.end - seeds.start) {
-        panic!("{text}the files are in {}", folder.keep().display());
+        panic!("{text}the files are in {}", directory.keep().display());
     }
 }
 
@@ -134,11 +134,11 @@ fn the_second_verifier_names_each_difference() {
         |expected| expected["discounted"][0]["reason"] = json!("LOCKED OUT"),
     ];
     for falsify in falsified {
-        let folder = TempDir::new().unwrap();
+        let directory = TempDir::new().unwrap();
         let mut ledger = honest.clone();
         falsify(&mut ledger.expected);
-        save(folder.path(), "false", &ledger);
-        let (agrees, text) = check(&python, Path::new(VERIFIER), &[folder.path().to_owned()]);
+        save(directory.path(), "false", &ledger);
+        let (agrees, text) = check(&python, Path::new(VERIFIER), &[directory.path().to_owned()]);
         assert!(!agrees && text.ends_with("1 ledgers: 1 differ\n"), "{text}");
     }
 }

@@ -93,9 +93,9 @@ impl Gitolite {
     }
 }
 
-/// Returns the files of a folder, the targets of links, and the contents.
-fn listing(folder: &Path) -> Vec<(PathBuf, Option<PathBuf>, Vec<u8>)> {
-    let entries = std::fs::read_dir(folder)
+/// Returns the files of a directory, the targets of links, and the contents.
+fn listing(directory: &Path) -> Vec<(PathBuf, Option<PathBuf>, Vec<u8>)> {
+    let entries = std::fs::read_dir(directory)
         .unwrap()
         .map(|entry| entry.unwrap().path());
     let mut found: Vec<_> = entries

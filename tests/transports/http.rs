@@ -94,7 +94,7 @@ impl Web {
     }
 }
 
-/// Returns the configuration of the documentation, for this folder and port.
+/// Returns the configuration of the documentation, for this directory and port.
 fn configuration(world: &World, run: &Path, port: u16, backend: &str) -> String {
     let place = |path: &Path| path.to_str().unwrap().to_owned();
     CONFIGURATION

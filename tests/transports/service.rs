@@ -89,11 +89,11 @@ pub fn programs<const N: usize>(names: [&str; N]) -> [PathBuf; N] {
     names.map(|name| present(find(name), name))
 }
 
-/// Looks in more folders than `PATH`, because servers are often elsewhere.
+/// Looks in more directories than `PATH`, because servers are often elsewhere.
 fn find(name: &str) -> Option<PathBuf> {
     let path = std::env::var("PATH").unwrap_or_default()
         + ":/usr/local/sbin:/usr/sbin:/sbin:/usr/share/gitolite3";
     std::env::split_paths(&path)
-        .map(|folder| folder.join(name))
+        .map(|directory| directory.join(name))
         .find(|path| path.is_file())
 }

@@ -78,7 +78,8 @@ impl Sshd {
         )
         .unwrap();
         if std::fs::metadata(&run).unwrap().uid() == 0 {
-            // An sshd that root starts needs this folder. Usually the service manager creates it.
+            // An sshd that root starts needs this directory. Usually the service manager creates
+            // it.
             std::fs::create_dir_all("/run/sshd").unwrap();
         }
         let mut command = Command::new(sshd);
@@ -110,9 +111,9 @@ fn client(world: &World, member: &str, port: u16) -> String {
 
 /// Returns the path of the key that a member logs in with.
 pub fn login_key(world: &World, member: &str) -> PathBuf {
-    let folder = world.path("ssh");
-    std::fs::create_dir_all(&folder).unwrap();
-    let path = folder.join(member);
+    let directory = world.path("ssh");
+    std::fs::create_dir_all(&directory).unwrap();
+    let path = directory.join(member);
     if !path.exists() {
         write_key(
             &path,

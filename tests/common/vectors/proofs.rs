@@ -375,7 +375,7 @@ fn pinned_or_not() -> Proof {
 
 // ---------------------------------------------------------------- files that do not prove a fault
 
-/// A ledger that mallory founds, with a key of mallory under the name of dave.
+/// A ledger that mallory creates, with a key of mallory under the name of dave.
 fn of_mallory() -> Case {
     let key = public_key("mallory");
     let honest = charter(&["alice", "bob", "carol"]);

@@ -62,7 +62,7 @@ pub struct Story {
 }
 
 impl Story {
-    /// Creates a ledger of these voting members, founded by the first one, that protects
+    /// Creates a ledger of these voting members, created by the first one, that protects
     /// `refs/heads/main`.
     pub fn new(members: &[&str]) -> Story {
         Story::under(charter(members))
@@ -90,7 +90,7 @@ impl Story {
         (story, p, q)
     }
 
-    /// Creates a ledger under this charter, founded by its first member.
+    /// Creates a ledger under this charter, created by its first member.
     pub fn under(charter: Charter) -> Story {
         let founder = charter.members()[0].name.to_string();
         let lab = Lab::found(&founder, charter);
