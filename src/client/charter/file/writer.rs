@@ -117,7 +117,7 @@ fn insert_policy(rules: &mut Table, policy: &Policy) {
 fn member_table(member: &Member) -> Table {
     Table::from_iter([
         ("name", string(&member.name)),
-        ("key", string(&member.key)),
+        ("key", string(member.key)),
         ("kind", string(kind_name(member.kind))),
         ("vote", member.vote.into()),
         ("roles", array(&member.roles)),
