@@ -184,14 +184,14 @@ impl Tally {
             {
                 let failed = report.failed_holders(step);
                 let holders = step.missing.iter().filter(|it| !failed.contains(it));
+                let holders = holders.filter(|it| !only_waives(charter, step, it));
                 let holders = self.in_turns(charter, report.id, name, holders.cloned().collect());
                 let wanted = step.needed.saturating_sub(domains(charter, &step.by).len());
                 let command = charter.workflow().step(name).and_then(|it| it.run.as_ref());
-                let runners = holders.iter().filter(|it| !only_waives(charter, step, it));
                 due.push(DueCheck {
                     name: name.clone(),
                     has_no_spare_run: failed.is_empty()
-                        && domains(charter, runners).len() <= wanted,
+                        && domains(charter, &holders).len() <= wanted,
                     has_command: command.is_some(),
                     holders,
                     wanted,
@@ -351,13 +351,21 @@ impl Tally {
     }
 }
 
-/// Returns whether a member holds a check only to waive it. Nobody waits for an owner to run a command.
+/// Returns whether a member holds a check only to waive it: she is an owner, the check has a command,
+/// and others can give all passes.
 fn only_waives(charter: &Charter, check: &ConditionReport, holder: &MemberName) -> bool {
     let step = check
         .name
         .as_ref()
         .and_then(|it| charter.workflow().step(it));
-    charter.is_owner(holder) && step.is_some_and(|step| step.run.is_some())
+    let holders = check
+        .missing
+        .iter()
+        .chain(&check.by)
+        .chain(&check.taken_back);
+    charter.is_owner(holder)
+        && step.is_some_and(|step| step.run.is_some())
+        && domains(charter, holders.filter(|it| !charter.is_owner(it))).len() >= check.needed
 }
 
 /// Returns the fault domains of members.
