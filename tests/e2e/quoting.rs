@@ -76,6 +76,7 @@ const ROWS: &[&[&str]] = &[
     &["review", ID, "--abstain", "-m", TEXT],
     &["approve", NAME],
     &["reject", NAME],
+    &["pause", NAME],
     &["withdraw", NAME],
     &["withdraw", NAME, "-m", TEXT],
     &["diff", ID],

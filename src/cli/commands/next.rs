@@ -1,4 +1,4 @@
-//! `git quorum next`: what waits for one member. Only `--wait` uses the network.
+//! `git quorum next`: what waits for one member. In her own clone, also what needs the owner.
 
 use std::time::Duration;
 
@@ -6,14 +6,18 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::cli::output::Printer;
+use crate::cli::output::{Printer, note};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, hints, shell};
+use crate::cli::texts::needs::{self, ListedNeed};
+use crate::cli::{CommandResult, Failure, environment, hints, shell};
+use crate::client::changes::attention::{NeedKind, attention};
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
-use crate::client::{Answer, Bounded, NextStep, WriteOptions};
+use crate::client::{
+    Answer, Bounded, NextStep, Participant, Session, WriteOptions, configured_owner,
+};
 use crate::id::EntryId;
 use crate::quote;
 
@@ -39,6 +43,9 @@ const NEW_TASKS_SHOWN: usize = 6;
 /// With --wait it exchanges entries, votes, renews and lands, until something new needs your
 /// judgement. Its answer ends with the command that waits again. If the remote is away, it keeps
 /// trying. Beside your `git quorum watch` in the same clone it only reads.
+///
+/// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
+/// needs the owner.
 #[derive(Debug, clap::Args)]
 pub struct NextArgs {
     /// The member [default: quorum.member of this clone].
@@ -77,6 +84,9 @@ pub struct Listed {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(default)]
     stacked: Vec<ListedStack>,
+    /// What needs the owner, the most urgent first. Absent unless this is her clone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    for_owner: Option<Bounded<ListedNeed>>,
     /// How the wait ended. Absent without --wait.
     #[serde(flatten)]
     state: Option<InboxState>,
@@ -115,8 +125,33 @@ impl Listed {
             },
             waiting: agenda.waiting,
             stacked: stacked.collect(),
+            for_owner: None,
             state: None,
         }
+    }
+
+    /// Adds what needs the owner, and drops the tasks that would say the same again.
+    fn add_needs(
+        &mut self,
+        session: &Session,
+        owner: &MemberName,
+        limit: usize,
+    ) -> Result<(), Failure> {
+        let open = session.open_proposals(usize::MAX)?.shown;
+        let ledger = session.loaded.tally.dag().ledger();
+        let directory = environment::home().ok().map(|home| home.panel(ledger).0);
+        let needs = attention(session, &open, directory.as_deref())?;
+        if self.member == *owner {
+            self.tasks = Bounded::first(Vec::new(), 0);
+        }
+        // An author can still revise a change whose check she could waive.
+        for need in needs.iter().filter(|need| need.kind != NeedKind::Waive) {
+            let tasks = &mut self.tasks.shown;
+            tasks.retain(|listed| Some(listed.task.change_id) != need.change_id);
+        }
+        let listed = needs.into_iter().map(ListedNeed::from);
+        self.for_owner = Some(Bounded::first(listed.collect(), limit));
+        Ok(())
     }
 }
 
@@ -145,15 +180,28 @@ pub fn run(args: NextArgs) -> CommandResult {
         return wait(args);
     }
     let context = shell::context();
-    let session = shell::open_session_to_read(&context)?;
+    let mut session = shell::open_session_to_read(&context)?;
+    let owner = configured_owner(&session.repo)?;
+    if owner.is_some() {
+        // Nothing else keeps her clone up to date, and the panel is on this machine.
+        let polling = Session::open(session.repo.polling(), &context)?;
+        match Participant::observe(polling, &WriteOptions::default()) {
+            Ok(observer) => *session = observer.into_session(),
+            Err(error) => drop(note(format!("This may be out of date. {error}"))),
+        }
+    }
     let (limit, room) = if args.all {
         (usize::MAX, usize::MAX)
     } else {
         (TASKS_SHOWN, ROOM)
     };
     let found = next(&session, args.member.as_deref(), limit)?;
+    let mut listed = Listed::of(found.view);
+    if let Some(owner) = owner {
+        listed.add_needs(&session, &owner, limit)?;
+    }
     let answer = Answer {
-        view: Listed::of(found.view),
+        view: listed,
         outcome: found.outcome,
         next: match shell::printer() {
             Printer::Silent => found.next,
@@ -162,7 +210,25 @@ pub fn run(args: NextArgs) -> CommandResult {
         },
         notes: found.notes,
     };
-    reply(answer, |listed| text(listed, room), never)
+    reply(answer, |listed| text_with_needs(listed, room), never)
+}
+
+fn text_with_needs(listed: &Listed, room: usize) -> Text {
+    let Some(needs) = &listed.for_owner else {
+        return text(listed, room);
+    };
+    let mut lines = Vec::new();
+    if !listed.tasks.shown.is_empty() || !listed.stacked.is_empty() {
+        lines.push(text(listed, room));
+    }
+    if !needs.shown.is_empty() {
+        lines.push(needs::lines(needs));
+    }
+    if lines.is_empty() {
+        let others = waiting_text(listed.waiting).map_or(String::new(), |it| format!("; {it}"));
+        return Text::from(format!("nothing needs you{others}"));
+    }
+    Text::lines(lines)
 }
 
 fn wait(args: NextArgs) -> CommandResult {

@@ -8,12 +8,13 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, progress, texts};
-use crate::client::Writer;
+use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
+use crate::client::{Context, WriteOptions, Writer};
 use crate::quote;
 
 /// How many changed files the answer names.
@@ -95,6 +96,7 @@ pub struct ProposeArgs {
     #[arg(long)]
     no_approve: bool,
     /// Approve with an override, in place of a quorum. Its reason is the description, or the title.
+    /// In a clone with an owner, she signs the override.
     #[arg(long = "override", conflicts_with = "no_approve")]
     overrides: bool,
     #[command(flatten)]
@@ -152,9 +154,14 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         ratify: args.ratify,
         approve: !args.no_approve,
     };
+    let (context, write) = (shell::context(), args.write.into());
+    let mut owner = None;
+    if args.overrides {
+        owner = OwnersOverride::open(&shell::open_repo()?, &context, &write)?;
+    }
     let options = ProposeOptions {
         keep_commits: args.keep_commits,
-        overrides: args.overrides,
+        overrides: args.overrides && owner.is_none(),
     };
     if args.wait {
         let order = ProposeWait {
@@ -162,19 +169,27 @@ pub fn run(args: ProposeArgs) -> CommandResult {
             options,
             timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
         };
-        return run_and_wait(&order, args.write);
+        return run_and_wait(&order, (&context, &write), owner);
     }
-    let context = shell::context();
     let session = shell::open_session(&context)?;
-    let mut writer = Writer::open(session, &context, &args.write.into())?;
-    let answer = propose_with(&mut writer, &context, &request, &options)?;
+    let mut writer = Writer::open(session, &context, &write)?;
+    let mut answer = propose_with(&mut writer, &context, &request, &options)?;
+    if let Some(owner) = owner {
+        answer.view.proposal = owner.sign(answer.view.id, request.text.as_deref())?;
+        answer.next = writer
+            .session()
+            .next_step(&answer.view.proposal, Some(writer.member()));
+    }
     record_owed(writer.session(), &*context.clock, [&answer.view.proposal]);
     reply(answer, proposed_text, never)
 }
 
-fn run_and_wait(order: &ProposeWait, write: WriteArgs) -> CommandResult {
-    let (repo, context) = (shell::open_repo()?, shell::context());
-    let answer = propose_and_wait(&repo, (&context, &write.into()), order, |so_far| {
+fn run_and_wait(
+    order: &ProposeWait,
+    writing: (&Context, &WriteOptions),
+    owner: Option<OwnersOverride>,
+) -> CommandResult {
+    let answer = propose_and_wait(&shell::open_repo()?, writing, order, owner, |so_far| {
         progress::say(&texts::progress::summary(so_far));
     })?;
     let summary = |awaited: &Awaited| texts::progress::summary(&awaited.progress);

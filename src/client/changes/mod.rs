@@ -25,6 +25,7 @@ pub mod open_steps;
 pub(crate) mod overruling;
 pub mod overview;
 mod own_merge;
+pub(crate) mod owners_override;
 pub(crate) mod pause;
 pub mod pending;
 pub(crate) mod progress;

@@ -10,6 +10,7 @@ use super::landing::Lander;
 use super::member_loop::{Member, Outage, Plan};
 use super::wait::INTERVAL;
 use crate::client::changes::branch_change::{Head, propose_branch};
+use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
 use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_with};
 use crate::client::session::Session;
@@ -61,6 +62,7 @@ pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
+    mut owner: Option<OwnersOverride>,
     mut report: impl FnMut(&Progress),
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
@@ -80,6 +82,9 @@ pub(crate) fn propose_and_wait(
         let deadline = Instant::now().checked_add(left().max(SHORTEST_PROPOSAL));
         let limited = deadline.map_or_else(|| repo.clone(), |end| repo.with_deadline(end));
         let id = propose(&limited, (context, write), order, head.as_ref())?;
+        if let Some(owner) = owner.take() {
+            owner.sign(id, order.request.text.as_deref())?;
+        }
         let answer = follow(repo, (context, write), (id, left()), &mut report)?;
         let Progress {
             stage, proposal, ..

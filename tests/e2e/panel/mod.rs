@@ -5,6 +5,7 @@ mod daemon;
 mod dashboard;
 mod loops;
 mod order;
+mod owner;
 
 use std::path::PathBuf;
 use std::process::Stdio;

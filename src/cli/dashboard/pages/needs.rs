@@ -44,6 +44,8 @@ impl<'a> Card<'a> {
             NeedKind::Waive => (Tone::Attention, "Stuck check"),
             NeedKind::Merge => (Tone::Attention, "From the forge"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
+            NeedKind::Stopped => (Tone::Bad, "Stopped"),
+            NeedKind::Mirror => (Tone::Attention, "Mirror"),
             NeedKind::Paused => (Tone::Quiet, "Paused"),
         };
         let body = html! {

@@ -13,8 +13,7 @@ use serde_json::Value;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::file::{load_json, save_json};
-use crate::client::runtime::jobs::Logs;
-use crate::id::{Digest, EntryId, Oid};
+use crate::id::{EntryId, Oid};
 use crate::quote;
 
 const FILE: &str = "health.json";
@@ -102,11 +101,6 @@ impl Health {
     /// Returns the checks that fail on the main branch.
     pub fn red_checks(&self) -> impl Iterator<Item = &MainCheck> {
         self.main.iter().filter(|check| !check.passed)
-    }
-
-    /// Returns where the panel in a directory keeps the log that a report of a failure names.
-    pub fn failure_log(directory: &Path, log: Digest) -> Option<PathBuf> {
-        Logs::at(directory).failure(log)
     }
 }
 

@@ -223,7 +223,7 @@ impl Reviews {
                     round.sign(name, Statement::Review(reading.review(id, &absent)));
                 }
                 return Ok(());
-            } else if let Some(why) = only_for_owner(round.session.charter()?.1, &lacking) {
+            } else if let Some(why) = only_for_owner(round.session.charter()?.1, view, &lacking) {
                 round.leave_to_person(speaker, id, &why);
             }
         }
@@ -463,8 +463,13 @@ fn can_pass_without(lacking: &[ConditionReport], absent: &[MemberName]) -> bool 
 }
 
 /// Says what a change waits for, if only owners can give the approvals that it lacks.
-fn only_for_owner(charter: &Charter, lacking: &[ConditionReport]) -> Option<String> {
-    let missing = BTreeSet::from_iter(lacking.iter().flat_map(|condition| &condition.missing));
+fn only_for_owner(
+    charter: &Charter,
+    view: &ProposalView,
+    lacking: &[ConditionReport],
+) -> Option<String> {
+    let mut missing = BTreeSet::from_iter(lacking.iter().flat_map(|condition| &condition.missing));
+    missing.extend(view.status.objections.iter().map(|it| &it.member));
     if missing.is_empty() || !missing.iter().all(|name| charter.is_owner(name)) {
         return None;
     }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use super::health::RunningJob;
+use super::history::rejecters;
 use super::slots::{Priority, Slot, Slots};
 use crate::charter::MemberName;
 use crate::client::Result;
@@ -46,8 +47,16 @@ impl Round<'_> {
         self.sign(member, Statement::Comment(Comment { proposal, text }));
     }
 
+    /// Says that a change needs the person, unless she has rejected it. Then it is the author's turn.
     pub fn leave_to_person(&mut self, member: &MemberName, proposal: EntryId, why: &str) {
-        self.comment(member, proposal, format!("{NEEDS_PERSON}{why}"));
+        let is_owner = |name: &_| {
+            self.session
+                .charter()
+                .is_ok_and(|(_, it)| it.is_owner(name))
+        };
+        if !rejecters(self.session, proposal).any(|(name, _)| is_owner(&name)) {
+            self.comment(member, proposal, format!("{NEEDS_PERSON}{why}"));
+        }
     }
 
     pub fn report(&mut self, kind: EventKind, member: &MemberName, id: EntryId, reason: String) {

@@ -1,110 +1,19 @@
-//! What needs the owner: the person behind a panel, who holds `override`.
-//!
-//! This is the only place that works it out. `next` and the dashboard show the result.
+//! What one change needs from the owner, according to its status and the ledger.
 
-use schemars::JsonSchema;
-use serde::Serialize;
-
-use super::notices::is_disputed;
-use super::proposal::ProposalView;
-use super::show::charter_difference;
-use super::status::{Blocker, Duty};
-use crate::charter::{Charter, MemberName};
-use crate::client::next_step::Ruling;
-use crate::client::runtime::panel::{Health, MainCheck, ReviewerHealth, ReviewerState};
+use super::need::{Need, NeedKind};
+use crate::charter::MemberName;
+use crate::client::changes::notices::is_disputed;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::show::charter_difference;
+use crate::client::changes::status::{Blocker, Duty};
 use crate::client::session::Session;
-use crate::client::{Bounded, NextStep, Result, SHOWN};
-use crate::consensus::ConditionKind;
-use crate::id::EntryId;
+use crate::client::{Bounded, NextStep, Result, Ruling, SHOWN};
+use crate::consensus::{ConditionKind, State};
 use crate::ledger::Verdict;
 use crate::quote;
 
 /// The member that proposes the commits which reached the forge another way.
 const FORGE: &str = "forge";
-
-/// Something that the owner has to do or to know.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub(crate) struct Need {
-    /// What it is about.
-    pub kind: NeedKind,
-    /// The change. Absent if it is about a reviewer or a branch.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub change_id: Option<EntryId>,
-    /// The title of the change, or the name of the reviewer or branch.
-    pub title: String,
-    /// Why it needs the owner, in one line.
-    pub reason: String,
-    /// Lines to read first: findings, the changes to a charter, or the end of a log.
-    pub details: Vec<String>,
-    /// The step that settles it, and then the other choices.
-    #[serde(skip)]
-    pub steps: Vec<NextStep>,
-}
-
-/// A kind of need. The most urgent one comes first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum NeedKind {
-    /// A check fails on the main branch.
-    RedMain,
-    /// A reviewer has no login.
-    Login,
-    /// Somebody proposes another charter.
-    Charter,
-    /// A change touches the owner's paths.
-    Approve,
-    /// No program takes a change further.
-    Override,
-    /// A check has no result on a change, or its author disputes the failure.
-    Waive,
-    /// Commits reached the forge another way, and their merge is under review.
-    Merge,
-    /// A reviewer has no quota, or cannot start.
-    Unavailable,
-    /// A reviewer is paused.
-    Paused,
-}
-
-/// Returns the owner of a ledger: a holder of `override`, preferably one without a vote.
-pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
-    let names = charter.members().iter().map(|member| &member.name);
-    let holders = names.filter(|name| charter.may_override(name));
-    holders.min_by_key(|name| charter.votes(name))
-}
-
-/// Returns what needs the owner, the most urgent first. Empty if the ledger has no owner.
-///
-/// `open` has all open proposals. Without `health`, a red branch and a missing login go unnoticed.
-pub(crate) fn attention(
-    session: &Session,
-    open: &[ProposalView],
-    health: Option<&Health>,
-) -> Result<Vec<Need>> {
-    let Some(owner) = owner_of(session.charter()?.1) else {
-        return Ok(Vec::new());
-    };
-    let mut needs = Vec::new();
-    let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
-    for view in open.iter().chain(&rejected) {
-        needs.extend(need_of_change(session, owner, view)?);
-    }
-    let paused = session.paused_reviewers();
-    if let Some(health) = health {
-        needs.extend(health.red_checks().map(red_main));
-        for (name, reviewer) in &health.reviewers {
-            if !paused.contains(name) {
-                needs.extend(need_of_reviewer(owner, name, reviewer));
-            }
-        }
-    }
-    for name in &paused {
-        let reason = "it reviews nothing until it is resumed".to_owned();
-        let steps = vec![pause_step(owner, name, true)];
-        needs.push(Need::of(NeedKind::Paused, name.as_str(), reason, steps));
-    }
-    needs.sort_by_key(|need| need.kind);
-    Ok(needs)
-}
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
 pub(crate) fn need_of_change(
@@ -163,7 +72,8 @@ impl Change<'_> {
         let mut checks = tested.conditions.iter().filter(|it| {
             it.kind == ConditionKind::Check && !it.satisfied && it.missing.contains(self.owner)
         });
-        let Some(check) = checks.find_map(|it| it.name.clone()) else {
+        let (Some(check), State::Open) = (checks.find_map(|it| it.name.clone()), tested.state)
+        else {
             return Ok(None);
         };
         let mut failures = tested.checks.iter().filter(|it| !it.passed);
@@ -218,15 +128,25 @@ impl Change<'_> {
     fn approval(&self) -> Option<Need> {
         let mut duties = self.view.status.duties_of(&self.view.proposer);
         let is_authors_turn = duties.any(|duty| matches!(duty, Duty::Revise | Duty::ProposeAgain));
-        if is_authors_turn || self.own_requirements().next().is_none() {
+        let reason = if is_authors_turn {
             return None;
-        }
+        } else if self.has_own_objection() {
+            "it revises a change that the owner has rejected"
+        } else if self.own_requirements().next().is_some() {
+            "it changes files that only the owner may approve"
+        } else {
+            return None;
+        };
         let ruling = Ruling::Approve {
             overrides: false,
             seen: None,
         };
-        let reason = "it changes files that only the owner may approve".to_owned();
-        Some(self.need(NeedKind::Approve, reason, self.own_paths(), Some(ruling)))
+        Some(self.need(
+            NeedKind::Approve,
+            reason.to_owned(),
+            self.own_paths(),
+            Some(ruling),
+        ))
     }
 
     fn merge(&self) -> Option<Need> {
@@ -241,11 +161,16 @@ impl Change<'_> {
         self.view.proposer.as_str() == FORGE
     }
 
-    /// Returns whether a quorum or an override backs the change, and no objection stops it.
+    /// Returns whether a quorum or an override backs the change, and no other member objects.
     fn has_quorum(&self) -> bool {
         let (view, status) = (self.view, &self.view.status);
-        status.objections.is_empty()
+        status.objections.iter().all(|it| it.member == *self.owner)
             && (view.approvals.len() >= view.quorum || !status.overridden_by.is_empty())
+    }
+
+    fn has_own_objection(&self) -> bool {
+        let mut objections = self.view.status.objections.iter();
+        objections.any(|it| it.member == *self.owner)
     }
 
     /// Returns the names of the requirements that wait for the owner.
@@ -313,55 +238,11 @@ impl Change<'_> {
             None => vec![NextStep::Show(id)],
         };
         Need {
-            change_id: Some(id),
-            details,
-            ..Need::of(kind, &self.view.title, reason, steps)
-        }
-    }
-}
-
-fn red_main(check: &MainCheck) -> Need {
-    let fix = "commit a fix, and propose it: git quorum propose -m TITLE";
-    let steps = vec![NextStep::Do(fix.to_owned())];
-    Need {
-        details: check.text.lines().map(str::to_owned).collect(),
-        ..Need::of(NeedKind::RedMain, &check.branch, check.to_string(), steps)
-    }
-}
-
-fn need_of_reviewer(
-    owner: &MemberName,
-    name: &MemberName,
-    reviewer: &ReviewerHealth,
-) -> Option<Need> {
-    let pause = pause_step(owner, name, false);
-    let (kind, steps) = match reviewer.state {
-        ReviewerState::NeedsLogin => (NeedKind::Login, vec![NextStep::LogIn(name.clone()), pause]),
-        ReviewerState::OutOfQuota | ReviewerState::CannotStart => {
-            (NeedKind::Unavailable, vec![pause])
-        }
-        ReviewerState::Ready | ReviewerState::Reviewing | ReviewerState::Paused => return None,
-    };
-    let reason = reviewer.cause.clone().unwrap_or_default();
-    Some(Need::of(kind, name.as_str(), reason, steps))
-}
-
-fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
-    NextStep::Pause {
-        reviewer: reviewer.clone(),
-        owner: owner.clone(),
-        resumes,
-    }
-}
-
-impl Need {
-    fn of(kind: NeedKind, title: &str, reason: String, steps: Vec<NextStep>) -> Self {
-        Self {
             kind,
-            change_id: None,
-            title: title.to_owned(),
+            change_id: Some(id),
+            title: self.view.title.clone(),
             reason,
-            details: Vec::new(),
+            details,
             steps,
         }
     }

@@ -1,0 +1,69 @@
+//! What needs the owner, with her commands.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::cli::hints;
+use crate::cli::style::{Role, Text};
+use crate::client::Bounded;
+use crate::client::changes::attention::{Need, NeedKind};
+use crate::client::changes::next::start_of;
+use crate::quote;
+
+/// The longest title, in characters.
+const TITLE_CHARS: usize = 60;
+
+/// Something that needs the owner, and how she settles it.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct ListedNeed {
+    #[serde(flatten)]
+    need: Need,
+    /// The command that settles it, and then the other choices.
+    commands: Vec<String>,
+}
+
+impl From<Need> for ListedNeed {
+    fn from(need: Need) -> Self {
+        let hints = need.steps.iter().map(hints::step);
+        let commands = hints.map(|it| it.command.unwrap_or(it.text)).collect();
+        Self { need, commands }
+    }
+}
+
+pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
+    let mut lines = vec![Text::of(
+        Role::Pending,
+        "for the owner, in her own terminal:",
+    )];
+    lines.extend(needs.shown.iter().map(need_lines));
+    if needs.more > 0 {
+        let more = format!("… and {} more: git quorum next --all", needs.more);
+        lines.push(Text::of(Role::Faint, more));
+    }
+    Text::lines(lines)
+}
+
+fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
+    let title = quote::line(&start_of(&need.title, TITLE_CHARS));
+    let (role, what) = match need.kind {
+        NeedKind::Stopped => (Role::Bad, format!("{title} does not run")),
+        NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
+        NeedKind::Login => (Role::Bad, format!("log {title} in")),
+        NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),
+        NeedKind::Approve => (Role::Pending, format!("approve \"{title}\"")),
+        NeedKind::Override => (Role::Pending, format!("judge \"{title}\"")),
+        NeedKind::Waive => (Role::Pending, format!("waive a check of \"{title}\"")),
+        NeedKind::Mirror => (Role::Pending, format!("the mirror to {title} is stuck")),
+        NeedKind::Merge => (Role::Plain, format!("look at \"{title}\"")),
+        NeedKind::Unavailable => (Role::Plain, format!("{title} cannot review")),
+        NeedKind::Paused => (Role::Plain, format!("{title} is paused")),
+    };
+    let reason = quote::line(&need.reason);
+    let details = quote::indented(&need.details.join("\n"));
+    let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
+    for (index, command) in commands.iter().enumerate() {
+        let or = if index == 0 { "" } else { "or " };
+        text = text.with(Role::Hint, format!("\n  {or}{command}"));
+    }
+    text
+}

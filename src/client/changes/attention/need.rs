@@ -1,0 +1,69 @@
+//! One thing that needs the owner.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::client::NextStep;
+use crate::id::EntryId;
+
+/// Something that the owner has to do or to know.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Need {
+    /// What it is about.
+    pub kind: NeedKind,
+    /// The change. Absent if it is about something else.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub change_id: Option<EntryId>,
+    /// The title of the change, or the name of what else it is about.
+    pub title: String,
+    /// Why it needs the owner, in one line.
+    pub reason: String,
+    /// Lines to read first: findings, the changes to a charter, or the end of a log.
+    pub details: Vec<String>,
+    /// The step that settles it, and then the other choices.
+    #[serde(skip)]
+    pub steps: Vec<NextStep>,
+}
+
+/// A kind of need. The most urgent one comes first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum NeedKind {
+    /// The service cannot run the panel.
+    Stopped,
+    /// A check fails on the main branch.
+    RedMain,
+    /// A reviewer has no login.
+    Login,
+    /// Somebody proposes another charter.
+    Charter,
+    /// A change touches the owner's paths, or revises one that she has rejected.
+    Approve,
+    /// No program takes a change further.
+    Override,
+    /// A check has no result on a change, or its author disputes the failure.
+    Waive,
+    /// The forge lacks what has landed.
+    Mirror,
+    /// Commits reached the forge another way, and a change merges them.
+    Merge,
+    /// A reviewer has no quota, or cannot start.
+    Unavailable,
+    /// A reviewer is paused.
+    Paused,
+}
+
+impl Need {
+    /// Returns a need that is about no change. Further lines of `text` are its details.
+    pub(super) fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
+        let mut lines = text.lines().map(str::to_owned);
+        Self {
+            kind,
+            change_id: None,
+            title: title.to_owned(),
+            reason: lines.next().unwrap_or_default(),
+            details: lines.collect(),
+            steps,
+        }
+    }
+}

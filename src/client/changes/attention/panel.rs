@@ -1,0 +1,96 @@
+//! What a panel itself needs from the owner, according to the files in its directory.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::need::{Need, NeedKind};
+use crate::charter::MemberName;
+use crate::client::NextStep;
+use crate::client::runtime::panel::mirror::{Condition, MirrorState};
+use crate::client::runtime::panel::{Health, MainCheck, Report, ReviewerHealth, ReviewerState};
+
+/// Returns the needs of the panel in a directory. A `paused` reviewer has none.
+pub(super) fn needs_of_panel(
+    directory: &Path,
+    owner: &MemberName,
+    paused: &BTreeSet<MemberName>,
+) -> Vec<Need> {
+    if let Some(failure) = Report::read(directory).and_then(|report| report.failure) {
+        // The other files tell of the time before.
+        let steps = vec![NextStep::StartService];
+        return vec![Need::of(NeedKind::Stopped, "the panel", &failure, steps)];
+    }
+    let health = Health::read(directory).unwrap_or_default();
+    let mut needs: Vec<_> = health.red_checks().map(red_main).collect();
+    for (name, reviewer) in &health.reviewers {
+        if !paused.contains(name) {
+            needs.extend(need_of_reviewer(owner, name, reviewer));
+        }
+    }
+    needs.extend(
+        MirrorState::read(directory)
+            .as_ref()
+            .and_then(need_of_mirror),
+    );
+    needs
+}
+
+pub(super) fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {
+    let reason = "it reviews nothing until it is resumed";
+    Need::of(
+        NeedKind::Paused,
+        name.as_str(),
+        reason,
+        vec![pause_step(owner, name, true)],
+    )
+}
+
+fn red_main(check: &MainCheck) -> Need {
+    let fix = "commit a fix, and propose it: git quorum propose -m TITLE";
+    let text = format!("{check}\n{}", check.text);
+    Need::of(
+        NeedKind::RedMain,
+        &check.branch,
+        &text,
+        vec![NextStep::Do(fix.to_owned())],
+    )
+}
+
+fn need_of_mirror(mirror: &MirrorState) -> Option<Need> {
+    // A merge that is under review has a need of its own.
+    if matches!(mirror.condition, Condition::Merging { .. }) {
+        return None;
+    }
+    let steps = vec![mirror.next_step()?];
+    Some(Need::of(
+        NeedKind::Mirror,
+        &mirror.url,
+        &mirror.describe(),
+        steps,
+    ))
+}
+
+fn need_of_reviewer(
+    owner: &MemberName,
+    name: &MemberName,
+    reviewer: &ReviewerHealth,
+) -> Option<Need> {
+    let pause = pause_step(owner, name, false);
+    let (kind, steps) = match reviewer.state {
+        ReviewerState::NeedsLogin => (NeedKind::Login, vec![NextStep::LogIn(name.clone()), pause]),
+        ReviewerState::OutOfQuota | ReviewerState::CannotStart => {
+            (NeedKind::Unavailable, vec![pause])
+        }
+        ReviewerState::Ready | ReviewerState::Reviewing | ReviewerState::Paused => return None,
+    };
+    let reason = reviewer.cause.as_deref().unwrap_or_default();
+    Some(Need::of(kind, name.as_str(), reason, steps))
+}
+
+fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
+    NextStep::Pause {
+        reviewer: reviewer.clone(),
+        owner: owner.clone(),
+        resumes,
+    }
+}
