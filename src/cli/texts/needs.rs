@@ -46,7 +46,7 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
 fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
     let title = quote::line(&start_of(&need.title, TITLE_CHARS));
     let (role, what) = match need.kind {
-        NeedKind::Stopped => (Role::Bad, format!("{title} does not run")),
+        NeedKind::Stopped => (Role::Bad, title),
         NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
         NeedKind::Login => (Role::Bad, format!("log {title} in")),
         NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),

@@ -33,8 +33,6 @@ pub(crate) struct Board {
     pub needs: Vec<Need>,
     /// What is due from the member of this clone. Empty in the clone of a panel.
     pub turns: Vec<OwnTurn>,
-    /// Why the service does not run the panel.
-    pub panel_failure: Option<String>,
     pub health: Option<Health>,
     pub mirror: Option<MirrorState>,
     /// How many questions have no answer.
@@ -72,7 +70,6 @@ impl Reader {
             changes: Bounded { shown, more },
             needs,
             turns,
-            panel_failure: self.panel_failure.clone(),
             health: self.health.clone(),
             mirror: self.panel_directory.as_deref().and_then(MirrorState::read),
             questions: session.unanswered_questions(),

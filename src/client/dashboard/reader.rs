@@ -16,8 +16,6 @@ pub(crate) struct Reader {
     pub(super) panel_directory: Option<PathBuf>,
     /// `None` also if that panel does not run.
     pub(super) health: Option<Health>,
-    /// Why the service does not run the panel.
-    pub(super) panel_failure: Option<String>,
 }
 
 impl Reader {
@@ -31,7 +29,6 @@ impl Reader {
             health: panel_directory
                 .filter(|_| panel_failure.is_none())
                 .and_then(Health::read),
-            panel_failure,
         })
     }
 

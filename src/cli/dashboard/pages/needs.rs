@@ -9,7 +9,6 @@ use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::status::Duty;
 use crate::client::dashboard::board::{Board, OwnTurn};
-use crate::client::runtime::panel::mirror::{Condition, MirrorState};
 use crate::id::{Digest, EntryId};
 
 /// A thing that the person has to do or to know.
@@ -26,9 +25,7 @@ pub struct Card<'a> {
 
 /// Returns the cards of a board, the most urgent one first.
 pub fn cards(board: &Board) -> Vec<Card<'_>> {
-    let mut cards = Vec::from_iter(board.panel_failure.as_deref().map(Card::of_panel_failure));
-    cards.extend(board.needs.iter().map(Card::of_need));
-    cards.extend(board.mirror.as_ref().and_then(Card::of_mirror));
+    let mut cards = Vec::from_iter(board.needs.iter().map(Card::of_need));
     cards.extend(board.turns.iter().map(Card::of_turn));
     cards
 }
@@ -44,15 +41,16 @@ impl<'a> Card<'a> {
             NeedKind::Waive => (Tone::Attention, "Stuck check"),
             NeedKind::Merge => (Tone::Attention, "From the forge"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
-            NeedKind::Stopped => (Tone::Bad, "Stopped"),
+            NeedKind::Stopped => (Tone::Bad, "Nothing lands"),
             NeedKind::Mirror => (Tone::Attention, "Mirror"),
             NeedKind::Paused => (Tone::Quiet, "Paused"),
         };
         let body = html! {
             div.sentence { (prose(&need.reason)) }
-            @if need.kind == NeedKind::RedMain {
+            @if need.details.is_empty() {
+            } @else if matches!(need.kind, NeedKind::RedMain | NeedKind::Mirror) {
                 (output(&need.details.join("\n")))
-            } @else if !need.details.is_empty() {
+            } @else {
                 ul.details { @for detail in &need.details { li { (sentence(detail)) } } }
             }
         };
@@ -63,38 +61,6 @@ impl<'a> Card<'a> {
             change: need.change_id,
             body,
             steps: need.steps.clone(),
-        }
-    }
-
-    fn of_mirror(mirror: &'a MirrorState) -> Option<Self> {
-        // A merge that is under review has a need of its own.
-        if !mirror.concerns_owner() || matches!(mirror.condition, Condition::Merging { .. }) {
-            return None;
-        }
-        let description = mirror.describe();
-        let body = html! {
-            div.sentence { (prose(description.lines().next().unwrap_or_default())) }
-            @if let Some(words) = mirror.condition.words() { (output(words)) }
-        };
-        Some(Self {
-            tone: Tone::Attention,
-            label: "Mirror",
-            title: &mirror.url,
-            change: None,
-            body,
-            steps: Vec::from_iter(mirror.next_step()),
-        })
-    }
-
-    fn of_panel_failure(failure: &str) -> Self {
-        let step = "to try it again and see what helps: git quorum start";
-        Self {
-            tone: Tone::Bad,
-            label: "Nothing lands",
-            title: "The panel does not run",
-            change: None,
-            body: prose(failure),
-            steps: vec![NextStep::Do(step.to_owned())],
         }
     }
 

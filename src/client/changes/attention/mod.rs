@@ -24,7 +24,7 @@ pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
     holders.min_by_key(|name| charter.votes(name))
 }
 
-/// Returns what needs the owner, the most urgent first. Empty if the ledger has no owner.
+/// Returns what needs the owner, the most urgent first. Without an owner, changes need nothing.
 ///
 /// `open` has all open proposals. Without the panel's directory, only the ledger is read.
 pub(crate) fn attention(
@@ -32,16 +32,15 @@ pub(crate) fn attention(
     open: &[ProposalView],
     panel_directory: Option<&Path>,
 ) -> Result<Vec<Need>> {
-    let Some(owner) = owner_of(session.charter()?.1) else {
-        return Ok(Vec::new());
-    };
+    let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
     let mut needs = Vec::new();
-    let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
-    for view in open.iter().chain(&rejected) {
-        needs.extend(need_of_change(session, owner, view)?);
+    if let Some(owner) = owner {
+        let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
+        for view in open.iter().chain(&rejected) {
+            needs.extend(need_of_change(session, owner, view)?);
+        }
+        needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     }
-    let paused = session.paused_reviewers();
-    needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     if let Some(directory) = panel_directory {
         needs.extend(needs_of_panel(directory, owner, &paused));
     }

@@ -12,13 +12,18 @@ use crate::client::runtime::panel::{Health, MainCheck, Report, ReviewerHealth, R
 /// Returns the needs of the panel in a directory. A `paused` reviewer has none.
 pub(super) fn needs_of_panel(
     directory: &Path,
-    owner: &MemberName,
+    owner: Option<&MemberName>,
     paused: &BTreeSet<MemberName>,
 ) -> Vec<Need> {
     if let Some(failure) = Report::read(directory).and_then(|report| report.failure) {
         // The other files tell of the time before.
         let steps = vec![NextStep::StartService];
-        return vec![Need::of(NeedKind::Stopped, "the panel", &failure, steps)];
+        return vec![Need::of(
+            NeedKind::Stopped,
+            "The panel does not run",
+            &failure,
+            steps,
+        )];
     }
     let health = Health::read(directory).unwrap_or_default();
     let mut needs: Vec<_> = health.red_checks().map(red_main).collect();
@@ -71,18 +76,18 @@ fn need_of_mirror(mirror: &MirrorState) -> Option<Need> {
 }
 
 fn need_of_reviewer(
-    owner: &MemberName,
+    owner: Option<&MemberName>,
     name: &MemberName,
     reviewer: &ReviewerHealth,
 ) -> Option<Need> {
-    let pause = pause_step(owner, name, false);
-    let (kind, steps) = match reviewer.state {
-        ReviewerState::NeedsLogin => (NeedKind::Login, vec![NextStep::LogIn(name.clone()), pause]),
+    let (kind, mut steps) = match reviewer.state {
+        ReviewerState::NeedsLogin => (NeedKind::Login, vec![NextStep::LogIn(name.clone())]),
         ReviewerState::OutOfQuota | ReviewerState::CannotStart => {
-            (NeedKind::Unavailable, vec![pause])
+            (NeedKind::Unavailable, Vec::new())
         }
         ReviewerState::Ready | ReviewerState::Reviewing | ReviewerState::Paused => return None,
     };
+    steps.extend(owner.map(|owner| pause_step(owner, name, false)));
     let reason = reviewer.cause.as_deref().unwrap_or_default();
     Some(Need::of(kind, name.as_str(), reason, steps))
 }

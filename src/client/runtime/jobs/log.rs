@@ -63,7 +63,8 @@ impl Logs {
     }
 
     pub fn at(directory: &Path) -> Self {
-        Self(Some(directory.to_owned()))
+        // People read these paths, so a `.` in the settings is left out.
+        Self(Some(directory.components().collect()))
     }
 
     /// Returns the log of a failure. `None` if it is not kept.
