@@ -114,9 +114,9 @@ pub fn hint(hint: &Hint) -> Markup {
 
 /// Returns the command with which some advice ends, if it has only plain words.
 fn command_at_end(advice: &str) -> Option<&str> {
-    let command = advice.get(advice.find(": git quorum ")? + 2..)?;
+    let (_, command) = advice.rsplit_once(": ")?;
     let is_plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, ' ' | '-');
-    command.chars().all(is_plain).then_some(command)
+    (command.starts_with("git ") && command.chars().all(is_plain)).then_some(command)
 }
 
 /// Shows how long ago a time was. Both are in seconds since 1970.

@@ -8,6 +8,10 @@ use crate::world::Team;
 
 #[test]
 #[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
+#[cfg_attr(
+    all(has_chromium, not(has_time)),
+    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
+)]
 fn an_update_keeps_the_focus_and_what_is_open_and_the_keyboard_copies_a_command() {
     let team = Team::new(&["ann", "bob"]);
     let (ann, bob) = (&team.seats[0], &team.seats[1]);
