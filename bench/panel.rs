@@ -1,4 +1,6 @@
-//! Measures a fleet of authors behind one panel: three reviewers and two testers, whose jobs sleep.
+//! Measures panels. The part `solo` is one person with `git quorum start`.
+//!
+//! The part `fleet` is a fleet of authors behind one panel: three reviewers and two testers, whose jobs sleep.
 //! One change in ten has a fault that only one reviewer finds.
 #![allow(
     clippy::unwrap_used,
@@ -9,6 +11,7 @@
 
 #[path = "team/crew.rs"]
 mod crew;
+mod solo;
 mod timing;
 
 use std::io::Read as _;
@@ -38,14 +41,17 @@ printf '{"words":[%s],"summary":"Read it.","findings":[%s]}\n' "$words" "$findin
 "#;
 
 fn main() {
-    let mut asked = std::env::args().skip(1).filter(|arg| arg != "--bench");
-    if asked.next().is_some_and(|part| part != "panel") {
-        return;
-    }
+    let asked = Vec::from_iter(std::env::args().skip(1).filter(|arg| arg != "--bench"));
+    let is_asked = |part| asked.is_empty() || asked.iter().any(|it| it == part || it == "panel");
     let form = Form::of_process();
     describe_machine(form);
-    measure_confinement(form);
-    measure_fleet(form);
+    if is_asked("solo") {
+        solo::measure(form);
+    }
+    if is_asked("fleet") {
+        measure_confinement(form);
+        measure_fleet(form);
+    }
 }
 
 /// Starts `true` directly, and through the helper with the system and all of `PATH` as readable.

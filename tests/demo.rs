@@ -250,3 +250,21 @@ fn the_demo_deletes_no_directory_that_is_not_its_own() {
         );
     }
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing() {
+    let place = tempfile::tempdir().unwrap();
+    let output = demo(place.path(), &["--panel"]).output().unwrap();
+    let text = String::from_utf8_lossy(&output.stdout);
+    assert!(output.status.success(), "{output:?}");
+    for part in [
+        "shell scripts",
+        "script-b objects",
+        "landed as",
+        "needs the person",
+    ] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert_eq!(entries(&place.path().join("tmp")), 0);
+}

@@ -135,6 +135,11 @@ impl Crew {
             .current_dir(dir)
             .env("HOME", self.dir.path())
             .env_remove("XDG_CACHE_HOME")
+            .env_remove("XDG_DATA_HOME")
+            .env_remove("XDG_CONFIG_HOME")
+            // Without them, `start` finds no systemd and leaves the user's own service alone.
+            .env_remove("XDG_RUNTIME_DIR")
+            .env_remove("DBUS_SESSION_BUS_ADDRESS")
             .env("GIT_CONFIG_GLOBAL", self.path("gitconfig"))
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_QUORUM_STATE", self.path("state").join(member));

@@ -54,6 +54,11 @@ pub fn finding(repo: &Repo) -> Result<Finding> {
     })
 }
 
+/// Returns whether this machine can keep a command from reading files.
+pub fn protects_files() -> bool {
+    probe(Vec::new()).is_ok_and(|confinement| confinement.holds().protects_files())
+}
+
 fn untried(error: &io::Error) -> String {
     format!("the confinement of commands could not be tried: {error}")
 }

@@ -35,8 +35,8 @@ pub(crate) struct Started {
     pub f: usize,
     /// The command of the tests. `None` if there are none.
     pub check: Option<String>,
-    /// The authors that `--author` names, each with its key file.
-    pub authors: Vec<(MemberName, PathBuf)>,
+    /// The authors that `--author` names.
+    pub authors: Vec<Author>,
     /// The address of the forge. `None` without a mirror.
     pub mirror: Option<String>,
     /// The public key that the forge must accept. `None` without `--deploy-key`.
@@ -55,6 +55,15 @@ pub(crate) struct Started {
     pub settings: PathBuf,
     /// The address of the dashboard.
     pub dashboard: String,
+}
+
+/// A further author of a clone.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Author {
+    /// The member.
+    pub name: MemberName,
+    /// Its private key file.
+    pub key: PathBuf,
 }
 
 /// Sets up a panel or changes it, starts the service, and waits for its proof.
@@ -92,7 +101,10 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let reviewers = updated.document.reviewers()?;
     updated.notes.extend(note_on_others(request, &reviewers));
     let branch = panel.label().map(|it| it.branch).unwrap_or_default();
-    let authors = request.authors.iter();
+    let authors = request.authors.iter().map(|name| Author {
+        name: name.clone(),
+        key: author_key(site.repo, Some(name)),
+    });
     let view = Started {
         ledger,
         created,
@@ -101,7 +113,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         reviewers,
         f: updated.charter.threshold().f,
         check: check_of(&updated.charter).map(str::to_owned),
-        authors: Vec::from_iter(authors.map(|it| (it.clone(), author_key(site.repo, Some(it))))),
+        authors: authors.collect(),
         mirror: updated.document.mirror().map(str::to_owned),
         deploy_key,
         team: is_team,

@@ -1,7 +1,13 @@
 //! One person's repository after `git quorum start`, with scripted reviewers and the real service.
-#![allow(dead_code)]
+
+mod lazy_agent;
+mod life_cycle;
+mod server;
+mod start;
+mod terminal;
 
 use std::path::PathBuf;
+use std::process::{Child, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -118,6 +124,36 @@ impl Solo {
         self.app.git(&switch);
         std::fs::create_dir_all(self.app.dir.join(file).parent().unwrap()).unwrap();
         self.app.commit(file, text);
+    }
+
+    /// Gets a change of one file in.
+    pub fn lands(&self, file: &str) {
+        self.write(file, "fine\n");
+        self.app.ok(&["propose", "--wait"]);
+        assert!(self.has(file));
+    }
+
+    /// Returns how often a reviewer has run.
+    pub fn runs(&self, reviewer: &str) -> usize {
+        let runs = std::fs::read_to_string(self.panel().join(format!("homes/{reviewer}/runs")));
+        runs.unwrap_or_default().lines().count()
+    }
+
+    /// Starts a command in the clone, and discards its output.
+    pub fn spawn(&self, args: &[&str]) -> Child {
+        let program = env!("CARGO_BIN_EXE_git-quorum");
+        let mut command = self.world.command(program, &self.app.dir);
+        command.env("GIT_QUORUM_STATE", &self.app.state).args(args);
+        command.stdout(Stdio::null()).stderr(Stdio::null());
+        command.spawn().unwrap()
+    }
+
+    /// Asserts that decisions back `main`, and that nobody is convicted.
+    pub fn assert_sound(&self) {
+        self.app.git(&["fetch", "-q", "quorum"]);
+        self.app.sync();
+        self.app.ok(&["verify", "--backed", "main"]);
+        self.app.ok(&["faults"]);
     }
 
     /// Waits for a condition. Shows the panel's events if it never holds.

@@ -40,7 +40,7 @@ pub fn prepare(play: &Play) -> Result<(), Failure> {
         "protect = [\"main\"]\n{}",
         MEMBERS.map(member_toml).concat()
     );
-    write(&play.stage.folder().join("charter.toml"), &charter)?;
+    write(&play.stage.directory().join("charter.toml"), &charter)?;
     commit(play, "alice", "fetch.txt", "retries = 0\n", "Fetch")?;
     play.run(&Cue::git(
         "alice",
@@ -78,13 +78,14 @@ pub fn commit(
     text: &str,
     title: &str,
 ) -> Result<(), Failure> {
-    write(&play.stage.folder().join(who).join(file), text)?;
+    write(&play.stage.directory().join(who).join(file), text)?;
     play.run(&Cue::git(who, &["add", file]))?;
     play.run(&Cue::git(who, &["commit", "--quiet", "-m", title]))
         .map(drop)
 }
 
-fn write(path: &Path, text: &str) -> Result<(), Failure> {
+/// Writes a file.
+pub fn write(path: &Path, text: &str) -> Result<(), Failure> {
     fs::write(path, text).map_err(|e| failed(format!("cannot write {}: {e}", path.display())))
 }
 

@@ -18,7 +18,7 @@ pub enum Tool {
 /// A command and its expected result.
 #[derive(Debug, Clone)]
 pub struct Cue {
-    /// The agent that runs the command, in the clone of the same name. Empty for the folder itself.
+    /// The agent that runs the command, in the clone of the same name. Empty for the directory itself.
     pub who: &'static str,
     /// The program to run.
     pub tool: Tool,

@@ -42,7 +42,10 @@ pub struct Seen {
 impl Liar {
     /// Returns a liar with the key in this file.
     pub fn with_key(play: &Play, file: &str, ledger: EntryId) -> Result<Liar, Failure> {
-        let signer = Signer::from_file(&play.stage.folder().join(file), &PassphraseSource::none())?;
+        let signer = Signer::from_file(
+            &play.stage.directory().join(file),
+            &PassphraseSource::none(),
+        )?;
         let key = PublicKey::admit(signer.public()).map_err(|e| play.wrong(&e.to_string()))?;
         Ok(Liar {
             signer,

@@ -1,4 +1,4 @@
-//! `git quorum demo`: plays a story in a temporary folder, with a real server and real pushes. Four
+//! `git quorum demo`: plays a story in a temporary directory, with a real server and real pushes. Four
 //! agents get a change into `main`. Then they decide between two rivals, although one agent is
 //! silent and somebody lies in its name. Each step says what it shows, and checks it.
 
@@ -8,6 +8,7 @@ mod failure;
 mod first_change;
 mod janitor;
 mod liar;
+mod panel;
 mod play;
 mod stage;
 mod story;
@@ -19,7 +20,7 @@ use std::time::Instant;
 use serde_json::{Map, Value, json};
 
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, Failure, Reply, shell};
+use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 use crate::quote::shell_word;
 use failure::failed;
 use janitor::Janitor;
@@ -27,17 +28,20 @@ use play::Play;
 use stage::Stage;
 use story::Ending;
 
-/// Show how a team decides, in a temporary folder.
+/// Show how it works, in a temporary directory.
 ///
 /// Four agents get a change into main. Then two changes compete, one agent is silent, and somebody
 /// lies. Runs the real git and this program, with keys and settings of its own. Touches nothing
 /// else, needs no network, and leaves nothing behind.
 #[derive(Debug, clap::Args)]
 pub struct DemoArgs {
-    /// Keep the folder, and say how to explore it.
+    /// Show one person with her agent and two scripted reviewers instead, and the dashboard.
+    #[arg(long)]
+    panel: bool,
+    /// Keep the directory, and say how to explore it.
     #[arg(long)]
     keep: bool,
-    /// Remove this folder of a demonstration when standard input ends.
+    /// Remove this directory of a demonstration when standard input ends.
     #[arg(long, value_name = "DIR", hide = true)]
     sweep: Option<PathBuf>,
 }
@@ -45,54 +49,40 @@ pub struct DemoArgs {
 pub const EXAMPLES: Examples = &[
     ("git quorum demo", "Play it, in some seconds."),
     (
+        "git quorum demo --panel",
+        "Play `start`, an objection and a landing.",
+    ),
+    (
         "git quorum demo --keep",
-        "Leave the folder there, and say how to look around in it.",
+        "Leave the directory there, and say how to look around in it.",
     ),
 ];
 
 pub const DATA: Data = Data::of::<Map<String, Value>>();
 
 pub fn run(args: DemoArgs) -> CommandResult {
-    if let Some(folder) = &args.sweep {
-        janitor::sweep(folder)
-            .map_err(|e| failed(format!("{} could not be removed: {e}", folder.display())))?;
+    if let Some(directory) = &args.sweep {
+        janitor::sweep(directory)
+            .map_err(|e| failed(format!("{} could not be removed: {e}", directory.display())))?;
         return Reply::new((), "");
     }
-    let start = Instant::now();
-    let mut folder = tempfile::Builder::new()
-        .prefix(janitor::PREFIX)
-        .tempdir()
-        .map_err(no_folder)?;
-    folder.disable_cleanup(args.keep);
-    // Git and the program show paths without symbolic links in them.
-    let mut play = Play::new(
-        Stage::set(folder.path().canonicalize().map_err(no_folder)?)?,
-        shell::printer(),
-    );
-    let janitor = if args.keep {
-        None
-    } else {
-        Some(Janitor::start(play.stage.program(), play.stage.folder()).map_err(no_folder)?)
-    };
-    let played = perform(&mut play);
-    if let Some(janitor) = janitor {
-        folder
-            .close()
-            .and_then(|()| janitor.finish())
-            .map_err(|e| failed(format!("the folder stays behind: {e}")))?;
+    if args.panel {
+        return run_panel(args.keep);
     }
+    let start = Instant::now();
+    let (play, played) = on_stage(args.keep, perform)?;
     let explore = if args.keep {
         explore(&play.stage)
     } else {
         Vec::new()
     };
-    let kept = args.keep.then(|| play.stage.folder());
+    let kept = args.keep.then(|| play.stage.directory());
     let mut data = json!({
         "members": backstage::MEMBERS, "faulty": [backstage::FAULTY], "steps": play.steps, "explore": explore, "folder": kept,
     });
     let ending = played.map_err(|failure| match kept {
-        Some(folder) => failure
-            .hint(format!("look into {}", folder.display()))
+        Some(directory) => failure
+            .hint(format!("look into {}", directory.display()))
             .data(&data),
         None => failure.data(&data),
     })?;
@@ -100,8 +90,65 @@ pub fn run(args: DemoArgs) -> CommandResult {
     Reply::new(&data, closing(play.steps.len(), start, &explore))
 }
 
-fn no_folder(e: std::io::Error) -> Failure {
-    failed(format!("no temporary folder: {e}"))
+/// Performs a story in a new directory, which is removed afterwards unless it is to be kept.
+fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, T), Failure> {
+    let mut directory = tempfile::Builder::new()
+        .prefix(janitor::PREFIX)
+        .tempdir()
+        .map_err(no_directory)?;
+    directory.disable_cleanup(keep);
+    // Git and the program show paths without symbolic links in them.
+    let stage = Stage::set(directory.path().canonicalize().map_err(no_directory)?)?;
+    let janitor = (!keep).then(|| Janitor::start(stage.program(), stage.directory()));
+    let janitor = janitor.transpose().map_err(no_directory)?;
+    let mut play = Play::new(stage, shell::printer());
+    let played = story(&mut play);
+    if let Some(janitor) = janitor {
+        directory
+            .close()
+            .and_then(|()| janitor.finish())
+            .map_err(|e| failed(format!("the directory stays behind: {e}")))?;
+    }
+    Ok((play, played))
+}
+
+fn run_panel(keep: bool) -> CommandResult {
+    let (play, played) = on_stage(keep, |play| {
+        let url = panel::play(play);
+        if !keep {
+            if let Ok(url) = &url
+                && environment::has_terminal()
+                && !shell::is_json()
+            {
+                play.print("\n", "", &format!("The dashboard shows all of it: {url}"))?;
+                play.print(
+                    "",
+                    "",
+                    "Open it, and then press Enter to remove the directory.",
+                )?;
+                let _ = std::io::stdin().read_line(&mut String::new());
+            }
+            play.run(&cue::Cue::quorum("", &["stop"]))?;
+        }
+        url
+    })?;
+    let (url, kept) = (played?, keep.then(|| play.stage.directory()));
+    let text = match kept {
+        Some(directory) => format!(
+            "\nThe dashboard shows all of it: {url}\nIts service ends when you remove {}",
+            directory.display()
+        ),
+        None => "\nThe directory is removed. With --keep, it stays with its dashboard.".to_owned(),
+    };
+    let dashboard = keep.then_some(url);
+    Reply::new(
+        json!({"steps": play.steps, "folder": kept, "dashboard": dashboard}),
+        text,
+    )
+}
+
+fn no_directory(e: std::io::Error) -> Failure {
+    failed(format!("no temporary directory: {e}"))
 }
 
 fn perform(play: &mut Play) -> Result<Ending, Failure> {
@@ -128,9 +175,9 @@ fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {
         start.elapsed().as_secs_f64()
     );
     match explore {
-        [] => text.push_str(". The folder is removed."),
+        [] => text.push_str(". The directory is removed."),
         commands => {
-            text.push_str(".\nThe folder is kept. To explore it:");
+            text.push_str(".\nThe directory is kept. To explore it:");
             text.extend(commands.iter().map(|words| {
                 format!(
                     "\n  {}",
@@ -146,11 +193,11 @@ fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {
     text
 }
 
-/// Returns commands that show what is in the folder. They also work in a shell without the
+/// Returns commands that show what is in the directory. They also work in a shell without the
 /// demonstration's environment.
 fn explore(stage: &Stage) -> Vec<Vec<String>> {
     let program = stage.program().display().to_string();
-    let reader = stage.folder().join("reader").display().to_string();
+    let reader = stage.directory().join("reader").display().to_string();
     vec![
         words(&[&program, "-C", &reader, "log"]),
         words(&[&program, "-C", &reader, "status"]),

@@ -184,7 +184,7 @@ impl Play {
 
     /// Returns the absolute path of the server's repository.
     pub fn server_path(&self) -> String {
-        self.stage.folder().join(SERVER).display().to_string()
+        self.stage.directory().join(SERVER).display().to_string()
     }
 }
 

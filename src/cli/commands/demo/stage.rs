@@ -1,4 +1,4 @@
-//! The stage of the demonstration: a temporary folder with a server, clones and keys. Its
+//! The stage of the demonstration: a temporary directory with a server, clones and keys. Its
 //! environment hides the user's settings, keys and agents. Does not know the story.
 
 use std::io::Write as _;
@@ -9,7 +9,7 @@ use super::cue::{Cue, Tool};
 use super::failure::failed;
 use crate::cli::{Failure, clean};
 
-/// The name of the server's repository in the folder.
+/// The name of the server's repository in the directory.
 pub const SERVER: &str = "server.git";
 
 /// The only variables of the caller's environment that are passed on. Programs need them to run.
@@ -32,9 +32,9 @@ const INHERITED_VARIABLES: &[&str] = &[
 const SETTINGS: &str = "[init]\n\tdefaultBranch = main\n[advice]\n\tdetachedHead = false\n[gc]\n\tauto = 0\n\
                         [maintenance]\n\tauto = false\n";
 
-/// The folder, and the program that runs in it.
+/// The directory, and the program that runs in it.
 pub struct Stage {
-    folder: PathBuf,
+    directory: PathBuf,
     program: PathBuf,
 }
 
@@ -60,21 +60,21 @@ impl Ran {
 }
 
 impl Stage {
-    /// Returns an empty stage in this folder.
-    pub fn set(folder: PathBuf) -> Result<Stage, Failure> {
+    /// Returns an empty stage in this directory.
+    pub fn set(directory: PathBuf) -> Result<Stage, Failure> {
         let program = std::env::current_exe()
             .and_then(|path| path.canonicalize())
             .map_err(|e| failed(format!("where this program lies is unknown: {e}")))?;
-        let written = std::fs::write(folder.join("gitconfig"), SETTINGS)
-            .and_then(|()| std::fs::create_dir(folder.join("home")))
-            .and_then(|()| std::fs::create_dir(folder.join("state")));
-        written.map_err(|e| failed(format!("cannot write in {}: {e}", folder.display())))?;
-        Ok(Stage { folder, program })
+        let written = std::fs::write(directory.join("gitconfig"), SETTINGS)
+            .and_then(|()| std::fs::create_dir(directory.join("home")))
+            .and_then(|()| std::fs::create_dir(directory.join("state")));
+        written.map_err(|e| failed(format!("cannot write in {}: {e}", directory.display())))?;
+        Ok(Stage { directory, program })
     }
 
-    /// Returns the folder.
-    pub fn folder(&self) -> &Path {
-        &self.folder
+    /// Returns the directory.
+    pub fn directory(&self) -> &Path {
+        &self.directory
     }
 
     /// Returns the path of this program.
@@ -82,9 +82,9 @@ impl Stage {
         &self.program
     }
 
-    /// Returns the folder of an agent's sign state.
+    /// Returns the directory of an agent's sign state.
     pub fn state(&self, agent: &str) -> PathBuf {
-        self.folder.join("state").join(agent)
+        self.directory.join("state").join(agent)
     }
 
     /// Runs a command as an agent would, in its clone.
@@ -95,7 +95,7 @@ impl Stage {
         };
         command
             .args(&cue.args)
-            .current_dir(self.folder.join(place(cue.who)));
+            .current_dir(self.directory.join(place(cue.who)));
         self.isolate(&mut command, cue.who);
         let cannot = |e: std::io::Error| failed(format!("`{}` could not be run: {e}", cue.line()));
         command
@@ -123,20 +123,20 @@ impl Stage {
                 .filter_map(|name| std::env::var_os(name).map(|value| (name, value))),
         );
         command
-            .env("HOME", self.folder.join("home"))
-            .env("XDG_CONFIG_HOME", self.folder.join("home"))
-            .env("GIT_CONFIG_GLOBAL", self.folder.join("gitconfig"))
+            .env("HOME", self.directory.join("home"))
+            .env("XDG_CONFIG_HOME", self.directory.join("home"))
+            .env("GIT_CONFIG_GLOBAL", self.directory.join("gitconfig"))
             .env("GIT_CONFIG_NOSYSTEM", "1")
             .env("GIT_TERMINAL_PROMPT", "0")
             .env("GIT_QUORUM_STATE", self.state(who))
             .env("LC_ALL", "C");
     }
 
-    /// Returns an output as it is shown: with paths relative to the folder, and with the first 12
+    /// Returns an output as it is shown: with paths relative to the directory, and with the first 12
     /// digits of ids.
     pub fn tidy(&self, text: &str) -> String {
-        let folder = format!("{}{}", self.folder.display(), std::path::MAIN_SEPARATOR);
-        let text = text.replace(&folder, "");
+        let directory = format!("{}{}", self.directory.display(), std::path::MAIN_SEPARATOR);
+        let text = text.replace(&directory, "");
         let mut tidy = String::with_capacity(text.len());
         let mut digits = String::new();
         for c in text.chars().chain(std::iter::once('\n')) {
@@ -156,7 +156,7 @@ impl Stage {
     }
 }
 
-/// Returns the folder in which an agent works.
+/// Returns the directory in which an agent works.
 fn place(who: &str) -> &str {
     match who {
         "server" => SERVER,

@@ -24,8 +24,8 @@ pub(super) fn summary(view: &Started) -> Text {
     };
     lines.push(format!("{rule} Dashboard: {}", view.dashboard));
     lines.extend(mirror(view));
-    for (name, key) in &view.authors {
-        let key = quote::shell_path(key);
+    for author in &view.authors {
+        let (name, key) = (&author.name, quote::shell_path(&author.key));
         lines.push(format!(
             "In the worktree of {name}, run: git quorum join --as {name} --key {key}"
         ));

@@ -1,0 +1,198 @@
+//! The service through stops, crashes, updates, moves and lost keys.
+
+use std::fs;
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::{PANEL, Solo};
+
+fn kill(solo: &Solo) {
+    let process = solo.address()["process"].to_string();
+    let mut command = solo.world.command("sh", &solo.app.dir);
+    command
+        .args(["-c", "kill -9 $0", &process])
+        .status()
+        .unwrap();
+    let lock = fs::File::open(solo.home().join("service.lock")).unwrap();
+    solo.wait(|| lock.try_lock_shared().is_ok());
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port() {
+    let solo = Solo::new();
+    let port = u16::try_from(solo.address()["port"].as_u64().unwrap()).unwrap();
+    assert_eq!(solo.app.ok(&["stop"])["ended"], true);
+    assert_eq!(solo.app.ok(&["stop"])["ended"], false);
+    solo.write("code", "fine\n");
+    let down = solo.app.no(1, "SERVICE_DOWN", &["propose", "--wait"]);
+    assert!(down.to_string().contains("git quorum start"), "{down}");
+    let _taken = std::net::TcpListener::bind(("127.0.0.1", port));
+    solo.app.ok(&["start"]);
+    assert_ne!(solo.address()["port"], port);
+    solo.app.ok(&["propose", "--wait"]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn removal_undoes_start_and_keeps_the_ledger() {
+    let solo = Solo::unstarted();
+    let settings = || solo.app.git(&["config", "--local", "--list"]);
+    let before = settings();
+    solo.start(&PANEL);
+    solo.lands("one");
+    solo.app.git(&["switch", "-q", "main"]);
+    solo.app.ok(&["stop"]);
+    let removed = solo
+        .app
+        .ok(&["stop", "--remove", "--owner-key", &solo.owner_key]);
+    assert_eq!(removed["edited"], json!(["AGENTS.md"]));
+    let after = settings();
+    let left = Vec::from_iter(after.lines().filter(|line| !before.contains(line)));
+    assert!(
+        left.len() == 1 && left[0].starts_with("quorum.ledger="),
+        "{left:?}"
+    );
+    assert!(solo.app.run(&["why", "one"]).out.contains("author"));
+    solo.app.git(&["commit", "-qam", "Leave"]);
+    solo.app.git(&["push", "-q"]);
+    // Only the owner brings it back.
+    solo.app.no(2, "NOT_CONFIRMED", &["start"]);
+    solo.start(&[]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
+    let solo = Solo::new();
+    solo.lands("one");
+    let first = solo.panel();
+    fs::remove_dir_all(first.join("keys")).unwrap();
+    assert_eq!(solo.start(&["--again"])["reviewers"], json!(["a", "b"]));
+    assert_ne!(solo.panel(), first);
+    solo.lands("two");
+
+    solo.app.ok(&["stop"]);
+    fs::remove_dir_all(solo.home()).unwrap();
+    let lost = solo.app.no(2, "USAGE", &["start"]);
+    assert!(lost.to_string().contains("start --again"), "{lost}");
+    let again = solo.start(&["--again", PANEL[0]]);
+    assert_eq!(again["check"], "test ! -e broken");
+    solo.lands("three");
+    assert!(solo.has("one") && solo.has("two"));
+    solo.assert_sound();
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_moved_clone_and_a_second_clone_find_the_same_panel() {
+    let mut solo = Solo::new();
+    let panel = solo.panel();
+    fs::rename(&solo.app.dir, solo.world.path("moved")).unwrap();
+    solo.app = solo.app.at(solo.world.path("moved"));
+    solo.lands("one");
+    solo.app.ok(&["start"]);
+    solo.write("code", "bug\n");
+    let mut push = solo.world.command("git", &solo.app.dir);
+    assert!(
+        !push
+            .args(["push", "origin", "HEAD:main"])
+            .output()
+            .unwrap()
+            .status
+            .success()
+    );
+
+    solo.app = solo.world.seat("second", solo.forge.to_str().unwrap());
+    solo.app.no(2, "NOT_CONFIRMED", &["start"]);
+    assert_eq!(solo.start(&[])["created"], false);
+    assert_eq!(solo.panel(), panel);
+    assert_eq!(solo.app.git(&["config", "quorum.member"]), "author-2");
+    solo.lands("two");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn five_repositories_share_one_process_which_a_new_program_replaces() {
+    let first = Solo::new();
+    let process = first.address()["process"].clone();
+    let others = ["b", "c", "d", "e"].map(|name| Solo::beside(first.world.clone(), name));
+    for solo in &others {
+        solo.start(&PANEL);
+    }
+    others[0]
+        .app
+        .ok(&["stop", "--remove", "--owner-key", &first.owner_key]);
+    first.lands("one");
+    assert_eq!(first.address()["process"], process);
+
+    let mut program = fs::read(env!("CARGO_BIN_EXE_git-quorum")).unwrap();
+    program.push(0);
+    let newer = first.world.path("git-quorum");
+    first.world.script(&newer, "");
+    fs::write(&newer, &program).unwrap();
+    // Another test's child may hold the new file open for a moment.
+    let mut start = first.world.command(&newer, &first.app.dir);
+    start.arg("start");
+    first.wait(|| start.output().is_ok_and(|output| output.status.success()));
+    assert!(fs::read(first.home().join("bin/git-quorum")).unwrap() == program);
+    assert_ne!(first.address()["process"], process);
+    for solo in &others[1..] {
+        solo.lands("two");
+    }
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn systemd_gets_a_unit_and_stop_takes_it_away() {
+    let mut solo = Solo::unstarted();
+    fs::create_dir(solo.world.path("bin")).unwrap();
+    let systemctl = "echo \"$*\" >>\"$HOME/calls\"\n\
+        [ \"$2\" != enable ] || \"$HOME/.local/share/git-quorum/bin/git-quorum\" serve &";
+    solo.world.script("bin/systemctl", systemctl);
+    let path = format!(
+        "{}:{}",
+        solo.world.path("bin").display(),
+        solo.world.path_with_program()
+    );
+    solo.app = solo.app.with("PATH", &path);
+    assert_eq!(solo.start(&PANEL)["service"], "systemd");
+    let unit = solo
+        .world
+        .path("home/.config/systemd/user/git-quorum.service");
+    assert!(
+        fs::read_to_string(&unit)
+            .unwrap()
+            .contains("bin/git-quorum")
+    );
+    solo.app.ok(&["stop"]);
+    assert!(!unit.exists());
+    let calls = fs::read_to_string(solo.world.path("home/calls")).unwrap();
+    assert!(
+        calls.ends_with(
+            "enable --now git-quorum.service\n--user disable --now git-quorum.service\n"
+        )
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn after_fifty_kills_nothing_is_lost_and_nobody_is_convicted() {
+    let solo = Solo::new();
+    let files = Vec::from_iter((0..25).map(|number| format!("file-{number}")));
+    for (number, file) in (0u64..).zip(&files) {
+        solo.write(file, "fine\n");
+        solo.app.ok(&["propose", "-m", file]);
+        for step in [397, 613] {
+            // Spreads the kills over the second in which a change is tested, reviewed and decided.
+            std::thread::sleep(Duration::from_millis((number + 1) * step % 1000));
+            kill(&solo);
+            solo.app.ok(&["start"]);
+        }
+    }
+    solo.wait(|| files.iter().all(|file| solo.has(file)));
+    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+    solo.assert_sound();
+}

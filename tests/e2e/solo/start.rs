@@ -1,0 +1,183 @@
+//! `start`: what it sets up, what it proves, and what a second run changes.
+
+use std::fs;
+
+use serde_json::json;
+
+use super::{PANEL, REVIEWER, Solo};
+use crate::world::Team;
+
+#[test]
+fn one_command_protects_main_and_one_command_lands_a_change() {
+    let solo = Solo::unstarted();
+    let started = solo.start(&PANEL);
+    let passed = json!({"result": "passed"});
+    assert_eq!(started["tried"]["checks"], json!({"tests": passed}));
+    assert_eq!(
+        started["tried"]["reviewers"],
+        json!({"a": passed, "b": passed})
+    );
+    assert_eq!(started["tried"]["reads_keys"], !cfg!(has_landlock));
+    let line = fs::read_to_string(solo.app.dir.join("AGENTS.md")).unwrap();
+    assert!(line.contains("git quorum propose --wait"), "{line}");
+    assert_eq!(solo.app.git(&["status", "-sb"]), "## main...quorum/main");
+
+    solo.write("code", "bug\n");
+    solo.app
+        .no(6, "OBJECTED", &["propose", "--wait", "-m", "Add code"]);
+    solo.app.commit("code", "fine\n");
+    solo.app.ok(&["propose", "--wait"]);
+    let titles = solo.app.git(&["log", "--format=%s", &solo.main()]);
+    let expected = "Add code\nTell coding agents how to propose a change\nreadme";
+    assert_eq!(titles, expected);
+    solo.app.ok(&["verify", "--backed", "main"]);
+
+    // A second run pays for no review, and needs no owner.
+    let runs = solo.runs("a");
+    let again = solo.app.ok(&["start"]);
+    assert_eq!(
+        (&again["created"], &again["changes"]),
+        (&json!(false), &json!([]))
+    );
+    assert_eq!(solo.runs("a"), runs);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
+    let solo = Solo::unstarted();
+    solo.app.git(&["remote", "remove", "origin"]);
+    assert_eq!(solo.start(&PANEL[..1])["mirror"], json!(null));
+    solo.lands("one");
+    fs::write(solo.app.dir.join(".env.test"), "secret").unwrap();
+    fs::write(solo.app.dir.join(".git/info/exclude"), ".env.test").unwrap();
+    let check = "--check=test -e made -a -e .env.test -a ! -e broken";
+    solo.start(&[check, "--setup=touch made", "--check-file=.env.test"]);
+    solo.lands("two");
+    solo.write("broken", "");
+    solo.app.no(6, "CHECK_FAILED", &["propose", "--wait"]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn nothing_is_called_protected_while_a_trial_fails() {
+    let solo = Solo::unstarted();
+    solo.world.script("mute.sh", "echo 'No issues found.'");
+    let bad = [
+        PANEL[0],
+        "--reviewer=b=../mute.sh",
+        "--check=echo red; false",
+    ];
+    let run = solo.app.run(&solo.start_args(&bad));
+    let shown = run.out + &run.err;
+    for part in [
+        "fails on main",
+        "| red",
+        "b gave no result",
+        "[TRIAL_FAILED]",
+    ] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+    assert!(!shown.contains("A change lands"), "{shown}");
+    solo.start(&PANEL);
+    solo.lands("one");
+}
+
+#[test]
+fn options_that_cannot_work_create_no_ledger() {
+    let solo = Solo::unstarted();
+    for (exit, code, options) in [
+        (1, "BAD_CONFIG", &["--reviewer=a=./missing.sh"][..]),
+        (1, "BAD_CONFIG", &["--reviewer=unknown"]),
+        (2, "USAGE", &["--reviewer=owner=../review.sh"]),
+        (2, "USAGE", &[PANEL[0], "--setup=true"]),
+        (2, "USAGE", &[PANEL[0], "--protect=absent"]),
+    ] {
+        solo.app.no(exit, code, &solo.start_args(options));
+    }
+    let without_terminal = [&["start", "--unconfined"], &PANEL[..]].concat();
+    let refusal = solo.app.no(2, "NOT_CONFIRMED", &without_terminal);
+    let hint = refusal["hint"].as_str().unwrap();
+    assert!(hint.contains("git quorum start --unconfined"), "{hint}");
+    assert!(!solo.home().join("panels").exists());
+    assert_eq!(solo.app.git(&["remote"]), "origin");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn reviewers_come_go_and_return_even_if_the_program_of_one_is_gone() {
+    let solo = Solo::new();
+    solo.world.script("other.sh", REVIEWER);
+    let four = solo.start(&["--reviewer=c=../other.sh", "--reviewer=d=../review.sh"]);
+    assert_eq!(
+        (&four["reviewers"], &four["f"]),
+        (&json!(["a", "b", "c", "d"]), &json!(1))
+    );
+    solo.lands("one");
+    fs::remove_file(solo.world.path("other.sh")).unwrap();
+    solo.app.ok(&["stop"]);
+    solo.app.no(6, "TRIAL_FAILED", &["start"]);
+    solo.start(&["--remove-reviewer=c", "--remove-reviewer=d"]);
+    solo.lands("two");
+    solo.start(&["--reviewer=c=../review.sh"]);
+    solo.lands("three");
+    solo.assert_sound();
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_run_that_is_killed_at_any_moment_can_be_repeated() {
+    for milliseconds in [50, 150, 300, 450, 600, 800, 1100, 1500] {
+        let solo = Solo::unstarted();
+        let mut first = solo.spawn(&solo.start_args(&PANEL));
+        std::thread::sleep(std::time::Duration::from_millis(milliseconds));
+        first.kill().unwrap();
+        first.wait().unwrap();
+        // Its last git process may still hold a lock.
+        let args = solo.start_args(&PANEL);
+        solo.wait(|| solo.app.run(&args).code == 0);
+        assert_eq!(fs::read_dir(solo.home().join("panels")).unwrap().count(), 1);
+        solo.lands("one");
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_further_author_signs_in_a_worktree_of_its_own() {
+    let solo = Solo::new();
+    let started = solo.start(&["--author=second"]);
+    solo.app
+        .git(&["worktree", "add", "-q", "-b", "topic", "../second"]);
+    let second = solo.app.at(solo.world.path("second"));
+    let key = started["authors"][0]["key"].as_str().unwrap();
+    second.ok(&["join", "--as", "second", "--key", key]);
+    second.commit("code", "fine\n");
+    let landed = second.ok(&["propose", "--wait"]);
+    assert_eq!(landed["proposal"]["proposer"], "second");
+    solo.lands("one");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
+    let team = Team::new(&["alice", "bob"]);
+    let [alice, bob] = [&team.seats[0], &team.seats[1]];
+    team.world.script("review.sh", REVIEWER);
+    let started = alice.ok(&["start", "--port=0", "--unconfined", PANEL[0]]);
+    assert_eq!(started["team"], true);
+    assert_eq!(alice.git(&["remote"]), "origin");
+    let charter = started["proposal"].as_str().unwrap();
+    bob.sync();
+    bob.approve(charter);
+    team.sync(3);
+    assert_eq!(alice.ok(&["start"])["proposal"], json!(null));
+
+    let change = bob.propose("Greet");
+    alice.sync();
+    alice.approve(&change);
+    let start = std::time::Instant::now();
+    while bob.ok(&["status", &change])["proposal"]["approvals"] != json!(["a", "alice", "bob"]) {
+        assert!(start.elapsed().as_secs() < 120);
+        bob.sync();
+    }
+}

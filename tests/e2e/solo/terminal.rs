@@ -1,0 +1,108 @@
+//! `start` and `stop` with a person at a terminal.
+
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::process::Stdio;
+
+use super::{REVIEWER, Solo};
+
+/// Runs a line at a terminal. Types each answer when its prompt has appeared, and returns all output.
+fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
+    let path = format!(
+        "{}:{}",
+        solo.world.path("bin").display(),
+        solo.world.path_with_program()
+    );
+    let mut command = solo.world.command("script", &solo.app.dir);
+    command
+        .env("PATH", path)
+        .env("GIT_QUORUM_PASSPHRASE", "ignored");
+    command.args([
+        "-qec",
+        &format!("timeout --foreground 120 {line}"),
+        "/dev/null",
+    ]);
+    let mut child = command
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let (mut input, mut output) = (child.stdin.take().unwrap(), child.stdout.take().unwrap());
+    let mut shown = Vec::new();
+    for (prompt, answer) in answers {
+        while !shown.ends_with(prompt.as_bytes()) {
+            let mut byte = [0];
+            let read = output.read_exact(&mut byte);
+            assert!(
+                read.is_ok(),
+                "{prompt}: {}",
+                String::from_utf8_lossy(&shown)
+            );
+            shown.extend(byte);
+        }
+        writeln!(input, "{answer}").unwrap();
+    }
+    output.read_to_end(&mut shown).unwrap();
+    child.wait().unwrap();
+    String::from_utf8_lossy(&shown).into_owned()
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_time, has_landlock)),
+    ignore = "takes long, and needs script"
+)]
+fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
+    let solo = Solo::unstarted();
+    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    fs::create_dir(solo.world.path("bin")).unwrap();
+    // Keeps as much of the preset's contract as a trial needs.
+    let codex = format!(
+        "case $1 in login) exec touch \"$HOME/login\";; --version) exec echo 1;; esac\n\
+         [ -e \"$HOME/login\" ] || exit 77\n\
+         while [ \"$1\" != -o ]; do shift; done\n\
+         cat - check-word.txt | {{ {REVIEWER} }} >\"$2\""
+    );
+    solo.world.script("bin/codex", &codex);
+
+    let declined = converse(&solo, "git quorum start --port 0", &[("[y/N] ", "")]);
+    assert!(declined.contains("The tests are: make test"), "{declined}");
+    assert!(!solo.home().join("panels").exists(), "{declined}");
+
+    let new = |text| [("New passphrase: ", text), ("The same again: ", text)];
+    let answers = [&[("[y/N] ", "y")], &new("sesame")[..]].concat();
+    let shown = converse(&solo, "git quorum start --port 0", &answers);
+    assert!(
+        shown.contains("the tests pass and codex approves"),
+        "{shown}"
+    );
+    assert!(solo.panel().join("homes/codex/login").exists());
+    let key = solo.panel().join("owner/key").display().to_string();
+    solo.app.no(
+        2,
+        "NO_PASSPHRASE",
+        &["stop", "--remove", "--owner-key", &key],
+    );
+
+    let add = "git quorum start --reviewer a=../review.sh";
+    let typed = |text| [("[y/N] ", "y"), ("owner's key: ", text)];
+    let wrong = converse(&solo, add, &typed("guess"));
+    assert!(
+        !wrong.contains("A change lands") && !wrong.contains("GIT_QUORUM"),
+        "{wrong}"
+    );
+    let right = converse(&solo, add, &typed("sesame"));
+    assert!(right.contains("+ [reviewers.a] key"), "{right}");
+    assert!(right.contains("a and codex approve"), "{right}");
+
+    // She has forgotten the passphrase.
+    let answers = [&[("name, app: ", "app")], &new("other")[..]].concat();
+    let again = converse(&solo, "git quorum start --again", &answers);
+    assert!(again.contains("a and codex approve"), "{again}");
+    solo.lands("one");
+
+    converse(&solo, "git quorum stop --remove", &[("name, app: ", "y")]);
+    assert_eq!(solo.app.git(&["remote"]), "origin\nquorum");
+    converse(&solo, "git quorum stop --remove", &[("name, app: ", "app")]);
+    assert_eq!(solo.app.git(&["remote"]), "origin");
+}
