@@ -29,6 +29,8 @@ pub fn at_site(
     let owner_key = owner_key.map(shell::absolute).transpose()?;
     let terminal = (owner_key.is_none() && environment::has_terminal()).then(Terminal::default);
     let mut context = shell::context();
+    // Most of the work is in the panel's repositories, whose progress would mean nothing to her.
+    context.progress = Default::default();
     if let Some(terminal) = terminal.clone() {
         let source = PassphraseSource::none().with_prompt(move |_| {
             let passphrase = terminal.passphrase()?;

@@ -16,7 +16,7 @@ use tokio::task::JoinHandle;
 
 use super::{Request, Response};
 
-/// How long a client may take for the head of a request, and how many bytes that may have.
+/// How long a client may take for the head of a request, and the size of the buffer for it.
 const HEAD_TIME: Duration = Duration::from_secs(5);
 const HEAD_BYTES: usize = 32 << 10;
 

@@ -26,8 +26,8 @@ pub fn with_commas(items: impl IntoIterator<Item = impl ToString>) -> String {
 }
 
 /// Joins items as in "a, b and c".
-pub(crate) fn with_and(items: &[impl ToString]) -> String {
-    let texts = Vec::from_iter(items.iter().map(ToString::to_string));
+pub(crate) fn with_and(items: impl IntoIterator<Item = impl ToString>) -> String {
+    let texts = Vec::from_iter(items.into_iter().map(|item| item.to_string()));
     match texts.split_last() {
         Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
         _ => texts.concat(),

@@ -89,7 +89,5 @@ fn removed(view: &Stopped) -> Text {
 }
 
 fn names(view: &Stopped) -> String {
-    with_and(&Vec::from_iter(
-        view.panels.iter().map(|name| quote::line(name)),
-    ))
+    with_and(view.panels.iter().map(|name| quote::line(name)))
 }

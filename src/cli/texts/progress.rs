@@ -8,6 +8,7 @@ use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote;
+use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
 const FINDINGS_SHOWN: usize = 10;
@@ -139,13 +140,4 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         lines.push(format!("{start} see more with: git quorum show {id}"));
     }
     lines
-}
-
-/// Returns `a`, `a and b`, or `a, b and c`.
-fn with_and(names: impl IntoIterator<Item = impl ToString>) -> String {
-    let names: Vec<_> = names.into_iter().map(|it| it.to_string()).collect();
-    match names.split_last() {
-        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => names.concat(),
-    }
 }

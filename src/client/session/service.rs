@@ -5,7 +5,7 @@ use crate::client::{Code, Error, NextStep};
 use crate::repo::Repo;
 
 /// The setting that marks such a clone. It holds the id of the ledger.
-const PANEL_KEY: &str = "quorum.panel";
+pub(crate) const PANEL_KEY: &str = "quorum.panel";
 
 /// Returns whether `start` has set up a clone.
 pub(crate) fn has_service(repo: &Repo) -> bool {

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 
 use super::charter::{AUTHOR, OWNER, key_in};
 use super::detect::FORGE;
-use super::locate::{DRAFT_KEY, PANEL_KEY};
+use super::locate::DRAFT_KEY;
 use super::owner;
 use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::error::path_setting;
 use crate::client::service::Address;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
+use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
 use crate::client::setup::install::{Install, Uninstall, install, uninstall};
 use crate::client::setup::join::{Join, join};

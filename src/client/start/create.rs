@@ -1,5 +1,6 @@
 //! Creates a ledger with its repository and its panel, or a successor of one.
 
+use std::collections::BTreeMap;
 use std::fs;
 
 use super::attach::{authors, check_remote_is_free};
@@ -7,7 +8,7 @@ use super::charter::{OWNER, Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::Document;
 use super::instructions;
-use super::locate::{DRAFT_KEY, PANEL_KEY, successor_file};
+use super::locate::{DRAFT_KEY, successor_file};
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
@@ -17,6 +18,7 @@ use crate::client::file::{create_private_directory, directory_of, replace};
 use crate::client::runtime::panel::SignedSettings;
 use crate::client::service::PanelHome;
 use crate::client::session::Session;
+use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::settings::remember;
@@ -93,7 +95,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
 
     let (owner, init) = plan.charter(site)?;
-    let clone = plan.repositories(site, &source, commit, ledger_refs(&source)?)?;
+    let clone = plan.repositories(site, &source, commit, ledger_refspecs(&source)?)?;
     let bare = site.open(&plan.draft.repository())?;
     remember(&bare, old, None)?;
     let request = Join {
@@ -125,20 +127,24 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     Ok(ledger)
 }
 
-/// Lists the refs that a server has of all ledgers in a repository.
-fn ledger_refs(repo: &Repo) -> Result<Vec<String>> {
-    let mut names = Vec::new();
+/// Returns the refspecs that bring a server all ledgers of a repository.
+fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
+    let mut sources = BTreeMap::new();
     for refs in find_ledgers(repo)?.into_iter().map(LedgerRefs::of) {
-        let all = repo.list(&[refs.prefix()])?.into_keys();
-        let is_local = |name: &String| {
-            matches!(
-                refs.read(name),
-                None | Some(LaneRef::Remote(..) | LaneRef::Fork(..))
-            )
-        };
-        names.extend(all.filter(|name| !is_local(name)));
+        for name in repo.list(&[refs.prefix()])?.into_keys() {
+            match refs.read(&name) {
+                // A clone has the lanes of its former home under these names.
+                Some(LaneRef::Remote(_, member)) => {
+                    sources.insert(refs.admitted_from(&name, &member), name);
+                }
+                None | Some(LaneRef::Fork(..)) => {}
+                Some(_) => drop(sources.entry(name.clone()).or_insert(name)),
+            }
+        }
     }
-    Ok(names)
+    Ok(Vec::from_iter(
+        sources.iter().map(|(to, from)| format!("{from}:{to}")),
+    ))
 }
 
 impl Plan {
@@ -219,7 +225,7 @@ impl Plan {
         Ok((owner, init))
     }
 
-    /// Creates the bare repository with the branch and these refs of `source`. Returns its clone.
+    /// Creates the bare repository with the branch and these refspecs of `source`. Returns its clone.
     ///
     /// Nobody has seen what an interrupted run left here, so that is thrown away.
     fn repositories(
@@ -227,7 +233,7 @@ impl Plan {
         site: &Site<'_>,
         source: &Repo,
         commit: Oid,
-        refs: Vec<String>,
+        mut refspecs: Vec<String>,
     ) -> Result<Repo> {
         let (path, clone) = (self.draft.repository(), self.draft.clone_directory());
         for old in [&path, &clone].into_iter().filter(|it| it.exists()) {
@@ -235,7 +241,6 @@ impl Plan {
         }
         site.repo.create_bare(&path, self.branch.as_str())?;
         let bare = site.open(&path)?;
-        let mut refspecs = Vec::from_iter(refs.iter().map(|name| format!("{name}:{name}")));
         refspecs.push(format!("{commit}:{}", self.branch));
         bare.fetch(&path_setting(source.git_dir())?, &refspecs)?;
         let clone = bare.clone_remote(&path_setting(&path)?, &clone, &[])?;

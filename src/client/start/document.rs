@@ -1,21 +1,20 @@
 //! Applies the options of `start` to the text of a panel's settings. The owner's own lines stay.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::charter::{FORGE_MEMBER, TESTER};
+use super::copies::copy;
 use super::detect::FORGE;
 use super::request::{Site, Start, usage};
 use crate::charter::MemberName;
 use crate::client::error::path_setting;
-use crate::client::file::{create_private_directory, directory_of};
+use crate::client::file::directory_of;
 use crate::client::reviewer::settings::Words;
 use crate::client::runtime::panel::check_settings;
 use crate::client::service::PanelHome;
 use crate::client::{Code, Error, Result, parse_name};
-use crate::id::Digest;
 use crate::quote;
 use crate::repo::public_address;
 
@@ -56,7 +55,11 @@ impl Document {
     pub fn reviewers(&self) -> Result<Vec<MemberName>> {
         let table = self.0.get("reviewers").and_then(Item::as_table_like);
         let entries = table.into_iter().flat_map(|table| table.iter());
-        entries.map(|(name, _)| parse_name(name)).collect()
+        let mut names = entries
+            .map(|(name, _)| parse_name(name))
+            .collect::<Result<Vec<_>>>()?;
+        names.sort();
+        Ok(names)
     }
 
     pub fn mirror(&self) -> Option<&str> {
@@ -161,8 +164,16 @@ impl Document {
     }
 
     /// Records where the owner's shell finds programs. The service itself may have been started by
-    /// systemd with a short `PATH`, or by an agent with one of its choice.
+    /// systemd with a short `PATH`, or by an agent with one of its choice. Also records the clone,
+    /// which may lie in a directory that jobs can read, such as `/opt`.
     pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
+        let clone = path_setting(site.top())?;
+        let hidden = self.0.entry("hide").or_insert(value(Array::new()));
+        if let Some(paths) = hidden.as_array_mut()
+            && paths.iter().all(|known| known.as_str() != Some(&clone))
+        {
+            paths.push(clone);
+        }
         let table = self.table(&["environment"])?;
         for name in RECORDED {
             let Some(mut text) = site
@@ -186,22 +197,6 @@ impl Document {
     /// Fails if a panel could not start with these settings.
     pub fn check(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
         check_settings(&self.text(), &panel.settings(), site.repo, site.host)
-    }
-
-    /// Lists the copies that the settings name.
-    pub fn copies(&self, site: &Site<'_>) -> Vec<PathBuf> {
-        let (text, mut named) = (self.text(), Vec::new());
-        for directory in fs::read_dir(site.home.copies())
-            .into_iter()
-            .flatten()
-            .flatten()
-        {
-            if text.contains(&*directory.file_name().to_string_lossy()) {
-                let files = fs::read_dir(directory.path()).into_iter().flatten();
-                named.extend(files.flatten().map(|file| file.path()));
-            }
-        }
-        named
     }
 
     /// Returns a table, which is created if it is missing.
@@ -243,7 +238,7 @@ fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Resul
     let mut array = Array::new();
     for (index, word) in [words.program].into_iter().chain(words.args).enumerate() {
         let may_be_file = word.contains('/') || index == 1 || (index > 0 && word.contains('.'));
-        let file = std::path::absolute(directory.join(&word)).unwrap_or_default();
+        let file = with_real_directory(&directory.join(&word));
         array.push(
             if may_be_file && file.is_file() && is_in_clone(site, &file) {
                 copy(site, &file)?
@@ -257,37 +252,28 @@ fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Resul
     Ok(array)
 }
 
-fn is_in_clone(site: &Site<'_>, path: &Path) -> bool {
-    let directory = directory_of(path).canonicalize().unwrap_or_default();
-    let real = path.canonicalize().unwrap_or_default();
-    [directory, real]
-        .iter()
-        .any(|it| it.starts_with(site.repo.work_dir()))
-}
-
-/// Copies a file to a path that depends on its name and content. So no copy that the owner has
-/// signed is ever overwritten with other bytes.
-fn copy(site: &Site<'_>, file: &Path) -> Result<String> {
-    let name = file.file_name().unwrap_or_default();
-    let bytes = fs::read(file).map_err(|error| Error::file(file, error))?;
-    let digest = Digest::of(&[name.as_encoded_bytes(), b"/", &bytes].concat());
-    let directory = site
-        .home
-        .copies()
-        .join(format!("{:.32}", digest.to_string()));
-    let copy = directory.join(name);
-    if fs::read(&copy).ok() != Some(bytes) {
-        create_private_directory(&directory)?;
-        let _ = fs::remove_file(&copy);
-        fs::copy(file, &copy).map_err(|error| Error::file(&copy, error))?;
+/// Resolves all of a path but its last part. The `python` of a venv is a link, and must stay one.
+fn with_real_directory(path: &Path) -> PathBuf {
+    match (directory_of(path).canonicalize(), path.file_name()) {
+        (Ok(directory), Some(name)) => directory.join(name),
+        _ => path.to_owned(),
     }
-    path_setting(&copy)
 }
 
-/// Returns the lines that are in only one of two texts, with their tables. Values of `env` may be
-/// secrets, but only the owner sees this.
+fn is_in_clone(site: &Site<'_>, path: &Path) -> bool {
+    let real = path.canonicalize().unwrap_or_default();
+    let mut forms = [with_real_directory(path), real].into_iter();
+    forms.any(|it| it.starts_with(site.top()) || it.starts_with(site.repo.work_dir()))
+}
+
+/// Returns the settings that are in only one of two texts. Comments and layout do not count, so they
+/// can hide nothing.
 pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
-    let (old, new) = (with_tables(old), with_tables(new));
+    let [old, new] = [old, new].map(|text| {
+        let mut lines = Vec::new();
+        flatten("", &toml::from_str(text).unwrap_or_default(), &mut lines);
+        lines
+    });
     let removed = old.iter().filter(|line| !new.contains(line));
     let added = new.iter().filter(|line| !old.contains(line));
     let removed = removed.map(|line| format!("- {line}"));
@@ -296,14 +282,14 @@ pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
         .collect()
 }
 
-fn with_tables(text: &str) -> Vec<String> {
-    let (mut table, mut lines) = (String::new(), Vec::new());
-    for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-        if line.starts_with('[') {
-            table = format!("{line} ");
-        } else {
-            lines.push(quote::line(&format!("{table}{line}")));
-        }
+fn flatten(key: &str, value: &serde_json::Value, lines: &mut Vec<String>) {
+    let Some(table) = value.as_object() else {
+        return lines.push(quote::line(&format!(
+            "{} = {value}",
+            key.trim_start_matches('.')
+        )));
+    };
+    for (name, inner) in table {
+        flatten(&format!("{key}.{name}"), inner, lines);
     }
-    lines
 }

@@ -5,13 +5,11 @@ use super::document::{Document, forge_address};
 use super::request::Site;
 use crate::client::runtime::panel::SignedSettings;
 use crate::client::service::{Home, PanelHome};
+use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::id::EntryId;
 use crate::repo::Repo;
-
-/// The setting that marks a clone which `start` has set up.
-pub(super) const PANEL_KEY: &str = "quorum.panel";
 
 /// The setting that names the directory of an unfinished first run.
 pub(super) const DRAFT_KEY: &str = "quorum.draft";
@@ -91,9 +89,7 @@ pub(crate) fn dashboard_of(repo: &Repo, home: &Home) -> Result<Option<String>> {
     }
     match home.address() {
         Some(address) if home.is_served() => Ok(Some(address.dashboard())),
-        _ => {
-            let next = NextStep::Do("start it: git quorum start".to_owned());
-            Err(Error::new(Code::NotFound, "The service is not running.").next(next))
-        }
+        _ => Err(Error::new(Code::ServiceDown, "The service is not running.")
+            .next(NextStep::StartService)),
     }
 }

@@ -7,6 +7,7 @@
 mod attach;
 mod charter;
 mod command;
+mod copies;
 mod create;
 mod detect;
 mod document;

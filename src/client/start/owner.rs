@@ -1,17 +1,17 @@
 //! The owner's key: creating it, and checking that she is the one who asks.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::charter::OWNER;
 use super::request::Site;
 use crate::charter::{Charter, PublicKey};
 use crate::client::file::directory_of;
 use crate::client::service::PanelHome;
-use crate::client::session::identity::OWNER_KEY_SETTING;
+use crate::client::session::identity::{OWNER_KEY_SETTING, owner_signer};
 use crate::client::{Code, Error, NextStep, Result, WriteOptions, parse_name, public_key};
 use crate::quote;
 use crate::repo::remove_all;
-use crate::signer::{Signer, keygen};
+use crate::signer::{Signer, SignerError, keygen};
 
 /// The owner, who has unlocked her key.
 pub(super) struct Owner {
@@ -30,7 +30,7 @@ impl Owner {
             keygen(directory_of(&own), &name, Some(&person.new_passphrase()?))?;
         }
         let file = site.owner_key.map_or(own, PathBuf::from);
-        let signer = Signer::from_file(&file, &site.context.passphrase)?;
+        let signer = open(site, &file)?;
         let key = public_key(&file)?;
         Ok((Self { file, signer }, key))
     }
@@ -38,7 +38,7 @@ impl Owner {
     /// Unlocks the key that a charter lists for the owner.
     pub fn unlock(site: &Site<'_>, panel: &PanelHome, charter: &Charter) -> Result<Self> {
         let file = file_of(site, panel)?;
-        let signer = Signer::from_file(&file, &site.context.passphrase)?;
+        let signer = open(site, &file)?;
         let owner = charter.member(&parse_name(OWNER)?);
         if owner.is_none_or(|owner| *owner.key.bytes() != signer.public()) {
             let message = format!("{} is not the owner's key.", quote::path(&file));
@@ -54,6 +54,14 @@ impl Owner {
             key: Some(self.file.clone()),
             ..WriteOptions::default()
         }
+    }
+}
+
+/// Opens her key. A script that names it may also provide its passphrase, but no hint suggests that.
+fn open(site: &Site<'_>, file: &Path) -> Result<Signer> {
+    match Signer::from_file(file, &site.context.passphrase) {
+        Err(SignerError::NoPassphrase { .. }) => owner_signer(file, site.context),
+        result => Ok(result?),
     }
 }
 

@@ -71,12 +71,17 @@ impl Site<'_> {
         }
     }
 
-    /// Returns what people call the repository.
-    pub(super) fn name(&self) -> String {
+    /// Returns the main working tree.
+    pub(super) fn top(&self) -> &Path {
         let git_dir = self.repo.git_dir();
         let top = git_dir.parent().filter(|_| git_dir.ends_with(".git"));
-        let name = top.unwrap_or(self.repo.work_dir()).file_name();
-        name.unwrap_or_default().to_string_lossy().into_owned()
+        top.unwrap_or(self.repo.work_dir())
+    }
+
+    /// Returns what people call the repository.
+    pub(super) fn name(&self) -> String {
+        let name = self.top().file_name().unwrap_or_default();
+        name.to_string_lossy().into_owned()
     }
 
     /// Opens the ledger in the clone of a panel, after a fetch.

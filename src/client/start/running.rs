@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::charter::key_in;
+use super::copies::named_in;
 use super::document::{DEPLOY_KEY, Document};
 use super::request::Site;
 use crate::charter::{MemberName, Threshold};
@@ -22,8 +23,9 @@ pub(super) fn save_settings(
     signer: &Signer,
 ) -> Result<()> {
     let (file, text) = (panel.settings(), document.text());
+    let copies = named_in(site, &text)?;
     replace(&file, text.as_bytes())?;
-    SignedSettings::write(&file, (ledger, &text), document.copies(site), signer)
+    SignedSettings::write(&file, (ledger, &text), copies, signer)
 }
 
 /// Returns the public key that the forge must know, if the mirror logs in with a deploy key.
@@ -68,8 +70,8 @@ pub(super) fn await_report(
         }
         std::thread::sleep(Duration::from_millis(50));
     }
-    let next = NextStep::Do("start it again: git quorum start".to_owned());
-    Err(Error::new(Code::Io, "The service ended while it tried the panel.").next(next))
+    let message = "The service ended while it tried the panel.";
+    Err(Error::new(Code::ServiceDown, message).next(NextStep::StartService))
 }
 
 /// Says in a sentence when a change lands.

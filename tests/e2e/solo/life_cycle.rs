@@ -23,9 +23,9 @@ fn kill(solo: &Solo) {
 fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port() {
     let solo = Solo::new();
     let port = u16::try_from(solo.address()["port"].as_u64().unwrap()).unwrap();
+    solo.write("code", "fine\n");
     assert_eq!(solo.app.ok(&["stop"])["ended"], true);
     assert_eq!(solo.app.ok(&["stop"])["ended"], false);
-    solo.write("code", "fine\n");
     let down = solo.app.no(1, "SERVICE_DOWN", &["propose", "--wait"]);
     assert!(down.to_string().contains("git quorum start"), "{down}");
     let _taken = std::net::TcpListener::bind(("127.0.0.1", port));
@@ -54,7 +54,8 @@ fn removal_undoes_start_and_keeps_the_ledger() {
         left.len() == 1 && left[0].starts_with("quorum.ledger="),
         "{left:?}"
     );
-    assert!(solo.app.run(&["why", "one"]).out.contains("author"));
+    let why = solo.app.run(&["why", "one:1"]);
+    assert!(why.out.contains("author"), "{why:?}");
     solo.app.git(&["commit", "-qam", "Leave"]);
     solo.app.git(&["push", "-q"]);
     // Only the owner brings it back.

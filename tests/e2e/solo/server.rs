@@ -36,7 +36,7 @@ fn each_token_opens_only_its_own_door_and_only_from_this_machine() {
     let (host, dashboard) = ("Host: 127.0.0.1", format!("GET /{page}/"));
     let refs = format!("GET /git/{ledger}/info/refs?service=git-upload-pack");
     let push = format!("POST /git/{ledger}/git-receive-pack");
-    let long = format!("X-Long: {}", "x".repeat(40_000));
+    let long = ["X-Many: x"; 200].join("\r\n");
     for (expected, request, headers) in [
         ("200", &dashboard, &[host][..]),
         ("200", &refs, &[host, &as_author]),

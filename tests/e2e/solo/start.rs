@@ -50,6 +50,7 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
     assert_eq!(solo.start(&PANEL[..1])["mirror"], json!(null));
     solo.lands("one");
     fs::write(solo.app.dir.join(".env.test"), "secret").unwrap();
+    fs::create_dir_all(solo.app.dir.join(".git/info")).unwrap();
     fs::write(solo.app.dir.join(".git/info/exclude"), ".env.test").unwrap();
     let check = "--check=test -e made -a -e .env.test -a ! -e broken";
     solo.start(&[check, "--setup=touch made", "--check-file=.env.test"]);

@@ -78,11 +78,8 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     );
     assert!(solo.panel().join("homes/codex/login").exists());
     let key = solo.panel().join("owner/key").display().to_string();
-    solo.app.no(
-        2,
-        "NO_PASSPHRASE",
-        &["stop", "--remove", "--owner-key", &key],
-    );
+    solo.app
+        .no(1, "PASSPHRASE", &["stop", "--remove", "--owner-key", &key]);
 
     let add = "git quorum start --reviewer a=../review.sh";
     let typed = |text| [("[y/N] ", "y"), ("owner's key: ", text)];
@@ -92,7 +89,7 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
         "{wrong}"
     );
     let right = converse(&solo, add, &typed("sesame"));
-    assert!(right.contains("+ [reviewers.a] key"), "{right}");
+    assert!(right.contains("+ reviewers.a.key"), "{right}");
     assert!(right.contains("a and codex approve"), "{right}");
 
     // She has forgotten the passphrase.

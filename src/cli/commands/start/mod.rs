@@ -109,7 +109,9 @@ pub fn run(args: StartArgs) -> CommandResult {
         let answer = start(site, &request)?;
         let has_failed = answer.outcome != Outcome::Yes;
         let hint = has_failed.then(|| Hint::words(text::hint(&answer.view)));
-        reply(answer, text::summary, text::failures).map_err(|failure| failure.with_next(hint))
+        // A person has seen the changes when she agreed to them.
+        let summary = |view: &Started| text::summary(view, site.person.is_none());
+        reply(answer, summary, text::failures).map_err(|failure| failure.with_next(hint))
     })
 }
 

@@ -8,8 +8,9 @@ use crate::client::start::{Started, rule_text};
 use crate::quote;
 
 /// Nothing is called protected before all trials have passed.
-pub(super) fn summary(view: &Started) -> Text {
-    let mut lines = Vec::from_iter(view.changes.iter().map(|line| quote::line(line)));
+pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
+    let changes = view.changes.iter().filter(|_| shows_changes);
+    let mut lines = Vec::from_iter(changes.map(|line| quote::line(line)));
     if view.failure.is_some() || !view.tried.holds() {
         return Text::from(lines.join("\n"));
     }

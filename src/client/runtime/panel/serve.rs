@@ -35,7 +35,6 @@ use crate::client::{
 };
 use crate::consensus::State;
 use crate::id::EntryId;
-use crate::quote;
 use crate::repo::{Environment, Repo};
 
 /// The longest pause while something waits for a timer of the panel, or for a slot.
@@ -156,7 +155,8 @@ pub(super) struct Panel<'a> {
     checks: Checks,
     mirror: Option<Mirror<'a>>,
     slots: Slots,
-    alarm: Arc<AtomicBool>,
+    /// Setting it ends a sleep.
+    pub alarm: Arc<AtomicBool>,
     is_interrupted: fn() -> bool,
     /// How many entries the ledger had in the last round.
     entries: usize,
@@ -202,7 +202,7 @@ impl<'a> Panel<'a> {
         let mirror = settings.mirror.as_ref();
         let mirror = mirror.map(|it| (it, options_of(settings, &it.member)));
         let panel = Self {
-            name: quote::path(settings.file.file_stem().unwrap_or_default()),
+            name: settings.name.clone(),
             context,
             repo,
             options,
@@ -228,11 +228,6 @@ impl<'a> Panel<'a> {
         }
         panel.publish([Event::of_remote(EventKind::Started, reason)]);
         Ok(panel)
-    }
-
-    /// Gives the panel the name of its repository, and an alarm that the service holds too.
-    pub fn adopt(&mut self, name: String, alarm: Arc<AtomicBool>) {
-        (self.name, self.alarm) = (name, alarm);
     }
 
     pub fn run(mut self, interval: Duration, stop: &AtomicBool) -> Result<()> {

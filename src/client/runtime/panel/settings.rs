@@ -27,6 +27,9 @@ pub(super) struct Settings {
     /// The settings file.
     #[serde(skip)]
     pub file: PathBuf,
+    /// What events call the panel.
+    #[serde(skip)]
+    pub name: String,
     /// A clone of the repository.
     pub clone: PathBuf,
     pub remote: Option<String>,
@@ -46,6 +49,9 @@ pub(super) struct Settings {
     /// Whether jobs are confined.
     #[serde(default = "yes")]
     confine: bool,
+    /// More paths that jobs must never read.
+    #[serde(default)]
+    hide: Vec<PathBuf>,
     /// Variables of all jobs, in place of those of the process.
     #[serde(default)]
     environment: BTreeMap<String, String>,
@@ -113,11 +119,13 @@ impl Settings {
             invalid(file, &format!("line {line}: {}.", error.message().trim()))
         })?;
         settings.file = file.to_owned();
+        settings.name = quote::path(file.file_stem().unwrap_or_default());
         if settings.directory.as_os_str().is_empty() {
             settings.directory = file.with_extension("d");
         }
         let mut keys = Vec::new();
         let mut paths = vec![&mut settings.clone, &mut settings.directory];
+        paths.extend(&mut settings.hide);
         for (name, reviewer) in &mut settings.reviewers {
             let completed = std::mem::take(reviewer).with_preset(name.as_str());
             *reviewer = completed.map_err(|error| invalid(file, &error.message))?;
@@ -171,7 +179,7 @@ impl Settings {
 
     /// Returns what jobs must never read, beside clone and sign state.
     pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
-        let own = [&self.file, &self.directory];
+        let own = [&self.file, &self.directory].into_iter().chain(&self.hide);
         let logins = self.mirror.iter().flat_map(MirrorSettings::secrets);
         self.keys.values().chain(own).chain(logins).cloned()
     }

@@ -205,6 +205,7 @@ impl Keeper<'_> {
         };
         let user = self.serve.host.variable("HOME").map(Path::new);
         let mut settings = Settings::parse(signed.text(), &self.file, user)?;
+        settings.name.clone_from(&self.name);
         self.prove(&signed, &settings, report)?;
         if let (Some(mirror), Some(DryPush::Denied { .. })) =
             (&mut settings.mirror, &report.proof.mirror)
@@ -213,7 +214,7 @@ impl Keeper<'_> {
         }
         let (slots, sender) = (self.slots.clone(), self.sender.clone());
         let mut panel = Panel::open(&settings, &self.context, self.serve, slots, sender)?;
-        panel.adopt(self.name.clone(), self.signals.alarm.clone());
+        panel.alarm = self.signals.alarm.clone();
         report.failure = None;
         let _ = self.save(report);
         panel.run(self.serve.interval, &self.signals.stop)

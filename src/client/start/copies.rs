@@ -1,0 +1,64 @@
+//! Copies of the scripts and files that settings name, out of the reach of an agent's edits.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::request::{Site, usage};
+use crate::client::error::path_setting;
+use crate::client::file::{create_private_directory, directory_of};
+use crate::client::{Error, Result};
+use crate::id::Digest;
+use crate::quote;
+
+/// Returns where the copy of a file belongs. That depends on its name and content, so a new copy
+/// never replaces one that the owner has signed.
+fn path_of_copy(site: &Site<'_>, file: &Path) -> Result<PathBuf> {
+    let name = file.file_name().unwrap_or_default();
+    let bytes = fs::read(file).map_err(|error| Error::file(file, error))?;
+    let digest = Digest::of(&[name.as_encoded_bytes(), b"/", &bytes].concat());
+    let directory = format!("{:.32}", digest.to_string());
+    Ok(site.home.copies().join(directory).join(name))
+}
+
+fn is_intact(site: &Site<'_>, copy: &Path) -> bool {
+    path_of_copy(site, copy).is_ok_and(|path| path == copy)
+}
+
+/// Copies a file, and returns the path of the copy.
+pub(super) fn copy(site: &Site<'_>, file: &Path) -> Result<String> {
+    let copy = path_of_copy(site, file)?;
+    if !is_intact(site, &copy) {
+        create_private_directory(directory_of(&copy))?;
+        let _ = fs::remove_file(&copy);
+    }
+    // Also for an intact copy, whose original may have become executable.
+    let permissions =
+        fs::metadata(file).and_then(|it| fs::set_permissions(&copy, it.permissions()));
+    let copied = permissions.or_else(|_| fs::copy(file, &copy).map(drop));
+    copied.map_err(|error| Error::file(&copy, error))?;
+    path_setting(&copy)
+}
+
+/// Lists the copies that the text of settings names. Fails if one was edited.
+pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
+    let mut named = Vec::new();
+    for directory in fs::read_dir(site.home.copies())
+        .into_iter()
+        .flatten()
+        .flatten()
+    {
+        if text.contains(&*directory.file_name().to_string_lossy()) {
+            let files = fs::read_dir(directory.path()).into_iter().flatten();
+            named.extend(files.flatten().map(|file| file.path()));
+        }
+    }
+    named.retain(|file| file.is_file());
+    if let Some(edited) = named.iter().find(|copy| !is_intact(site, copy)) {
+        let message = format!("{} was edited after it was copied.", quote::path(edited));
+        return Err(usage(
+            message,
+            "name the original again, with --reviewer or --check-file",
+        ));
+    }
+    Ok(named)
+}
