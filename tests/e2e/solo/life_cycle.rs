@@ -54,10 +54,10 @@ fn removal_undoes_start_and_keeps_the_ledger() {
         left.len() == 1 && left[0].starts_with("quorum.ledger="),
         "{left:?}"
     );
-    let why = solo.app.run(&["why", "one:1"]);
-    assert!(why.out.contains("author"), "{why:?}");
     solo.app.git(&["commit", "-qam", "Leave"]);
     solo.app.git(&["push", "-q"]);
+    let why = solo.app.run(&["why", "one"]);
+    assert!(why.out.contains("author"), "{why:?}");
     // Only the owner brings it back.
     solo.app.no(2, "NOT_CONFIRMED", &["start"]);
     solo.start(&[]);
