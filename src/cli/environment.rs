@@ -68,6 +68,11 @@ pub fn is_offline_in_codex() -> bool {
     variable("CODEX_SANDBOX_NETWORK_DISABLED").is_some()
 }
 
+/// Returns the proxy of Claude Code's sandbox. `None` outside of that sandbox.
+pub fn proxy_of_sandbox() -> Option<std::ffi::OsString> {
+    variable("SANDBOX_RUNTIME").and(variable("http_proxy"))
+}
+
 fn path_variable(name: &str) -> Option<PathBuf> {
     variable(name).map(PathBuf::from)
 }

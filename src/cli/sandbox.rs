@@ -1,12 +1,13 @@
-//! Advice for a command that fails inside the sandbox of an agent's program.
+//! The sandboxes of agents' programs: the way from there to the service, and advice after a failure.
 //!
-//! No variable reliably shows a sandbox. So each refused write gets the advice, beside the usual one.
+//! No variable shows every sandbox. So each refused write gets the advice, beside the usual one.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::{Failure, environment, shell};
-use crate::client::Code;
+use crate::client::{Code, has_service, own_sign_state, usual_remote};
 use crate::quote;
+use crate::repo::{Environment, Repo};
 
 /// The codes of failures that a refused write can cause.
 const AFTER_WRITES: [Code; 6] = [
@@ -25,14 +26,53 @@ const REFUSALS: [&str; 3] = [
     "Permission denied",
 ];
 
+const CODEX_NETWORK: &str = "Codex's sandbox has no network: set network_access = true under \
+                             [sandbox_workspace_write] in its config.toml";
+
+/// Makes Git reach the service through the proxy of Claude Code's sandbox, if this is one.
+///
+/// Why: that sandbox has a loopback of its own, where nothing listens. Its proxy leads to the real
+/// one, if the user has allowed that address.
+pub fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
+    if let Some(proxy) = environment::proxy_of_sandbox()
+        && has_service(&repo)
+        && let Some(remote) = usual_remote(&repo)?
+    {
+        let mut git = Environment::of_process();
+        git.set("GIT_CONFIG_COUNT", "1");
+        git.set("GIT_CONFIG_KEY_0", format!("remote.{remote}.proxy"));
+        git.set("GIT_CONFIG_VALUE_0", proxy);
+        git.set("NO_PROXY", "");
+        git.set("no_proxy", "");
+        return Ok(Repo::of_user(Path::new("."), git)?);
+    }
+    Ok(repo)
+}
+
 /// Adds the settings that help if a sandbox may have caused the failure.
 pub fn with_advice(failure: Failure) -> Failure {
     let has_code = |code: &Code| failure.code == code.as_str();
-    if has_code(&Code::Unreachable) && environment::is_offline_in_codex() {
-        return failure.more_hint(
-            "Codex's sandbox has no network: set network_access = true under \
-             [sandbox_workspace_write] in its config.toml",
-        );
+    let is_offline = environment::is_offline_in_codex();
+    if is_offline && has_code(&Code::Unreachable) {
+        return failure.more_hint(CODEX_NETWORK);
+    }
+    if is_offline && has_code(&Code::ServiceDown) {
+        // The service may well run. Another one, started in here, would not help.
+        return failure.hint(CODEX_NETWORK);
+    }
+    if environment::proxy_of_sandbox().is_some() {
+        if has_code(&Code::ServiceDown) {
+            return failure.hint("ask your user to run `git quorum start` outside the sandbox");
+        }
+        if has_code(&Code::AccessDenied)
+            && failure.mentions("403")
+            && let Some(address) = service_address()
+        {
+            return failure.hint(format!(
+                "Claude Code's sandbox does not allow the service: add \"{address}\" to \
+                 sandbox.network.allowedDomains in its settings"
+            ));
+        }
     }
     let is_refused = REFUSALS.iter().any(|words| failure.mentions(words));
     // IO also stands for files that cannot be read.
@@ -41,20 +81,39 @@ pub fn with_advice(failure: Failure) -> Failure {
     if !is_refused || !is_write {
         return failure;
     }
-    failure.more_hint(&format!(
+    let advised = failure.more_hint(&format!(
         "in an agent's sandbox, allow writing to {}\n\
          the setting is sandbox_workspace_write.writable_roots in Codex, and \
          sandbox.filesystem.allowWrite in Claude Code",
         quote::paths(written_directories())
-    ))
+    ));
+    if is_offline {
+        return advised.more_hint(CODEX_NETWORK);
+    }
+    advised
+}
+
+/// Returns the host and the port of this clone's service. `None` if it has none.
+fn service_address() -> Option<String> {
+    let repo = shell::open_repo().ok().filter(has_service)?;
+    let remote = usual_remote(&repo).ok()??;
+    let url = repo.config(&format!("remote.{remote}.url")).ok()??;
+    let (address, _path) = url.strip_prefix("http://")?.split_once('/')?;
+    Some(quote::line(address))
 }
 
 /// Returns every directory that commands write to, so that one change of the setting is enough.
 fn written_directories() -> Vec<PathBuf> {
-    let mut directories = Vec::from_iter(environment::state_root());
-    if let Ok(repo) = shell::open_repo() {
-        directories.push(repo.git_dir().to_owned());
-        directories.push(repo.worktree_git_dir().to_owned());
+    let Ok(repo) = shell::open_repo() else {
+        return Vec::from_iter(environment::state_root());
+    };
+    let state = own_sign_state(&repo).unwrap_or_default();
+    let mut directories = Vec::from_iter(state.or_else(|| environment::state_root().ok()));
+    directories.retain(|state| !state.starts_with(repo.git_dir()));
+    directories.push(repo.git_dir().to_owned());
+    directories.push(repo.worktree_git_dir().to_owned());
+    // Only commands that run proposed code use the cache. With a service, that is the service's job.
+    if !has_service(&repo) {
         directories.extend(repo.cache_root());
     }
     directories.dedup();

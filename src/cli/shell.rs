@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use super::output::Printer;
-use super::{Failure, environment, progress, style};
+use super::{Failure, environment, progress, sandbox, style};
 use crate::client::{Context, Session, SystemClock, WriteOptions};
 use crate::id::LedgerNonce;
 use crate::repo::{Environment, Repo};
@@ -104,8 +104,8 @@ pub fn is_json() -> bool {
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working
 /// directory, which `-C` has set already.
 pub fn open_repo() -> Result<Repo, Failure> {
-    let repo =
-        Repo::of_user(Path::new("."), Environment::of_process())?.watched(progress::watcher());
+    let found = Repo::of_user(Path::new("."), Environment::of_process())?;
+    let repo = sandbox::through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
     Ok(repo)
 }

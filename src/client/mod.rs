@@ -57,6 +57,7 @@ pub use released_paths::{
 };
 pub use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;
+pub(crate) use session::identity::own_sign_state;
 pub(crate) use session::identity::{check_may_judge, configured_owner};
 pub use session::participant::{Observer, Participant};
 pub use session::remote::{GitRemote, Remote};

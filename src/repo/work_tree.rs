@@ -27,12 +27,19 @@ impl Repo {
             .run()?;
         for record in String::from_utf8_lossy(&status.stdout).split('\0') {
             match record.split_at_checked("XY ".len()) {
+                Some(("?? ", path)) if self.is_device(path) => {}
                 Some(("?? ", path)) => found.untracked.push(path.to_owned()),
                 Some((_, path)) => found.changed.push(path.to_owned()),
                 None => {}
             }
         }
         Ok(found)
+    }
+
+    /// Sandboxes mount `/dev/null` over files that an agent must not create. Git lists these too.
+    fn is_device(&self, path: &str) -> bool {
+        let metadata = self.work_dir.join(path).symlink_metadata();
+        metadata.is_ok_and(|it| !it.is_file() && !it.is_dir() && !it.is_symlink())
     }
 
     /// Returns whether a merge or a rebase has stopped halfway in this working tree.

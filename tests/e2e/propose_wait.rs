@@ -305,6 +305,9 @@ fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
     assert!(run.out.ends_with(hint), "{run:?}");
     assert!(author.dir.join(".git/own").is_dir());
     pending(&confined, &[]);
+    // Another key may sign in other clones too, so it keeps the state that they share.
+    let key = desk.team.world.key("codex").display().to_string();
+    confined.no(1, "SIGN_STATE", &["sync", "--as=codex", "--key", &key]);
 
     let guide = author.run(&["prime"]).out;
     assert!(

@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::attention::{NeedKind, need_of_change, owner_of};
 use super::findings::Finding;
+use super::notices::is_disputed;
 use super::objection::failures;
 use super::proposal::{ProposalState, ProposalView};
 use super::proposal_step::ask_person;
@@ -15,7 +16,7 @@ use crate::audit::cherry_picks::tool_commits;
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep, Result};
+use crate::client::{Code, NextStep, Result, has_service};
 use crate::id::Oid;
 use crate::ledger::Verdict;
 
@@ -189,6 +190,10 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
     if let Some(why) = &view.status.needs_person {
         return Ok(Some(why.clone()));
     }
+    if has_service(&session.repo) && is_objection_disputed(session, view) {
+        // The panel signs the same notice with its next tick, which the author need not wait for.
+        return Ok(Some("the author disputes a finding".to_owned()));
+    }
     let is_proposed = session.loaded.tally.proposal(view.id).is_some();
     let (Some(owner), true) = (owner_of(session.charter()?.1), is_proposed) else {
         return Ok(None);
@@ -197,6 +202,19 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
     let need = need_of_change(session, owner, view)?;
     let waiver = need.filter(|it| it.kind == NeedKind::Waive);
     Ok(waiver.map(|it| it.reason))
+}
+
+fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
+    let tally = &session.loaded.tally;
+    let mut opinions = tally.opinions(view.id);
+    opinions.retain(|it| it.verdict == Verdict::Reject);
+    // A rejection by the person is her answer.
+    let is_of_person = |member| session.charter().is_ok_and(|it| it.1.may_override(member));
+    view.status.blocker == Some(Blocker::Objection)
+        && !opinions.iter().any(|it| is_of_person(&it.member))
+        && opinions
+            .iter()
+            .any(|it| is_disputed(session, view.change_id, it.entry))
 }
 
 fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {

@@ -2,10 +2,8 @@
 
 use super::{REMOTE_KEY, Session};
 use crate::client::{Code, Error, NextStep};
+pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::repo::Repo;
-
-/// The setting that marks such a clone. It holds the id of the ledger.
-pub(crate) const PANEL_KEY: &str = "quorum.panel";
 
 /// Returns whether `start` has set up a clone.
 pub(crate) fn has_service(repo: &Repo) -> bool {

@@ -13,7 +13,7 @@ use crate::id::Oid;
 use crate::repo::Repo;
 
 /// The setting that marks a clone whose ledger a panel of the user holds.
-pub(super) const PANEL_KEY: &str = "quorum.panel";
+pub(crate) const PANEL_KEY: &str = "quorum.panel";
 
 /// The remote that is the forge in such a clone.
 pub(super) const FORGE: &str = "origin";

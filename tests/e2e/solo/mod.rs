@@ -6,6 +6,8 @@ mod server;
 mod start;
 mod terminal;
 
+mod agent;
+
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
 use std::sync::Arc;
