@@ -1,5 +1,6 @@
 //! Notes of the client as sentences.
 
+use super::hints;
 use super::texts::bypass;
 use crate::charter::{Holders, Threshold};
 use crate::client::{
@@ -21,6 +22,7 @@ fn sentences(note: &Note) -> String {
         Note::HooksGone { why } => format!(
             "The hooks of git-quorum are no longer in place ({why}). Install them again: git quorum install"
         ),
+        Note::ForOwner(next) => format!("In the owner's clone, {}", hints::step(next).text),
         Note::ReplaceRefs => {
             "This clone has replace refs, so `git log` and `git show` do not show what was checked. \
              List them: git replace -l"

@@ -19,6 +19,8 @@ pub struct ForgeStep {
 pub(crate) enum ForgeAction {
     /// See whether the forge responds.
     Connect,
+    /// Give the panel a login, and let it try again.
+    LogIn,
     /// Push what has landed, with her own rights.
     Push,
     /// Push what has landed in place of this commit.

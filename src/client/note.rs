@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::next_step::NextStep;
 use crate::charter::{Holders, MemberName, RefName};
 use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
@@ -29,6 +30,8 @@ pub enum Note {
         /// Why.
         why: String,
     },
+    /// What the owner of a panel does next, in her own clone.
+    ForOwner(NextStep),
     /// Other git commands show replaced objects in this clone. The result is about the real ones.
     ReplaceRefs,
     /// Other git commands show a grafted history in this clone. The result is about the real one.

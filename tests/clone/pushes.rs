@@ -6,6 +6,7 @@ use crate::world::Team;
 with_each_git!(
     a_push_that_no_decision_backs_is_not_sent,
     pushes_that_move_no_protected_ref_are_sent,
+    the_forge_of_a_panel_gets_only_decided_values,
     a_push_that_git_would_send_to_another_ref_is_not_sent
 );
 
@@ -88,6 +89,35 @@ fn pushes_that_move_no_protected_ref_are_sent(git: &Git) {
     desk.ok(&["sync"]);
     desk.git(&["push", "-q", "origin", &spec]);
     assert_eq!(server_main(&team), commit);
+}
+
+fn the_forge_of_a_panel_gets_only_decided_values(git: &Git) {
+    let team = git.team();
+    team.decide("one");
+    let (alice, forge) = (&team.seats[0], team.world.server("forge.git"));
+    let url = forge.to_str().unwrap();
+    alice.git(&["remote", "rename", "origin", "quorum"]);
+    alice.git(&["remote", "add", "origin", url]);
+    alice.git(&["config", "quorum.remote", "quorum"]);
+    alice.git(&["config", "quorum.panel", "any"]);
+    alice.ok(&["install"]);
+    let decided = format!("{}:refs/heads/main", server_main(&team));
+    alice.git(&["push", "-q", "origin", &decided]);
+    alice.git(&["checkout", "-q", "-b", "topic"]);
+    alice.commit("two.txt", "2");
+    for args in [
+        ["origin", "topic:main"],
+        [url, "topic:main"],
+        ["origin", ":main"],
+    ] {
+        let ran = alice.try_git(&[&["push"], &args[..]].concat());
+        let says = ["also on origin", "git quorum propose"];
+        assert!(
+            !ran.ok && says.iter().all(|it| ran.text.contains(it)),
+            "{ran:?}"
+        );
+    }
+    alice.git(&["push", "-q", "origin", "topic"]);
 }
 
 fn a_push_that_git_would_send_to_another_ref_is_not_sent(git: &Git) {

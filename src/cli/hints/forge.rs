@@ -22,7 +22,9 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
     let by_hand = |options: String| {
         let command = merge(&options, "Merge the forge");
         let then = propose("Merge the forge");
-        let text = format!("{command}\nif files conflict, resolve them, commit, then: {then}");
+        let text = format!(
+            "to merge by hand: {command}\nif files conflict, resolve them, commit, then: {then}"
+        );
         Hint::both(text, command)
     };
     let (words, command) = match step.action {
@@ -31,8 +33,12 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
             return by_hand(format!("--allow-unrelated-histories {commit}"));
         }
         ForgeAction::Connect => (
-            "the panel tries again by itself; to see whether you reach the forge",
+            "to see whether you reach the forge, while the panel keeps trying",
             format!("git ls-remote {url} {branch}"),
+        ),
+        ForgeAction::LogIn => (
+            "correct [mirror] if you wrote the panel's settings; otherwise this tries the login again",
+            "git quorum start".to_owned(),
         ),
         ForgeAction::Push => ("to push what has landed with your own rights", push("")),
         ForgeAction::Overwrite(commit) => (

@@ -4,11 +4,12 @@ mod contract;
 mod daemon;
 mod dashboard;
 mod loops;
+mod mirror;
 mod order;
 mod owner;
 
 use std::path::PathBuf;
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -109,6 +110,10 @@ impl Panel {
     }
 
     fn serve_with(&self, options: &[&str]) -> Watching {
+        Watching(self.serve_command().args(options).spawn().unwrap())
+    }
+
+    fn serve_command(&self) -> Command {
         let program = env!("CARGO_BIN_EXE_git-quorum");
         let mut command = self.world.command(program, &self.world.path(""));
         std::fs::create_dir_all(self.world.path("tmp")).unwrap();
@@ -117,8 +122,9 @@ impl Panel {
             // No day ends during a test of the daily limit.
             .env("GIT_QUORUM_TIME", "1800000000")
             .env("TMPDIR", self.world.path("tmp"))
-            .args(["serve", "panel.toml"]);
-        Watching(command.args(options).stdout(Stdio::null()).spawn().unwrap())
+            .args(["serve", "panel.toml"])
+            .stdout(Stdio::null());
+        command
     }
 
     /// Commits files on top of main, and proposes that with these options.

@@ -318,7 +318,12 @@ impl<'a> Panel<'a> {
         let Some(mut mirror) = self.mirror.take() else {
             return Ok(());
         };
-        let result = mirror.step(session, &self.alarm, |event| self.publish(event));
+        let result = mirror.step(session, &self.alarm, |event, next| {
+            self.publish([event]);
+            if let Some(next) = next {
+                let _ = self.sender.send(PanelNews::Note(Note::ForOwner(next)));
+            }
+        });
         self.mirror = Some(mirror);
         result
     }

@@ -10,7 +10,7 @@ use super::state::MirrorState;
 use super::tracker::{Setup, Tracker};
 use crate::client::runtime::events::Event;
 use crate::client::session::Session;
-use crate::client::{Context, Result, WriteOptions};
+use crate::client::{Context, NextStep, Result, WriteOptions};
 
 /// The mirror of a panel.
 pub(crate) struct Mirror<'a> {
@@ -40,13 +40,13 @@ impl<'a> Mirror<'a> {
         Some(Self { setup, tracker })
     }
 
-    /// Does what is due, and passes on the event if there is one. `alarm` is set when the next step
-    /// has something to collect.
+    /// Does what is due, and publishes a new condition with the owner's next step. `alarm` is set
+    /// when a visit to the forge has ended.
     pub fn step(
         &mut self,
         session: &Session,
         alarm: &Arc<AtomicBool>,
-        publish: impl FnOnce(Option<Event>),
+        publish: impl FnOnce(Event, Option<NextStep>),
     ) -> Result<()> {
         let tracker = match &mut self.tracker {
             Some(tracker) => tracker,

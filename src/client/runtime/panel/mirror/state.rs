@@ -30,8 +30,18 @@ pub(crate) struct MirrorState {
     pub since: String,
     /// The last commit that had landed and that the forge held. `None` before the first contact.
     pub mirrored: Option<Oid>,
-    /// When the last push began or ended, in milliseconds since 1970.
+    /// When the last push ended, or when a running visit began, in milliseconds since 1970.
     pub last_push: Option<i64>,
+    /// The last merge of foreign commits, for a day. It may land before the owner looks.
+    pub recent_merge: Option<RecentMerge>,
+}
+
+/// A merge of foreign commits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct RecentMerge {
+    pub change: EntryId,
+    /// When the panel found it under way, in milliseconds since 1970.
+    pub time: i64,
 }
 
 /// Whether the forge has what has landed, and why not.
@@ -89,11 +99,6 @@ impl MirrorState {
         let _ = std::fs::remove_file(directory.join(FILE));
     }
 
-    /// Returns whether the owner should hear of the condition.
-    pub fn concerns_owner(&self) -> bool {
-        !matches!(self.condition, Condition::Current | Condition::Pending)
-    }
-
     /// Describes the condition. Untrusted words follow the first line, so print it with
     /// [`quote::continued`].
     pub fn describe(&self) -> String {
@@ -144,11 +149,10 @@ impl MirrorState {
             Condition::Merging { change, .. } => return Some(NextStep::Show(change)),
             Condition::Undecided => return Some(NextStep::Verify),
             Condition::Unreachable { .. } => ForgeAction::Connect,
-            Condition::Paused
-            | Condition::Denied { .. }
-            | Condition::Refused { .. }
-            | Condition::Deleted
-            | Condition::Failed { .. } => ForgeAction::Push,
+            Condition::Paused | Condition::Denied { .. } => ForgeAction::LogIn,
+            Condition::Refused { .. } | Condition::Deleted | Condition::Failed { .. } => {
+                ForgeAction::Push
+            }
             Condition::MergeRejected { forge, .. } => ForgeAction::Undo(forge),
             Condition::Conflict { forge, .. } => ForgeAction::Merge(forge),
             Condition::Unrelated { forge } => ForgeAction::MergeUnrelated(forge),

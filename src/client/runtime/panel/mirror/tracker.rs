@@ -11,12 +11,16 @@ use super::landed::Landed;
 use super::merge::Merger;
 use super::schedule::Schedule;
 use super::settings::MirrorSettings;
-use super::state::{Condition, MirrorState};
+use super::state::{Condition, MirrorState, RecentMerge};
 use super::visit::{Finding, Report, Visit, contains};
+use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::session::Session;
-use crate::client::{Context, Result, WriteOptions, rfc3339};
+use crate::client::{Context, NextStep, Result, WriteOptions, rfc3339};
 use crate::id::Oid;
+
+/// For how long the state names a merge of foreign commits.
+const RECENT: Duration = Duration::from_secs(24 * 3600);
 
 /// What a mirror is made of.
 pub(super) struct Setup<'a> {
@@ -54,8 +58,10 @@ impl<'a> Tracker<'a> {
     pub fn open(setup: &Setup<'a>, session: &Session) -> Result<Self> {
         let (settings, directory, context) = (&setup.settings, &setup.directory, setup.context);
         let landed = Landed::read(session, settings)?;
-        let saved = MirrorState::read(directory)
-            .filter(|it| it.url == settings.url && it.branch == landed.branch);
+        let earlier = MirrorState::read(directory);
+        // Another address may lead to the same forge.
+        let last_push = earlier.as_ref().and_then(|it| it.last_push);
+        let saved = earlier.filter(|it| it.url == settings.url && it.branch == landed.branch);
         let state = saved.clone().unwrap_or_else(|| MirrorState {
             url: settings.url.clone(),
             branch: landed.branch.clone(),
@@ -63,7 +69,8 @@ impl<'a> Tracker<'a> {
             condition: Condition::Pending,
             since: time_of(context),
             mirrored: None,
-            last_push: None,
+            last_push,
+            recent_merge: None,
         });
         let (polls, pushes) = (settings.poll_interval(), settings.push_interval());
         Ok(Self {
@@ -72,7 +79,7 @@ impl<'a> Tracker<'a> {
             directory: directory.clone(),
             forge: Forge::new(&session.repo, settings)?,
             merger: Merger::new(context, settings.member.clone(), setup.options.clone()),
-            schedule: Schedule::new(polls, pushes, state.last_push),
+            schedule: Schedule::new(polls, pushes, last_push),
             landed,
             entries: 0,
             state,
@@ -83,14 +90,15 @@ impl<'a> Tracker<'a> {
         })
     }
 
-    /// Does what is due, and passes on the events. `alarm` wakes the panel when a visit ends.
+    /// Does what is due, and publishes a new condition with the owner's next step. `alarm`
+    /// wakes the panel when a visit ends.
     pub fn step(
         &mut self,
         session: &Session,
         alarm: &Arc<AtomicBool>,
-        publish: impl FnOnce(Option<Event>),
+        publish: impl FnOnce(Event, Option<NextStep>),
     ) -> Result<()> {
-        let (before, now) = (self.state.clone(), self.context.clock.now());
+        let (before, now) = (self.state.condition.clone(), self.context.clock.now());
         if let Err(error) = self.update(session, now) {
             let words = error.to_string();
             self.state.condition = Condition::Failed { words };
@@ -99,16 +107,24 @@ impl<'a> Tracker<'a> {
                 self.schedule.refuse(now);
             }
         }
-        if self.state.condition.is_news_after(&before.condition) {
+        if self.state.condition.is_news_after(&before) {
             self.state.since = time_of(self.context);
+            if let Condition::Merging { change, .. } = self.state.condition {
+                self.state.recent_merge = Some(RecentMerge { change, time: now });
+            }
+            // The event comes before the file. So a crash can repeat it, and cannot lose it.
+            if let Some(event) = self.event(session) {
+                publish(event, self.state.next_step());
+            }
         }
-        // The event comes before the file. So a crash can repeat it, and cannot lose it.
-        publish(self.event(session, &before));
+        let recent = &mut self.state.recent_merge;
+        recent.take_if(|it| time_between(it.time, now) > RECENT);
         let is_due = self.pause().is_some_and(|pause| pause.is_zero());
-        self.state.last_push = self.schedule.last_push;
         if is_due {
             // The visit may push, and a crash would hide that from the next process.
             self.state.last_push = Some(now);
+        } else if self.visit.is_none() {
+            self.state.last_push = self.schedule.last_push;
         }
         let saved = self.save();
         if is_due {
@@ -238,14 +254,10 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    /// Returns the event for what has changed since `before`.
-    fn event(&self, session: &Session, before: &MirrorState) -> Option<Event> {
-        let state = &self.state;
-        if !state.condition.is_news_after(&before.condition) {
-            return None;
-        }
-        let reason = state.describe();
-        Some(match state.condition {
+    /// Returns the event that announces the condition. A push that is due is no news.
+    fn event(&self, session: &Session) -> Option<Event> {
+        let reason = self.state.describe();
+        Some(match self.state.condition {
             Condition::Pending => return None,
             Condition::Current => Event::of_remote(EventKind::Mirrored, reason),
             Condition::Merging { change, .. } => {
