@@ -34,6 +34,8 @@ const NEEDS: &[Need] = &[
     need("has_man", "comfort", || program("man")),
     need("has_mandoc", "comfort", || program("mandoc")),
     need("has_script", "comfort", || program("script")),
+    need("has_systemd", "comfort", || program("systemd-analyze")),
+    need("has_python", "comfort", || program("python3")),
     need("has_zsh", "comfort", || program("zsh")),
     need("has_landlock", "landlock", || landlock_version() >= 3),
     need("has_landlock_sockets", "landlock", || {

@@ -72,10 +72,7 @@ mod tests {
     }
 
     #[test]
-    #[cfg_attr(
-        not(has_time),
-        ignore = "needs systemd-analyze: GIT_QUORUM_REQUIRE=long"
-    )]
+    #[cfg_attr(not(has_systemd), ignore = "systemd-analyze is not installed")]
     fn systemd_accepts_the_unit() {
         let directory = tempfile::tempdir().unwrap();
         let file = directory.path().join(UNIT);
@@ -93,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    #[cfg_attr(not(has_time), ignore = "needs python3: GIT_QUORUM_REQUIRE=long")]
+    #[cfg_attr(not(has_python), ignore = "python3 is not installed")]
     fn a_reader_of_property_lists_finds_the_same_values() {
         let list = launchd(ODD, &[("PATH", ODD.to_owned())], "/log");
         let read =

@@ -5,6 +5,7 @@ use std::io::{Read as _, Write as _};
 use std::process::Stdio;
 
 use super::{REVIEWER, Solo};
+use crate::session::{compare, page};
 
 /// Runs a line at a terminal. Types each answer when its prompt has appeared, and returns all output.
 fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
@@ -47,6 +48,66 @@ fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
     String::from_utf8_lossy(&shown).into_owned()
 }
 
+/// Puts a stand-in for Codex on `PATH`, which needs a login and lets `reviewer` answer.
+fn install_codex(solo: &Solo, reviewer: &str) {
+    fs::create_dir(solo.world.path("bin")).unwrap();
+    let codex = format!(
+        "case $1 in login) exec touch \"$HOME/login\";; --version) exec echo 1;; esac\n\
+         [ -e \"$HOME/login\" ] || exit 77\n\
+         while [ \"$1\" != -o ]; do shift; done\n\
+         cat - check-word.txt | {{ {reviewer} }} >\"$2\""
+    );
+    solo.world.script("bin/codex", &codex);
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_make, has_landlock)),
+    ignore = "needs script, make and Landlock"
+)]
+fn the_session_of_the_readme_runs_as_written() {
+    let solo = Solo::unstarted();
+    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    let objector = REVIEWER
+        .replace("\"code\"", "\"quantities.py\"")
+        .replace("It is a bug.", "ignores the chosen servings")
+        .replace("Always.", "It prints 600, not 1800.");
+    install_codex(&solo, &objector);
+    let claude = format!(
+        "case $1 in auth | --version) exec echo 1;; esac\n\
+         echo \"{{\\\"structured_output\\\": $(cat - check-word.txt | sh \"$0.sh\")}}\""
+    );
+    solo.world.script("bin/claude", &claude);
+    solo.world
+        .script("bin/claude.sh", &REVIEWER.replace("+bug", "no such text"));
+
+    let readme = page("README.md");
+    let (_, rest) = readme.split_once("```console\n").unwrap();
+    let (session, _) = rest.split_once("```").unwrap();
+    let steps = Vec::from_iter(session.trim_start_matches("$ ").split("agent$ "));
+    assert_eq!(steps.len(), 3);
+    for (number, step) in steps.into_iter().enumerate() {
+        let (line, shown) = step.split_once('\n').unwrap();
+        let passphrase = [
+            ("New passphrase: ", "sesame"),
+            ("The same again: ", "sesame"),
+        ];
+        match number {
+            1 => solo.write("quantities.py", "bug\n"),
+            2 => drop(solo.app.commit("quantities.py", "fine\n")),
+            _ => {}
+        }
+        // The pipe keeps colours and progress out of the output.
+        let line = format!("{line} 2>&1 | cat");
+        let output = converse(&solo, &line, if number == 0 { &passphrase } else { &[] });
+        compare(
+            &Vec::from_iter(shown.lines().map(str::to_owned)),
+            &output,
+            &line,
+        );
+    }
+}
+
 #[test]
 #[cfg_attr(
     not(all(has_script, has_time, has_landlock)),
@@ -55,15 +116,7 @@ fn converse(solo: &Solo, line: &str, answers: &[(&str, &str)]) -> String {
 fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     let solo = Solo::unstarted();
     solo.app.commit("Makefile", "test:\n\ttrue\n");
-    fs::create_dir(solo.world.path("bin")).unwrap();
-    // Keeps as much of the preset's contract as a trial needs.
-    let codex = format!(
-        "case $1 in login) exec touch \"$HOME/login\";; --version) exec echo 1;; esac\n\
-         [ -e \"$HOME/login\" ] || exit 77\n\
-         while [ \"$1\" != -o ]; do shift; done\n\
-         cat - check-word.txt | {{ {REVIEWER} }} >\"$2\""
-    );
-    solo.world.script("bin/codex", &codex);
+    install_codex(&solo, REVIEWER);
 
     let declined = converse(&solo, "git quorum start --port 0", &[("[y/N] ", "")]);
     assert!(declined.contains("The tests are: make test"), "{declined}");
