@@ -70,7 +70,7 @@ fn the_session_of_the_readme_runs_as_written() {
     solo.app.commit("Makefile", "test:\n\ttrue\n");
     let objector = REVIEWER
         .replace("\"code\"", "\"quantities.py\"")
-        .replace("It is a bug.", "ignores the chosen servings")
+        .replace("It is a bug.", "ignores the chosen servings.")
         .replace("Always.", "It prints 600, not 1800.");
     install_codex(&solo, &objector);
     let claude = format!(
