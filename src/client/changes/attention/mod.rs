@@ -42,7 +42,7 @@ pub(crate) fn attention(
         needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     }
     if let Some(directory) = panel_directory {
-        needs.extend(needs_of_panel(directory, owner, &paused));
+        needs.extend(needs_of_panel(session, directory, owner, &paused));
     }
     needs.sort_by_key(|need| need.kind);
     Ok(needs)

@@ -8,9 +8,11 @@ use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::runtime::panel::mirror::{Condition, MirrorState};
 use crate::client::runtime::panel::{Health, MainCheck, Report, ReviewerHealth, ReviewerState};
+use crate::client::session::Session;
 
 /// Returns the needs of the panel in a directory. A `paused` reviewer has none.
 pub(super) fn needs_of_panel(
+    session: &Session,
     directory: &Path,
     owner: Option<&MemberName>,
     paused: &BTreeSet<MemberName>,
@@ -32,11 +34,10 @@ pub(super) fn needs_of_panel(
             needs.extend(need_of_reviewer(owner, name, reviewer));
         }
     }
-    needs.extend(
-        MirrorState::read(directory)
-            .as_ref()
-            .and_then(need_of_mirror),
-    );
+    if let Some(mirror) = MirrorState::read(directory) {
+        needs.extend(need_of_mirror(&mirror));
+        needs.extend(landed_merge(session, &mirror));
+    }
     needs
 }
 
@@ -73,6 +74,20 @@ fn need_of_mirror(mirror: &MirrorState) -> Option<Need> {
         &mirror.describe(),
         steps,
     ))
+}
+
+/// A merge can land before the owner looks, so the mirror remembers it for a while.
+fn landed_merge(session: &Session, mirror: &MirrorState) -> Option<Need> {
+    let view = session.view(mirror.recent_merge?.change).ok()?;
+    if !view.state.is_decided() {
+        return None;
+    }
+    let reason = "it has brought commits that reached the forge another way";
+    let steps = vec![NextStep::Show(view.change_id)];
+    Some(Need {
+        change_id: Some(view.change_id),
+        ..Need::of(NeedKind::Merge, &view.title, reason, steps)
+    })
 }
 
 fn need_of_reviewer(
