@@ -7,10 +7,12 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, progress, texts};
+use crate::cli::{CommandResult, Failure, environment, progress, texts};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
+use crate::client::pinned_ledger;
+use crate::client::runtime::panel::Health;
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
@@ -193,7 +195,19 @@ fn run_and_wait(
         progress::say(&texts::progress::summary(so_far));
     })?;
     let summary = |awaited: &Awaited| texts::progress::summary(&awaited.progress);
-    reply(answer, texts::progress::awaited, summary).map_err(Failure::shown_as_result)
+    reply(answer, texts::progress::awaited, summary).map_err(|failure| {
+        let notes = red_branches().unwrap_or_default();
+        failure.with_notes(notes).shown_as_result()
+    })
+}
+
+/// Returns the checks that fail on a protected branch itself, each with the end of its log. Only the
+/// panel knows them, so this returns `None` if it is not on this machine.
+fn red_branches() -> Option<Vec<String>> {
+    let ledger = pinned_ledger(&shell::open_repo().ok()?).ok()??;
+    let health = Health::read(&environment::home().ok()?.panel(ledger).0)?;
+    let red = health.red_checks();
+    Some(red.map(|it| format!("{it}\n{}", it.text)).collect())
 }
 
 /// The proposed commit and what it changes. The author then sees at once if the wrong commit was

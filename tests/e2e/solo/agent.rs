@@ -7,18 +7,10 @@ use super::Solo;
 
 const WAIT: [&str; 2] = ["propose", "--wait"];
 
-fn started() -> Solo {
-    let solo = Solo::unstarted();
-    let script = solo.world.path("review.sh");
-    let [a, b] = ["a", "b"].map(|name| format!("--reviewer={name}={}", script.display()));
-    solo.start(&[&a, &b, "--check=test ! -e broken"]);
-    solo
-}
-
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn an_agent_that_follows_the_output_lands_its_change() {
-    let solo = started();
+    let solo = Solo::new();
     let app = &solo.app;
     std::fs::write(app.dir.join("readme"), "on main").unwrap();
     let mut commit = solo.world.command("git", &app.dir);
@@ -54,6 +46,19 @@ fn an_agent_that_follows_the_output_lands_its_change() {
     app.no(1, "SERVICE_DOWN", &WAIT);
 }
 
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_author_sees_the_log_of_a_red_main() {
+    let solo = Solo::new();
+    solo.app
+        .run(&solo.start_args(&["--check=echo no database; false"]));
+    solo.write("code", "fine\n");
+    solo.wait(|| {
+        let envelope = solo.app.no(9, "NEEDS_PERSON", &WAIT);
+        envelope["notes"].to_string().contains("no database")
+    });
+}
+
 /// Answers each request as a proxy does that does not allow its address.
 fn refusing_proxy() -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -71,7 +76,7 @@ fn refusing_proxy() -> String {
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_sandbox_that_hides_the_service_is_named() {
-    let solo = started();
+    let solo = Solo::new();
     let behind_proxy = solo.app.with("http_proxy", &refusing_proxy());
     behind_proxy.ok(&["sync"]);
     let in_claude = behind_proxy

@@ -1,12 +1,11 @@
 //! One person's repository after `git quorum start`, with scripted reviewers and the real service.
 
+mod agent;
 mod lazy_agent;
 mod life_cycle;
 mod server;
 mod start;
 mod terminal;
-
-mod agent;
 
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
