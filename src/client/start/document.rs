@@ -24,8 +24,22 @@ clone = \"clone\"
 directory = \".\"
 ";
 
-/// The variables that lead jobs to their toolchains.
-const RECORDED: [&str; 3] = ["PATH", "RUSTUP_HOME", "LANG"];
+/// The variables that lead jobs to their toolchains, and through a company's network.
+const RECORDED: [&str; 13] = [
+    "PATH",
+    "RUSTUP_HOME",
+    "JAVA_HOME",
+    "LANG",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+    "NODE_EXTRA_CA_CERTS",
+    "REQUESTS_CA_BUNDLE",
+    "PIP_CERT",
+    "HTTPS_PROXY",
+    "https_proxy",
+    "NO_PROXY",
+    "no_proxy",
+];
 
 /// The key that the mirror logs in with after `--deploy-key`, in the panel's directory.
 pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";
@@ -176,20 +190,20 @@ impl Document {
         }
         let table = self.table(&["environment"])?;
         for name in RECORDED {
-            let Some(mut text) = site
-                .host
-                .variable(name)
-                .and_then(|it| it.to_str())
-                .map(str::to_owned)
-            else {
+            let Some(text) = site.host.variable(name).and_then(|it| it.to_str()) else {
                 continue;
             };
             if name == "PATH" {
                 let is_lasting =
                     |it: &&str| it.starts_with('/') && !is_in_clone(site, Path::new(it));
-                text = Vec::from_iter(text.split(':').filter(is_lasting)).join(":");
+                table.insert(
+                    name,
+                    value(Vec::from_iter(text.split(':').filter(is_lasting)).join(":")),
+                );
+            } else if !text.contains('@') {
+                // The address of a proxy may hold a password, which unread code must not get.
+                table.insert(name, value(text));
             }
-            table.insert(name, value(text));
         }
         Ok(())
     }
