@@ -65,13 +65,16 @@ fn the_summary_fits_a_terminal_of_40_lines_and_80_columns() {
 #[test]
 fn the_summary_begins_with_what_one_person_needs_and_names_every_command() {
     let summary = help_in_columns(&[], "-h", 80);
-    let first = ["propose", "next", "approve", "why"];
-    let described = commands(&summary);
-    let order: Vec<_> = described
-        .iter()
-        .filter(|name| first.contains(&name.as_str()))
-        .collect();
-    assert_eq!(order, first, "{summary}");
+    let first = [
+        "start",
+        "propose",
+        "next",
+        "dashboard",
+        "approve",
+        "why",
+        "stop",
+    ];
+    assert_eq!(commands(&summary)[..first.len()], first, "{summary}");
     let words: Vec<_> = summary.split([' ', ',', '\n']).collect();
     for name in commands(&help(&[])) {
         assert!(words.contains(&name.as_str()), "{name}: {summary}");

@@ -30,7 +30,7 @@ Offer git-quorum to an MCP client, over standard input and output
 Usage: git-quorum-mcp [-C DIR]
 
 Options:
-  -C <DIR>       The member's clone [default: the current folder]
+  -C <DIR>       The member's clone [default: the current directory]
   -h, --help     Print help
   -V, --version  Print version";
 
@@ -63,7 +63,9 @@ fn print(text: &str) -> Result<(), Box<dyn Error>> {
 /// Serves one client, until it closes the input or a signal arrives.
 fn run(clone: &Path) -> Result<(), Box<dyn Error>> {
     if !clone.is_dir() {
-        return Err(format!("{clone:?} is not a folder. Name the member's clone with -C.").into());
+        return Err(
+            format!("{clone:?} is not a directory. Name the member's clone with -C.").into(),
+        );
     }
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()

@@ -124,7 +124,7 @@ fn read_bounded(file: &File) -> io::Result<String> {
     // The rest of a cut line has lost its quoting, and could pass for a line of the program.
     let (_, whole_lines) = tail.split_once('\n').unwrap_or_default();
     Ok(format!(
-        "{head}\n… cut: the whole answer has {length} bytes. Ask for less, or use a shell.\n{whole_lines}"
+        "{head}\n… cut: the whole output has {length} bytes. Ask for less, or use a shell.\n{whole_lines}"
     ))
 }
 

@@ -1,5 +1,5 @@
 //! The tools, one row each. Tools and parameters have the names of their commands and options, so
-//! a caller can follow the command at the end of an answer.
+//! a caller can follow the command at the end of a response.
 //!
 //! No parameter names a member, a key, a remote, a file outside Git, or a command to run.
 
@@ -68,7 +68,7 @@ pub const TOOLS: &[Tool] = &[
     },
     Tool {
         name: "status",
-        description: "Show the open proposals, and who owes what.",
+        description: "Show the open proposals, and whom they are waiting on.",
         effect: Effect::Reads,
         parameters: &[
             optional("id", Operand, "Only this proposal"),
@@ -147,7 +147,7 @@ pub const TOOLS: &[Tool] = &[
                 Choice(&["approve", "reject", "abstain"]),
                 "Your judgement",
             ),
-            required("message", Text, "What you checked, or what to mend"),
+            required("message", Text, "What you checked, or what to fix"),
             EVIDENCE,
             optional("seen", Text, "For a charter: the digest of its changes"),
             optional(

@@ -6,10 +6,12 @@ use crate::cli::table::{Data, Examples};
 use crate::client::changes::response::ProposalAnswer;
 use crate::ledger::Verdict;
 
-/// Approve a proposal and push. Short for `git quorum review ID --approve`.
+/// Approve a proposal, and push.
+///
+/// Short for `git quorum review ID --approve`.
 ///
 /// If its author has withdrawn or replaced the proposal, nothing is signed, and the exit status
-/// is 6. The same holds if you have taken your approval back twice, and if a member objects: then
+/// is 6. The same holds if you have retracted your approval twice, and if a member objects: then
 /// the output shows the objection.
 #[derive(Debug, clap::Args)]
 pub struct ApproveArgs {
@@ -26,7 +28,7 @@ pub const EXAMPLES: Examples = &[
     ),
     (
         "git quorum approve 1f3a --overrule dave -m 'The list is never empty: see line 12.'",
-        "Approve it, and answer an objection that you have checked.",
+        "Approve it, and overrule an objection that you have checked.",
     ),
 ];
 

@@ -39,17 +39,17 @@ use crate::quote;
 ///
 /// The charter says which checks there are, and who may report on them. With a command after `--`,
 /// this runs the command on the proposed files and reports a pass if its exit status is 0. The
-/// command runs in a temporary folder that is in no repository. It gets an empty home, and neither
-/// the key nor the ssh-agent. It runs as the same user, so set quorum.runner for code that you
-/// do not trust (`git quorum try --help`).
+/// command runs in a temporary directory that is in no repository. It gets an empty home, and
+/// neither the key nor the ssh-agent. It runs as the same user, so set quorum.runner for code that
+/// you do not trust (`git quorum try --help`).
 ///
 /// Without a command, --pass or --fail, this runs the command that the charter names. Then
-/// XDG_CACHE_HOME is a folder that stays, and a failure is reported only if the command passes
+/// XDG_CACHE_HOME is a directory that stays, and a failure is reported only if the command passes
 /// without the change. Otherwise a comment tells the author. If no other member could outweigh a
 /// failure, the command runs once more first. If the charter names a command, `why` and `audit` mark
 /// a pass that comes from --pass or from another command.
 ///
-/// The folder has the files of submodules and of Git LFS too, if this clone has them. Nothing is
+/// The directory has the files of submodules and of Git LFS too, if this clone has them. Nothing is
 /// downloaded. If some are missing, the command does not run, and nothing is reported.
 ///
 /// If the command is interrupted, or it or its runner cannot be started, nothing is reported. If the

@@ -21,7 +21,7 @@ use crate::interrupt;
 use crate::repo::Repo;
 use crate::store::{despite_damage, reading_lazily};
 
-/// Show in a browser what needs you, what is on its way, and what has landed.
+/// Show changes, and what needs you, in a browser.
 ///
 /// Prints an address on 127.0.0.1, and serves it until SIGINT (Ctrl-C), SIGTERM or SIGHUP. The
 /// address holds a random token: whoever has it can read patches, reviews and logs.

@@ -87,7 +87,7 @@ fn line(finding: &Finding) -> Text {
     let mend = if finding.mend.is_empty() {
         String::new()
     } else {
-        format!("\n{:13}mend: {}", "", quote::line(&finding.mend))
+        format!("\n{:13}fix: {}", "", quote::line(&finding.mend))
     };
     Text::of(colour, format!("  {word:<10} ")).with(
         Colour::Plain,

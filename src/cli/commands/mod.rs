@@ -75,6 +75,7 @@ command_table! {
     Start(start::StartArgs) "start" in Start;
     Propose(propose::ProposeArgs) "propose" in Start;
     Next(next::NextArgs) "next" in Start;
+    Dashboard(dashboard::DashboardArgs) "dashboard" in Start;
     Approve(approve::ApproveArgs) "approve" in Start;
     Why(why::WhyArgs) "why" in Start;
     Stop(stop::StopArgs) "stop" in Start;
@@ -94,7 +95,6 @@ command_table! {
     Prime(prime::PrimeArgs) "prime" in Work;
 
     Status(status::StatusArgs) "status" in Look;
-    Dashboard(dashboard::DashboardArgs) "dashboard" in Look;
     Queue(queue::QueueArgs) "queue" in Look;
     Show(show::ShowArgs) "show" in Look;
     Diff(diff::DiffArgs) "diff" in Look;

@@ -21,7 +21,7 @@ use crate::client::{
 use crate::id::EntryId;
 use crate::quote;
 
-/// How many characters the lines of the tasks may have. With the other lines, the whole answer has
+/// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings of its first task.
 pub const ROOM: usize = 400;
 
@@ -34,15 +34,15 @@ const REASON_CHARS: usize = 60;
 /// How many new tasks a wait lists.
 const NEW_TASKS_SHOWN: usize = 6;
 
-/// Show what waits for you, or wait until something does.
+/// Show what is waiting on you, or wait until something is.
 ///
 /// Each task comes with its command: reviews, checks, questions, comments, and your own changes
 /// that were rejected or conflict. Without --wait, the command only reads this clone, and also lists
 /// votes and landings.
 ///
-/// With --wait it exchanges entries, votes, renews and lands, until something new needs your
-/// judgement. Its answer ends with the command that waits again. If the remote is away, it keeps
-/// trying. Beside your `git quorum watch` in the same clone it only reads.
+/// With --wait it syncs, votes, renews and lands, until something new needs your
+/// judgement. Its output ends with the command that waits again. If the remote is unreachable, it
+/// keeps trying. Beside your `git quorum watch` in the same clone it only reads.
 ///
 /// In a clone with a panel of its own, the command fetches from the panel first. It also lists what
 /// needs the owner.
@@ -57,7 +57,8 @@ pub struct NextArgs {
     /// Do what needs no judgement, and return when something needs yours.
     #[arg(long)]
     wait: bool,
-    /// With --wait: pass over the tasks that the answer with this word has shown.
+    /// With --wait: skip the tasks already shown. SEEN is the token at the end of the earlier
+    /// output.
     #[arg(long, value_name = "SEEN", requires = "wait")]
     since: Option<String>,
     /// With --wait: return after this many seconds, with exit status 0.
@@ -254,7 +255,7 @@ fn wait(args: NextArgs) -> CommandResult {
     };
     let mut text = inbox_text(&listed);
     let mut next = found.next;
-    // An idle member gets this answer again and again, so it has one line.
+    // An idle member gets this output again and again, so it has one line.
     if listed.tasks.shown.is_empty()
         && shell::printer() == Printer::Lines
         && let Some(step) = next.take()
@@ -299,7 +300,7 @@ fn inbox_text(listed: &Listed) -> String {
 
 /// Since when syncs fail, and why.
 pub fn outage_line(Outage { since, reason }: &Outage) -> String {
-    format!("no exchange since {since}: {}", quote::continued(reason))
+    format!("no sync since {since}: {}", quote::continued(reason))
 }
 
 fn waiting_text(waiting: usize) -> Option<String> {
@@ -373,7 +374,7 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
         TaskKind::Review => format!("review {title} by {}", task.proposer),
         TaskKind::Check => format!("check {title}"),
         TaskKind::Answer => format!("answer {title}"),
-        TaskKind::Revise => format!("mend {title}"),
+        TaskKind::Revise => format!("fix {title}"),
         TaskKind::ProposeAgain => format!("propose {title} again"),
         TaskKind::Propose => format!("propose the stacked {title}"),
         TaskKind::Vote => format!("vote for {title}"),

@@ -34,8 +34,8 @@ const REFS_SHOWN: usize = 3;
 
 /// Print what an agent must know to work here, and what is due.
 ///
-/// The answer has less than 1,000 tokens, and less than 300 for a member that only proposes. Name this
-/// command in AGENTS.md. It reads only this clone.
+/// The output has fewer than 1,000 tokens, and fewer than 300 for a member that only proposes. Name
+/// this command in AGENTS.md. It reads only this clone.
 #[derive(Debug, clap::Args)]
 pub struct PrimeArgs {
     /// The member [default: quorum.member of this clone].

@@ -19,10 +19,12 @@ use crate::client::runtime::propose_wait::{
 use crate::client::{Context, WriteOptions, Writer};
 use crate::quote;
 
-/// How many changed files the answer names.
+/// How many changed files the output names.
 const FILES_NAMED: usize = 3;
 
-/// Propose that a protected ref move to a commit, approve it, and push.
+/// Propose a commit for a protected branch.
+///
+/// The command signs the proposal, approves it, and pushes it.
 ///
 /// The commit must contain the value that the ref was decided to have last. With --merge a merge
 /// commit is built if it does not; the working tree stays as it is. A merge is also built if the value

@@ -61,7 +61,7 @@ fn text(successor: &Successor) -> Text {
         (true, false) => format!("this would go back from ledger {before} to ledger {ledger}"),
         (true, true) => format!("this repository is back at ledger {ledger}"),
     });
-    text.push_str(&format!("\n    founded by {}", successor.founder));
+    text.push_str(&format!("\n    created by {}", successor.founder));
     text.push_str(&texts::entry::indented(&successor.text));
     text.push_str(&format!(
         "\n    keep their votes: {}",

@@ -16,9 +16,10 @@ use crate::quote;
 ///
 /// A proposal is settled when it is decided, contained, rejected, withdrawn, stale or superseded.
 /// Meanwhile the command casts the votes that are due; a clone without a member only watches. If the
-/// remote is away, it keeps trying. Exit status 0: it is decided, or its ref has everything that it
-/// would bring. 6: it will not be decided, or not in time. Your own change also ends the wait if a
-/// reviewer program rejects it, or leaves it to the person. The id may be that of a stacked change.
+/// remote is unreachable, it keeps trying. Exit status 0: it is decided, or its ref has everything
+/// that it would bring. 6: it will not be decided, or not in time. Your own change also ends the
+/// wait if a reviewer program rejects it, or leaves it to the person. The id may be that of a
+/// stacked change.
 #[derive(Debug, clap::Args)]
 pub struct WaitArgs {
     /// The proposal's id; the first digits are enough.

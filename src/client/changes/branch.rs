@@ -89,7 +89,8 @@ impl Branch {
         Ok(branch)
     }
 
-    /// Returns the oldest commit that is no merge and belongs to no earlier change, or else the tip.
+    /// Returns the oldest commit that is not a merge and belongs to no earlier change, or else the
+    /// tip.
     pub fn first_new_commit(&self, session: &Session) -> Result<Oid> {
         let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
         let mut first = self.tip;

@@ -123,8 +123,8 @@ pub fn run_check(
     run_prepared(&prepared, request, output)
 }
 
-/// Writes the files of a proposal for [`run_prepared`], into a new folder in `parent`. Submodules
-/// and files of Git LFS are there too, as far as this clone has them.
+/// Writes the files of a proposal for [`run_prepared`], into a new directory in `parent`.
+/// Submodules and files of Git LFS are there too, as far as this clone has them.
 ///
 /// # Errors
 /// If the files cannot be written, or are more than one check may write ([`RepoError::TooLarge`]).
@@ -212,7 +212,7 @@ pub(crate) fn outcome_of(
         let next = if error.is_of_runner() {
             "start what the runner needs, or correct it: git config quorum.runner"
         } else {
-            "correct the command after --; it runs in the top folder of the proposed files"
+            "correct the command after --; it runs in the top directory of the proposed files"
         };
         Error::new(Code::NoCommand, message).next(NextStep::Do(next.to_owned()))
     })?;

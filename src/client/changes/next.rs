@@ -20,7 +20,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
 
-/// How many tasks an answer lists, unless the caller asks for all.
+/// How many tasks a response lists, unless the caller asks for all.
 pub const TASKS_SHOWN: usize = 4;
 
 /// How many revisions back a member's review is looked for.
@@ -76,7 +76,7 @@ pub enum TaskKind {
     Check,
     /// Propose the answer to a question.
     Answer,
-    /// Mend the member's own proposal, which was rejected or failed a check.
+    /// Fix the member's own proposal, which was rejected or failed a check.
     Revise,
     /// Propose the member's own work again, because a rival was decided or the ref has moved on.
     ProposeAgain,
@@ -88,7 +88,7 @@ pub enum TaskKind {
     Comment,
     /// Read a question that has no answer.
     Question,
-    /// Look at a decided change that was drawn by lot, and that the member has not reviewed.
+    /// Look at a decided change that was sampled at random, and that the member has not reviewed.
     SpotCheck,
     /// Propose a stacked change whose lower change is decided. Any sync does that.
     Propose,
@@ -354,7 +354,7 @@ impl Session {
                 let (id, proposer) = (winner.change_id.short(), &winner.proposer);
                 (
                     TaskKind::ProposeAgain,
-                    format!("lost to {id} by {proposer}"),
+                    format!("was superseded by {id} by {proposer}"),
                 )
             }
             _ => (

@@ -320,7 +320,7 @@ fn landed_already(name: &RefName, landed: Lower, from: Oid) -> Error {
     let message = format!("{commit} is in {name} already, as the change {id}.");
     let advice = format!(
         "commit something new; to let your branch catch up: git rebase --onto {from} {commit}; if \
-         somebody took the change back, make it again after that"
+         somebody reverted the change, make it again after that"
     );
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice))
 }
@@ -479,7 +479,7 @@ fn not_descendant_step(session: &Session) -> Result<NextStep> {
 /// A merge of the commit would change no file, so reviewers would see nothing.
 fn contained(name: &RefName, commit: Oid) -> Error {
     let message = format!("{name} contains {commit} already, and a merge would change no file.");
-    let advice = "nothing is left to do, unless somebody took your change back: then make a new commit \
+    let advice = "nothing is left to do, unless somebody reverted your change: then make a new commit \
                   with it";
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
 }

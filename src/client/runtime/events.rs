@@ -59,7 +59,7 @@ pub enum EventKind {
     Contained,
     /// The watching member's own proposal can no longer be decided.
     Lost,
-    /// Entries could not be exchanged, or a decision could not land. It is tried again.
+    /// Entries could not be synced, or a decision could not land. It is tried again.
     Failed,
     /// What failed before works again.
     Recovered,

@@ -50,7 +50,7 @@ pub struct InboxState {
     pub seen: String,
     /// How many tasks are due and not listed: those shown before, and a landing that is left.
     pub still_due: usize,
-    /// Why exchanges fail. `None` if the last one worked.
+    /// Why syncs fail. `None` if the last one worked.
     pub outage: Option<Outage>,
     /// Why a landing failed. `None` if none did.
     pub not_landed: Option<String>,

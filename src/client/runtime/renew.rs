@@ -77,7 +77,7 @@ pub(crate) fn vote_and_renew<W: Merges, R: Remote<W>>(
 
 /// Carries the oldest group of waiting changes into a slot, if it is the member's turn.
 fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Result<Move> {
-    // How many units of patience the members before this one have had.
+    // How many round timeouts the members before this one have had.
     let mut turns = 0;
     for group in waiting_groups(writer, slot)? {
         let workspace = writer.workspace();
@@ -106,7 +106,7 @@ fn fill<W: Merges, R: Remote<W>>(writer: &mut Writer<W, R>, slot: &Slot) -> Resu
             tally.renewers(slot).len(),
             tally.turn_for_renewal(slot, writer.member()),
         );
-        // Only its author can mend a change on which a check cannot pass.
+        // Only its author can fix a change on which a check cannot pass.
         let mut passable = group.changes;
         passable.retain(|id| tally.version_that_cannot_pass(*id).is_none());
         if renewers > 0 && !passable.is_empty() {

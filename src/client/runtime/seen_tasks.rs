@@ -52,7 +52,7 @@ impl FromStr for SeenTasks {
         }
         let digits: Vec<_> = text.to_ascii_lowercase().chars().collect();
         if !digits.len().is_multiple_of(DIGITS) || !digits.iter().all(char::is_ascii_hexdigit) {
-            let message = format!("{text:?} is not the word that an earlier answer ended with.");
+            let message = format!("{text:?} is not the token that an earlier output ended with.");
             return Err(Error::new(Code::BadInput, message).next(NextStep::AwaitTasks(None)));
         }
         Ok(Self(digits.chunks(DIGITS).map(String::from_iter).collect()))

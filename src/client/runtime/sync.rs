@@ -24,7 +24,7 @@ pub struct WaitingView {
     pub subject: Subject,
     /// The round.
     pub round: Round,
-    /// The guide of the round, if the vote waits for its prevote.
+    /// The leader of the round, if the vote waits for its prevote.
     pub guide: Option<MemberName>,
     /// Milliseconds until the member goes on without it.
     pub left_ms: u64,
@@ -41,7 +41,7 @@ impl WaitingView {
     }
 }
 
-/// What an exchange brought.
+/// What a sync brought.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
 pub struct Synced {
     /// Entries that were appended, in order.
@@ -54,7 +54,8 @@ pub struct Synced {
     pub waiting: Vec<WaitingView>,
     /// Open proposals.
     pub proposals: Bounded<ProposalView>,
-    /// Proposals of the member that lost, until the member replaces or withdraws them.
+    /// The member's rejected, stale and superseded proposals, until the member replaces or
+    /// withdraws them.
     pub lost: Bounded<LostProposal>,
     /// How many things the member can do now. `git quorum next` lists them.
     pub tasks: usize,
@@ -63,7 +64,7 @@ pub struct Synced {
 /// Fetches, casts every vote that is due, and pushes. An observer only fetches. Without network,
 /// forgets what former remotes showed.
 ///
-/// The answer is no when something could not be exchanged. Everything else was done then.
+/// The result is negative when something could not be synced. Everything else was done then.
 pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     if !participant.has_remote() {
         participant.forget_former_remotes()?;

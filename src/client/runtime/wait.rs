@@ -55,10 +55,10 @@ pub struct Waited {
 /// Waits until a proposal is settled, and casts the votes that are due meanwhile. `progress` is
 /// called before each sleep. The wait outlasts an outage.
 ///
-/// The answer is no when the proposal is settled but not decided, and when the time is over. It is yes
-/// when the ref has everything that the proposal would bring. For the author it is also no when a
-/// reviewer program rejects the change, or leaves it to the person. A stacked change is proposed
-/// when its turn comes, and the wait goes on for that proposal.
+/// The result is negative when the proposal is settled but not decided, and when the time is over.
+/// It is positive when the ref has everything that the proposal would bring. For the author it is
+/// also negative when a reviewer program rejects the change, or leaves it to the person. A stacked
+/// change is proposed when its turn comes, and the wait goes on for that proposal.
 pub fn wait(
     repo: &Repo,
     context: &Context,

@@ -47,8 +47,8 @@ pub struct Watched {
 }
 
 /// Exchanges entries and casts due votes, again and again. Calls `report` with everything that has
-/// happened since the last exchange of this clone. Ends when `report` breaks or, with `once`, after
-/// the first exchange.
+/// happened since the last sync of this clone. Ends when `report` breaks or, with `once`, after
+/// the first sync.
 ///
 /// # Errors
 /// When a retry cannot help, for example because the member was removed. Other failures are events.

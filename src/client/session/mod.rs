@@ -34,10 +34,10 @@ use crate::store::{
 };
 use crate::wording::with_commas;
 
-/// The setting that names the remote to exchange entries with.
+/// The setting that names the remote to sync with.
 pub(crate) const REMOTE_KEY: &str = "quorum.remote";
 
-/// Pauses before each retry of an exchange that raced with another process.
+/// Pauses before each retry of a sync that raced with another process.
 const PAUSES: [Duration; 4] = [
     Duration::from_millis(50),
     Duration::from_millis(150),
@@ -56,7 +56,7 @@ pub struct Session {
     pub loaded: Loaded,
     /// Whether the setting `quorum.ledger` pins the ledger id.
     pub pinned: bool,
-    /// What the caller should know beside the answer.
+    /// What the caller should know beside the result.
     pub notes: Vec<Note>,
 }
 
@@ -83,7 +83,7 @@ pub fn pinned_ledger(repo: &Repo) -> Result<Option<EntryId>> {
     parsed.map(Some)
 }
 
-/// The remote to exchange entries with: the one asked for, the setting `quorum.remote`, `origin`,
+/// The remote to sync with: the one asked for, the setting `quorum.remote`, `origin`,
 /// or the only one. `None` if the repository has no remote.
 ///
 /// # Errors
@@ -114,7 +114,7 @@ pub fn choose_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>>
     Err(Error::new(Code::NoRemote, message).next(choose))
 }
 
-/// The remote that this clone exchanges entries with, as far as its settings say. `None` if they
+/// The remote that this clone syncs with, as far as its settings say. `None` if they
 /// name no remote that exists, or if there are several and none is chosen.
 pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
     match repo.config(REMOTE_KEY)? {
@@ -256,7 +256,7 @@ impl Session {
         Ok(())
     }
 
-    /// Whether a run that exchanges entries with this remote reaches the member's home remote,
+    /// Whether a run that syncs with this remote reaches the member's home remote,
     /// which gets every vote first.
     ///
     /// A repository without remotes is its own home. Where several remotes exist and none is
@@ -322,7 +322,7 @@ impl Session {
                 }
                 return Ok(values);
             }
-            // A clone that has not exchanged with the remote yet knows what git fetched.
+            // A clone that has not synced with the remote yet knows what git fetched.
             for name in &names {
                 if let Some(first) = self.repo.tracking_refs(&remote, name)?.into_iter().next() {
                     tracking.insert(*name, first.name);
@@ -449,7 +449,7 @@ impl Session {
         Ok(kept)
     }
 
-    /// Notes about former remotes, each with the remote whose next exchange clears it away.
+    /// Notes about former remotes, each with the remote whose next sync clears it away.
     pub(crate) fn former_remotes(&self, kept: &KeptRemotes) -> Result<Vec<Note>> {
         let usual = usual_remote(&self.repo)?;
         let mut notes = Vec::new();
@@ -468,7 +468,7 @@ impl Session {
         Ok(notes)
     }
 
-    /// The remote to exchange entries with. `None` if the caller wants no network, or if this
+    /// The remote to sync with. `None` if the caller wants no network, or if this
     /// repository is the only place of the ledger.
     ///
     /// # Errors
@@ -487,7 +487,7 @@ impl Session {
         let kept = self.kept_remotes(&self.loaded.tips)?;
         if let Some(former) = kept.former().next() {
             let message = format!(
-                "This clone exchanged entries with {}, and has no remote now. So nobody else would \
+                "This clone synced with {}, and has no remote now. So nobody else would \
                  see what it writes.",
                 former.name
             );
@@ -552,7 +552,7 @@ impl Session {
         Ok(entry.genesis().and_then(|genesis| genesis.succeeds.clone()))
     }
 
-    /// Exchanges entries with a remote, and notes what needs attention. Returns the refs that the
+    /// Syncs with a remote, and notes what needs attention. Returns the refs that the
     /// remote shows.
     pub(crate) fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
         // The new fetch reports everything that is still missing.
@@ -575,7 +575,7 @@ impl Session {
         Ok(found.remote_refs)
     }
 
-    /// Exchanges entries with a remote. Notes changes in how this clone sees its remotes.
+    /// Syncs with a remote. Notes changes in how this clone sees its remotes.
     pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
         let exchanged = self.exchange_with_retries(remote);
         let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
@@ -583,7 +583,7 @@ impl Session {
         self.notes.extend(resettled.map(Note::Resettled));
         let untracked = std::mem::take(&mut found.untracked).into_iter();
         self.notes.extend(untracked.map(Note::NotTracked));
-        // Locked settings must not stop an exchange. The next one tries again, and `doctor` reports
+        // Locked settings must not stop a sync. The next one tries again, and `doctor` reports
         // what is missing.
         let _ = complete_refspecs(&self.repo, &self.loaded.tally, remote);
         match self.loaded.tally.upgrade_needed() {
@@ -592,7 +592,7 @@ impl Session {
         }
     }
 
-    /// Exchanges entries with a remote. Tries again if another process moves the same refs of this
+    /// Syncs with a remote. Tries again if another process moves the same refs of this
     /// repository, such as a `watch` of another member in a linked worktree.
     fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
         for pause in PAUSES {
@@ -626,7 +626,7 @@ impl Session {
         self.notes.iter().any(Note::is_not_fetched)
     }
 
-    /// Returns what helps after an exchange that left something out. Another exchange fails too
+    /// Returns what helps after a sync that left something out. Another sync fails too
     /// while a stray file is among the refs, or nothing can be written here.
     pub(crate) fn after_incomplete_exchange(&self) -> NextStep {
         if let Some(file) = self.repo.stray_ref_files().into_iter().next() {
@@ -639,7 +639,7 @@ impl Session {
         }
     }
 
-    /// Whether the last exchange left something out, here or on the remote.
+    /// Whether the last sync left something out, here or on the remote.
     pub fn is_exchange_incomplete(&self) -> bool {
         self.is_fetch_incomplete()
             || self

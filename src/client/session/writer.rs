@@ -1,4 +1,4 @@
-//! A member's tool: it appends what the member says, casts every vote that is due, and exchanges
+//! A member's tool: it appends what the member says, casts every vote that is due, and syncs
 //! entries with a remote.
 //!
 //! This is the one implementation of a member's duties (`ledger-spec/duties.md`).
@@ -29,10 +29,10 @@ use crate::ledger::{Prevote, Round, Statement, Withdraw, limits};
 use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
-/// For how many units of patience a renewal or batch that waits for checks holds its slot.
-const HOLD_PATIENCES: usize = 10;
+/// For how many round timeouts a renewal or batch that waits for checks holds its slot.
+const HOLD_TIMEOUTS: usize = 10;
 
-/// A member that signs: a workspace, a remote to exchange entries with, and timers.
+/// A member that signs: a workspace, a remote to sync with, and timers.
 pub struct Writer<W: Workspace = MemberClone, R: Remote<W> = GitRemote> {
     workspace: W,
     remote: Option<R>,
@@ -77,7 +77,7 @@ impl Writer {
         self.workspace.session
     }
 
-    /// Fetches again if the last push may have landed a decision, so that answers show it.
+    /// Fetches again if the last push may have landed a decision, so that the output shows it.
     pub fn fetch_landings(&mut self) -> Result<()> {
         let remote = self.remote.as_ref();
         if remote.is_some_and(|remote| remote.may_have_landed(self.session())) {
@@ -149,7 +149,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         self.workspace.member()
     }
 
-    /// The remote that entries are exchanged with. `None` without network.
+    /// The remote that entries are synced with. `None` without network.
     pub fn remote(&self) -> Option<&R> {
         self.remote.as_ref()
     }
@@ -567,12 +567,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                 .any(|id| tally.awaits_checks(*id));
         Ok(is_held
             && !self
-                .wait_in_queue(slot, TimerEvent::Queued, HOLD_PATIENCES)?
+                .wait_in_queue(slot, TimerEvent::Queued, HOLD_TIMEOUTS)?
                 .is_zero())
     }
 
     /// Whether it is the member's turn to make a batch in a slot. Each member before it gets one
-    /// unit of patience.
+    /// round timeout.
     pub fn is_turn_for_batch(&mut self, slot: &Slot) -> Result<bool> {
         match self.workspace.tally().turn_for_batch(slot, self.member()) {
             Some(before) => Ok(self
@@ -607,12 +607,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// Starts a timer of the queue if it is not running. Returns how long it takes until the timer
-    /// has run for `patiences` units of patience.
+    /// has run for `timeouts` round timeouts.
     pub(crate) fn wait_in_queue(
         &mut self,
         slot: &Slot,
         event: TimerEvent,
-        patiences: usize,
+        timeouts: usize,
     ) -> Result<Duration> {
         let now = self.clock.now();
         let carried = u32::try_from(self.carried_into(slot).len()).unwrap_or(u32::MAX);
@@ -626,10 +626,10 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         let patience = self.timers.patience(self.charter_in_force()?.1, now);
         let waited = patience.elapsed.get(&timer).copied().unwrap_or_default();
         self.workspace.save_timers(&self.timers)?;
-        let patiences = u32::try_from(patiences).unwrap_or(u32::MAX);
+        let timeouts = u32::try_from(timeouts).unwrap_or(u32::MAX);
         Ok(patience
             .unit
-            .saturating_mul(patiences)
+            .saturating_mul(timeouts)
             .saturating_sub(waited))
     }
 

@@ -1,6 +1,6 @@
 //! The list of protected patterns that the hooks' scripts read.
 //!
-//! One pattern a line, in the folder that all worktrees share. A mark beside the list says that
+//! One pattern a line, in the directory that all worktrees share. A mark beside the list says that
 //! entries came after it was written, so that the list may be out of date.
 
 use std::fs;
@@ -17,13 +17,13 @@ use crate::repo::Repo;
 /// is still under way. Keeping it costs one more reading of the ledger at the next update.
 const UNDER_WAY: Duration = Duration::from_secs(2);
 
-fn folder(repo: &Repo) -> PathBuf {
+fn directory(repo: &Repo) -> PathBuf {
     repo.git_dir().join("quorum")
 }
 
 /// The file that says that the list may be out of date.
 fn mark(repo: &Repo) -> PathBuf {
-    folder(repo).join("protected.stale")
+    directory(repo).join("protected.stale")
 }
 
 /// Formats patterns as the text of the list.
@@ -54,7 +54,7 @@ pub(super) fn update(
 /// Writes the list, whole or not at all. Does nothing if the list is the same already.
 fn write(repo: &Repo, charter: &Charter) -> io::Result<()> {
     let lines = lines_of(charter.protected());
-    let path = folder(repo).join("protected");
+    let path = directory(repo).join("protected");
     if fs::read(&path).is_ok_and(|bytes| bytes == lines.as_bytes()) {
         return Ok(());
     }
@@ -64,7 +64,7 @@ fn write(repo: &Repo, charter: &Charter) -> io::Result<()> {
 
 /// Reads the list. Returns `None` if the list is missing, malformed or empty.
 pub(super) fn read(repo: &Repo) -> Option<Vec<RefPattern>> {
-    let text = fs::read_to_string(folder(repo).join("protected")).ok()?;
+    let text = fs::read_to_string(directory(repo).join("protected")).ok()?;
     let patterns: Vec<_> = text
         .lines()
         .map(|line| line.parse().ok())

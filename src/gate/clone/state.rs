@@ -48,7 +48,7 @@ impl CloneState {
     }
 
     /// Returns the values that the remote was seen to hold under this name, by a plain fetch or by
-    /// an exchange.
+    /// a sync.
     pub(super) fn seen(
         &self,
         remote: &str,
@@ -124,7 +124,7 @@ pub(super) fn may_be_protected(name: &str) -> bool {
     name.starts_with("refs/") && !name.starts_with("refs/quorum/")
 }
 
-/// Returns the remote that the ledger is exchanged with.
+/// Returns the remote that the ledger is synced with.
 pub(super) fn ledger_remote(repo: &Repo) -> Result<String, Refusal> {
     let configured = repo.config("quorum.remote").map_err(unreadable)?;
     let remote = match configured {
@@ -134,7 +134,7 @@ pub(super) fn ledger_remote(repo: &Repo) -> Result<String, Refusal> {
     Ok(remote.unwrap_or_else(|| "origin".to_owned()))
 }
 
-/// Returns the ref in which a fetch from a remote puts a branch. `None` if it is no branch.
+/// Returns the ref in which a fetch from a remote puts a branch. `None` if it is not a branch.
 pub(super) fn tracking(remote: &str, name: &str) -> Option<String> {
     name.strip_prefix("refs/heads/")
         .map(|branch| format!("refs/remotes/{remote}/{branch}"))

@@ -47,7 +47,7 @@ pub enum CheckStage {
     GivenUp,
 }
 
-/// Runs due checks. Call [`Checker::advance`] after each exchange, and [`Checker::wait`] in place of
+/// Runs due checks. Call [`Checker::advance`] after each sync, and [`Checker::wait`] in place of
 /// the pause before the next one. Dropping the checker ends its command.
 pub struct Checker {
     options: RunOptions,
@@ -255,7 +255,7 @@ impl Checker {
         let (session, member) = (writer.session(), writer.member());
         let (_, charter) = session.charter()?;
         let (_, timers) = TimerFile::open(&session.repo, session.ledger(), member)?;
-        let patience = timers.patience(charter, now).unit;
+        let round_timeout = timers.patience(charter, now).unit;
         let is_isolated = match &self.confinement {
             // Through the socket of systemd or Docker, code could start outside the confinement.
             Some(confinement) => confinement.holds().sockets,
@@ -277,7 +277,7 @@ impl Checker {
             .next_check(&candidates, member, |id, name| {
                 let backoff = self.given_up.get(&(id, name.clone()));
                 let is_paused = backoff.is_some_and(|it| !it.left(now).is_zero());
-                (!is_paused).then(|| turns.wait_for(id, name, patience, now))
+                (!is_paused).then(|| turns.wait_for(id, name, round_timeout, now))
             }))
     }
 

@@ -22,7 +22,7 @@ pub struct RunOptions {
     pub environment: Vec<(OsString, OsString)>,
     /// How long a command may run.
     pub time_limit: Duration,
-    /// The folder for temporary files.
+    /// The directory for temporary files.
     pub scratch: PathBuf,
 }
 
@@ -204,7 +204,8 @@ impl SecondOpinion {
 /// value of the ref without the change. The command ends early when `stop` is set.
 ///
 /// # Errors
-/// [`Code::CommandFailed`] otherwise. A tool that this machine lacks is no fault of the change.
+/// [`Code::CommandFailed`] otherwise. A tool that this machine lacks is not the fault of the
+/// change.
 pub fn confirm_failure(
     repo: &Repo,
     before: Option<Oid>,

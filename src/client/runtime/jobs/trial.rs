@@ -1,4 +1,4 @@
-//! Trying a proposal: in a reused folder, or in the member's own working tree. Signs nothing.
+//! Trying a proposal: in a reused directory, or in the member's own working tree. Signs nothing.
 
 use std::ffi::OsString;
 
@@ -47,7 +47,7 @@ pub struct Tried {
     pub text: String,
     /// The SHA-256 of everything that the command printed.
     pub log: Digest,
-    /// The folder in which it ran.
+    /// The directory in which it ran.
     pub folder: String,
     /// Whether ignored files of earlier trials could be there.
     pub reused: bool,
@@ -124,7 +124,7 @@ Error::from(error).next(NextStep::Do(next))
 }
 
 /// Runs a command on a proposal, merged with the latest value of its branch. `output` receives what
-/// the command prints. The answer is no ([`Code::CommandFailed`]) if the command fails.
+/// the command prints. The result is negative ([`Code::CommandFailed`]) if the command fails.
 pub fn try_proposal(
     session: &Session,
     id: EntryId,
@@ -133,7 +133,7 @@ pub fn try_proposal(
 ) -> Result<Answer<Tried>> {
     let (commit, merged_with) = commit_to_try(session, id)?;
     let Some(folder) = ReusedFolder::lock(&session.repo)? else {
-        let message = "Another command is trying a proposal in the folder of this working tree.";
+        let message = "Another command is trying a proposal in the directory of this working tree.";
         let next = NextStep::Do("run this command again when that one has ended".to_owned());
         return Err(Error::new(Code::Locked, message).next(next));
     };

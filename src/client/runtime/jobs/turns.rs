@@ -11,8 +11,8 @@ use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::id::EntryId;
 
-/// How many patiences a turn lasts beyond the time for the command.
-const PATIENCES: u32 = 6;
+/// How many round timeouts a turn lasts beyond the time for the command.
+const TURN_TIMEOUTS: u32 = 6;
 
 /// The timers of one member. Times are in milliseconds.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ impl Turns {
         &mut self,
         proposal: EntryId,
         name: &MemberName,
-        patience: Duration,
+        round_timeout: Duration,
         now: i64,
     ) -> usize {
         let key = format!("{proposal} {name}");
@@ -63,7 +63,9 @@ impl Turns {
             .copied()
             .unwrap_or_default()
             .saturating_mul(2);
-        let turn = patience.saturating_mul(PATIENCES).saturating_add(runs);
+        let turn = round_timeout
+            .saturating_mul(TURN_TIMEOUTS)
+            .saturating_add(runs);
         usize::try_from(u128::from(now.abs_diff(since)) / turn.as_millis().max(1))
             .unwrap_or(usize::MAX)
     }

@@ -1,9 +1,10 @@
 //! Panels: members whose reviews and checks come from programs (`ledger-spec/steps.md`,
 //! "Panels").
 //!
-//! A panel runs the loop of a member as an observer. After each tick it compares the ledger with
-//! the results of its jobs. That gives the jobs to start and the statements to sign, so a crash at
-//! any moment loses only running jobs. A member gets a tick of its own when it has something to sign.
+//! A panel runs the same loop as a member, but without a key. After each tick it compares the
+//! ledger with the results of its jobs. That gives the jobs to start and the statements to sign, so
+//! a crash at any moment loses only running jobs. A member gets a tick of its own when it has
+//! something to sign.
 
 mod by_hand;
 mod cache;

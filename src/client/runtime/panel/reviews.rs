@@ -253,7 +253,7 @@ impl Reviews {
         for name in reviewers {
             let signed = round.session.loaded.tally.opinion(name, view.change_id);
             // An approval is due again if a new charter has ended it. The objection of another
-            // member is no reason: a program neither reads nor overrules one.
+            // member is not a reason: a program neither reads nor overrules one.
             let is_due = view.status.duties_of(name).any(|it| *it == Duty::Review)
                 && !view.approvals.contains(name);
             if signed.is_some() && !is_due {

@@ -18,7 +18,7 @@ use crate::ledger::Statement;
 /// relaying entries.
 const HEARTBEAT: Duration = Duration::from_secs(30);
 
-/// How long a member rests after a failure that no retry mends.
+/// How long a member rests after a failure that no retry fixes.
 const REST: Duration = Duration::from_secs(60);
 
 /// The members of a panel.
@@ -33,7 +33,7 @@ struct Seat {
     timer: Option<Instant>,
     /// Whether its last tick failed. Then it gets none before its timer.
     has_failed: bool,
-    /// The last failure that no retry mends.
+    /// The last failure that no retry fixes.
     reported: String,
 }
 

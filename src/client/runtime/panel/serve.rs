@@ -376,7 +376,7 @@ impl<'a> Panel<'a> {
     }
 
     fn publish(&self, events: impl IntoIterator<Item = Event>) {
-        // A signal also makes jobs and git fail. That is no news.
+        // A signal also makes jobs and git fail. That is not news.
         if (self.is_interrupted)() {
             return;
         }

@@ -56,7 +56,7 @@ impl MirrorSettings {
         } else if is_http && self.ssh_key.is_some() {
             Err("The url of [mirror] is an HTTP address, so it takes token_file and no ssh_key.")
         } else if !is_http && self.token_file.is_some() {
-            Err("The url of [mirror] is no HTTP address, so it takes no token_file.")
+            Err("The url of [mirror] is not an HTTP address, so it takes no token_file.")
         } else {
             Ok(())
         }
