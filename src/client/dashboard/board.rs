@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::Reader;
 use super::progress::Progress;
-use crate::charter::{MemberName, RefName, Threshold};
+use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
 use crate::client::changes::attention::{Need, attention};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
@@ -26,7 +26,7 @@ pub(crate) struct Board {
     pub voters: Vec<MemberName>,
     pub threshold: Threshold,
     /// The protected refs that exist.
-    pub refs: Bounded<(RefName, Oid)>,
+    pub refs: Bounded<(String, Oid)>,
     /// The changes that are open, or that wait for their authors. The newest comes first.
     pub changes: Bounded<Progress>,
     /// What needs the owner, the most urgent first.
@@ -66,7 +66,7 @@ impl Reader {
             ledger: session.ledger(),
             voters: charter.voters().map(|it| it.name.clone()).collect(),
             threshold: charter.threshold(),
-            refs: Bounded::first(Vec::from_iter(session.protected_values()?), FEW),
+            refs: Bounded::first(self.refs(charter)?, FEW),
             changes: Bounded { shown, more },
             needs,
             turns,
@@ -76,6 +76,18 @@ impl Reader {
             faults: first_faults(&session.loaded.tally.faults(), FEW),
             notes: session.daily_notes(None),
         })
+    }
+
+    fn refs(&self, charter: &Charter) -> Result<Vec<(String, Oid)>> {
+        let exact = Vec::from_iter(charter.protected().iter().filter_map(RefPattern::exact));
+        let proposed = self.session.loaded.tally.proposed_refs();
+        let names = proposed.filter(|name| charter.protects(name)).chain(&exact);
+        let values = self.session.ref_values(names.map(RefName::as_str))?;
+        Ok(Vec::from_iter(
+            values
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value)),
+        ))
     }
 
     fn own_turns(&self, views: &[ProposalView]) -> Result<Vec<OwnTurn>> {

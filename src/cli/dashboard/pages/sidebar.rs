@@ -109,7 +109,7 @@ fn ledger(board: &Board) -> Markup {
             h2 { "Ledger" span.count { code { (board.ledger.short()) } } }
             dl.facts {
                 @for (name, value) in &board.refs.shown {
-                    dt { (branch(name.as_str())) }
+                    dt { (branch(name)) }
                     dd { code { (value.short()) } }
                 }
                 @if board.refs.more > 0 { dt { "Other refs" } dd { (board.refs.more) } }
