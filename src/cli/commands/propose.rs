@@ -7,7 +7,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, environment, progress, texts};
+use crate::cli::{CommandResult, environment, progress, texts};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};

@@ -121,14 +121,16 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
 fn pages(home: Home, address: &Address) -> impl Fn(&str, &Request) -> Response + use<> {
     let site = Site::new(&address.dashboard_path());
     move |path, request| {
-        let sources = home.panels().into_iter().filter_map(|(_, panel)| {
+        let found = home.panels().into_iter().filter_map(|(_, panel)| {
             Some(Source {
                 name: panel.label()?.name,
                 clone: panel.clone_directory(),
                 panel_directory: Some(panel.0),
             })
         });
-        site.set_ledgers(sources.collect());
+        let mut sources = Vec::from_iter(found);
+        sources.sort_by(|a, b| a.name.cmp(&b.name));
+        site.set_ledgers(sources);
         site.respond(path, request)
     }
 }

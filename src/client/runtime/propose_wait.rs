@@ -178,7 +178,8 @@ fn follow(
     })
 }
 
-/// Lists what is not committed, and moves the branch of a landed change if that loses nothing.
+/// Lists what is not committed, and moves the branch of a landed change if that loses nothing. In a
+/// clone of `start`, the protected branch follows too.
 fn catch_up(session: Session, proposed: &Head, view: &mut Awaited) -> Result<()> {
     let repo = &session.repo;
     let files = repo.uncommitted()?;
@@ -193,6 +194,15 @@ fn catch_up(session: Session, proposed: &Head, view: &mut Awaited) -> Result<()>
         } else if let Err(error) = repo.move_head(landed) {
             view.not_moved = Some(error.to_string());
         }
+    }
+    if view.progress.stage == Stage::Landed
+        && has_service(repo)
+        && let Some(branch) = view.progress.proposal.subject.ref_name()
+        && repo.head()?.as_deref() != Some(branch.as_str())
+        && let Some(landed) = session.decided_value(view.id)
+    {
+        // The author's next branch begins there. If it cannot move, `git pull` says why.
+        repo.fast_forward(branch.as_str(), landed)?;
     }
     view.uncommitted = Bounded::first([files.changed, files.untracked].concat(), SHOWN);
     Ok(())

@@ -5,6 +5,9 @@ use crate::client::{Code, Error, NextStep};
 pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::repo::Repo;
 
+/// The member that proposes the merges of commits from the forge.
+pub(crate) const FORGE_MEMBER: &str = "forge";
+
 /// Returns whether `start` has set up a clone.
 pub(crate) fn has_service(repo: &Repo) -> bool {
     matches!(repo.config(PANEL_KEY), Ok(Some(_)))

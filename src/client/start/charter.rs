@@ -12,13 +12,13 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::file::directory_of;
 use crate::client::reviewer::export::OBEYED;
 use crate::client::service::PanelHome;
+use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
 
 /// The members that are no reviewers. The check has the name of its tester.
 pub(super) const OWNER: &str = "owner";
 pub(super) const AUTHOR: &str = "author";
 pub(super) const TESTER: &str = "tests";
-pub(super) const FORGE_MEMBER: &str = "forge";
 
 /// The role of the check's holders.
 const ROLE: &str = "tester";

@@ -165,6 +165,7 @@ impl Plan {
         if old.is_none() && site.repo.remote_exists(FORGE)? {
             request.mirror.get_or_insert(true);
         }
+        request.protect = Some(branch.as_str().trim_start_matches("refs/heads/").to_owned());
         let mut document = Document::parse(old, &draft)?;
         document.apply(site, &request, request.check.is_some())?;
         document.record_environment(site)?;

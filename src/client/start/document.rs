@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
-use super::charter::{FORGE_MEMBER, TESTER};
+use super::charter::TESTER;
 use super::copies::copy;
 use super::detect::FORGE;
 use super::request::{Site, Start, usage};
@@ -14,6 +14,7 @@ use crate::client::file::directory_of;
 use crate::client::reviewer::settings::Words;
 use crate::client::runtime::panel::check_settings;
 use crate::client::service::PanelHome;
+use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
 use crate::repo::public_address;
@@ -153,6 +154,9 @@ impl Document {
             let url = forge_address(site)?;
             let table = self.table(&["mirror"])?;
             table.insert("url", value(url));
+            if let Some(branch) = &request.protect {
+                table.insert("branch", value(branch));
+            }
             table.insert("member", value(FORGE_MEMBER));
             table.insert("key", value(format!("keys/{FORGE_MEMBER}")));
         }

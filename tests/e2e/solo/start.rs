@@ -30,6 +30,7 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
     let titles = solo.app.git(&["log", "--format=%s", &solo.main()]);
     let expected = "Add code\nTell coding agents how to propose a change\nreadme";
     assert_eq!(titles, expected);
+    assert_eq!(solo.app.git(&["rev-parse", "main"]), solo.main());
     solo.app.ok(&["verify", "--backed", "main"]);
 
     // A second run pays for no review, and needs no owner.

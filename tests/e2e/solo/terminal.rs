@@ -73,11 +73,9 @@ fn the_session_of_the_readme_runs_as_written() {
         .replace("It is a bug.", "ignores the chosen servings.")
         .replace("Always.", "It prints 600, not 1800.");
     install_codex(&solo, &objector);
-    let claude = format!(
-        "case $1 in auth | --version) exec echo 1;; esac\n\
-         echo \"{{\\\"structured_output\\\": $(cat - check-word.txt | sh \"$0.sh\")}}\""
-    );
-    solo.world.script("bin/claude", &claude);
+    let claude = r#"case $1 in auth | --version) exec echo 1;; esac
+        echo "{\"structured_output\": $(cat - check-word.txt | sh "$0.sh")}""#;
+    solo.world.script("bin/claude", claude);
     solo.world
         .script("bin/claude.sh", &REVIEWER.replace("+bug", "no such text"));
 

@@ -7,13 +7,11 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
 use crate::client::changes::status::{Blocker, Duty};
 use crate::client::session::Session;
+use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Bounded, NextStep, Result, Ruling, SHOWN};
 use crate::consensus::{ConditionKind, State};
 use crate::ledger::Verdict;
 use crate::quote;
-
-/// The member that proposes the commits which reached the forge another way.
-const FORGE: &str = "forge";
 
 /// Returns what one change needs from the owner. `None` if it needs nothing, or she has rejected it.
 pub(crate) fn need_of_change(
@@ -158,7 +156,7 @@ impl Change<'_> {
     }
 
     fn is_merge(&self) -> bool {
-        self.view.proposer.as_str() == FORGE
+        self.view.proposer.as_str() == FORGE_MEMBER
     }
 
     /// Returns whether a quorum or an override backs the change, and no other member objects.
