@@ -47,7 +47,7 @@ pub fn at_site(
         host: &host(false)?,
         person: terminal.as_ref().map(|it| it as &dyn Person),
         owner_key: owner_key.as_deref(),
-        command_line: format!("git quorum {}", Vec::from_iter(words).join(" ")),
+        command_line: words.fold("git quorum".to_owned(), |line, word| line + " " + &word),
     })
 }
 

@@ -1,13 +1,12 @@
-//! The sandboxes of agents' programs: the way from there to the service, and advice after a failure.
+//! The sandboxes of agents' programs: advice after a failure that one may have caused.
 //!
 //! No variable shows every sandbox. So each refused write gets the advice, beside the usual one.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::{Failure, environment, shell};
 use crate::client::{Code, has_service, own_sign_state, usual_remote};
 use crate::quote;
-use crate::repo::{Environment, Repo};
 
 /// The codes of failures that a refused write can cause.
 const AFTER_WRITES: [Code; 6] = [
@@ -28,26 +27,6 @@ const REFUSALS: [&str; 3] = [
 
 const CODEX_NETWORK: &str = "Codex's sandbox has no network: set network_access = true under \
                              [sandbox_workspace_write] in its config.toml";
-
-/// Makes Git reach the service through the proxy of Claude Code's sandbox, if this is one.
-///
-/// Why: that sandbox has a loopback of its own, where nothing listens. Its proxy leads to the real
-/// one, if the user has allowed that address.
-pub fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
-    if let Some(proxy) = environment::proxy_of_sandbox()
-        && has_service(&repo)
-        && let Some(remote) = usual_remote(&repo)?
-    {
-        let mut git = Environment::of_process();
-        git.set("GIT_CONFIG_COUNT", "1");
-        git.set("GIT_CONFIG_KEY_0", format!("remote.{remote}.proxy"));
-        git.set("GIT_CONFIG_VALUE_0", proxy);
-        git.set("NO_PROXY", "");
-        git.set("no_proxy", "");
-        return Ok(Repo::of_user(Path::new("."), git)?);
-    }
-    Ok(repo)
-}
 
 /// Adds the settings that help if a sandbox may have caused the failure.
 pub fn with_advice(failure: Failure) -> Failure {

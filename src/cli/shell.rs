@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use super::output::Printer;
-use super::{Failure, environment, progress, sandbox, style};
-use crate::client::{Context, Session, SystemClock, WriteOptions};
+use super::{Failure, environment, progress, style};
+use crate::client::{Context, Session, SystemClock, WriteOptions, has_service, usual_remote};
 use crate::id::LedgerNonce;
 use crate::repo::{Environment, Repo};
 use crate::signer;
@@ -105,7 +105,7 @@ pub fn is_json() -> bool {
 /// directory, which `-C` has set already.
 pub fn open_repo() -> Result<Repo, Failure> {
     let found = Repo::of_user(Path::new("."), Environment::of_process())?;
-    let repo = sandbox::through_proxy(found)?.watched(progress::watcher());
+    let repo = through_proxy(found)?.watched(progress::watcher());
     style::apply_settings(&repo)?;
     Ok(repo)
 }
@@ -136,4 +136,24 @@ pub fn directory_in_tree(repo: &Repo) -> String {
 pub fn absolute(path: &Path) -> Result<PathBuf, Failure> {
     let absolute = std::path::absolute(path);
     Ok(absolute.map_err(|e| crate::client::Error::file(path, e))?)
+}
+
+/// Makes Git reach the service through the proxy of Claude Code's sandbox, if this is one.
+///
+/// Why: that sandbox has a loopback of its own, where nothing listens. Its proxy leads to the real
+/// one, if the user has allowed that address.
+fn through_proxy(repo: Repo) -> Result<Repo, Failure> {
+    if let Some(proxy) = environment::proxy_of_sandbox()
+        && has_service(&repo)
+        && let Some(remote) = usual_remote(&repo)?
+    {
+        let mut git = Environment::of_process();
+        git.set("GIT_CONFIG_COUNT", "1");
+        git.set("GIT_CONFIG_KEY_0", format!("remote.{remote}.proxy"));
+        git.set("GIT_CONFIG_VALUE_0", proxy);
+        git.set("NO_PROXY", "");
+        git.set("no_proxy", "");
+        return Ok(Repo::of_user(Path::new("."), git)?);
+    }
+    Ok(repo)
 }

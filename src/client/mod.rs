@@ -9,6 +9,7 @@
 //! `examples/orchestrator.rs` is a complete program.
 
 mod answer;
+mod bypass;
 pub mod changes;
 pub mod charter;
 mod clock;
@@ -38,6 +39,7 @@ pub(crate) mod start;
 pub use crate::consensus::Timers;
 pub use crate::time::{parse_date, rfc3339};
 pub use answer::{Answer, Outcome};
+pub use bypass::Bypass;
 pub use charter::warnings::charter_warnings;
 pub use clock::{Clock, SystemClock};
 pub use code::{Code, Exit, Retry};
@@ -49,7 +51,7 @@ pub use git_quorum_owners::{Effect, Place, Remark};
 pub use input::{parse_key, parse_name, public_key};
 pub use list::{Bounded, SHOWN};
 pub use next_step::{NextStep, Repeat, Replacement, Ruling};
-pub use note::{Bypass, CharterWarning, Note, describe_lane_event};
+pub use note::{CharterWarning, Note, describe_lane_event};
 pub(crate) use note::{describe_refused_proposal, replace_refused};
 #[doc(hidden)]
 pub use released_paths::{

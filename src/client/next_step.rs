@@ -3,8 +3,8 @@
 
 use std::path::PathBuf;
 
+use super::bypass::Bypass;
 use super::forge_step::ForgeStep;
-use super::note::Bypass;
 use crate::charter::{MemberName, RefName};
 use crate::id::{Digest, EntryId, ObjectFormat, Oid};
 use crate::ledger::RefProposal;

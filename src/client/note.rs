@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::bypass::Bypass;
 use super::next_step::NextStep;
 use crate::charter::{Holders, MemberName, RefName};
 use crate::consensus::Subject;
@@ -250,22 +251,6 @@ impl Note {
             _ => None,
         }
     }
-}
-
-/// A protected ref with a value that nobody decided. Nothing lands until a decision starts there.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Bypass {
-    /// The ref.
-    pub name: RefName,
-    /// The value that was decided last. `None` if a deletion was.
-    pub decided: Option<Oid>,
-    /// The value that the ref has. `None` if it is absent.
-    pub found: Option<Oid>,
-    /// Whether both values are commits, and the ref's value does not contain the decided one.
-    pub lacks_decided: bool,
-    /// The change id of an open proposal that ratifies or undoes the move.
-    pub proposal: Option<EntryId>,
 }
 
 /// Something that everyone should know about the members and rules of a charter.

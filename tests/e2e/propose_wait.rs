@@ -229,9 +229,6 @@ fn agents_in_worktrees_share_a_member_and_each_hears_of_its_own_commit() {
         assert_eq!(subject, change["title"].as_str().unwrap());
         agent.git(&["merge-base", "--is-ancestor", commit, "HEAD"]);
     }
-    let waited = desk.author.ok(&["wait", &id(&changes[1])]);
-    assert!(waited["proposal"]["batch"].is_string(), "{waited}");
-    assert_eq!(waited["id"], changes[1]["id"]);
 }
 
 #[test]

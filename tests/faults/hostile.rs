@@ -133,7 +133,7 @@ fn a_malformed_proof_is_refused_with_the_right_reason() {
     let commit = shelf.objects.write_commit(commit.as_bytes()).unwrap();
     refused(
         &shelf.bundle(&refs, &[&all[..], &[commit]].concat()),
-        "no entry",
+        "is not an entry",
     );
 }
 

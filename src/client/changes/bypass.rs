@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use super::renewable::next_move;
 use crate::charter::{RefName, RefPattern};
+use crate::client::bypass::Bypass;
 use crate::client::error::Result;
-use crate::client::note::Bypass;
 use crate::client::session::{Session, usual_remote};
 use crate::consensus::{State, Subject};
 use crate::id::{EntryId, Oid};

@@ -72,9 +72,15 @@ impl Session {
         Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
     }
 
+    /// Returns whether an open change goes no further without its author.
+    pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
+        let mut objections = proposal.status.objections.iter();
+        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
+    }
+
     /// Returns whether a panel takes an open change of files no further: one of its programs rejects
     /// the change, or it waits for the person.
-    pub(crate) fn is_held_by_panel(&self, view: &ProposalView) -> bool {
+    fn is_held_by_panel(&self, view: &ProposalView) -> bool {
         match view.status.blocker {
             Some(Blocker::Person) => kind_for_person(self, view).is_none(),
             Some(Blocker::Objection) => self.latest_reviews(view.id).iter().any(|(_, review)| {

@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::proposal::ProposalView;
 use crate::charter::MemberName;
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
@@ -140,12 +139,6 @@ impl Session {
             }
         }
         text
-    }
-
-    /// Returns whether an open change goes no further without its author.
-    pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
-        let mut objections = proposal.status.objections.iter();
-        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
     }
 
     fn why_failed(&self, id: EntryId, failure: &CheckResult) -> String {

@@ -96,7 +96,7 @@ pub fn wait(
                 answer.notes(session.daily_notes(member)),
             ));
         }
-        let id = match (session.change(&request.proposal), &step.outage) {
+        let id = match (session.current_proposal(&request.proposal), &step.outage) {
             (Ok(id), _) => id,
             // The proposal may be among what cannot be fetched.
             (Err(error), Some(outage)) if error.code == Code::NotFound => {

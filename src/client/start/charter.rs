@@ -1,6 +1,6 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
-use super::document::Document;
+use super::document::{Document, TESTER};
 use super::request::usage;
 use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
@@ -15,10 +15,9 @@ use crate::client::service::PanelHome;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
 
-/// The members that are no reviewers. The check has the name of its tester.
+/// The person, and the author of her first clone.
 pub(super) const OWNER: &str = "owner";
 pub(super) const AUTHOR: &str = "author";
-pub(super) const TESTER: &str = "tests";
 
 /// The role of the check's holders.
 const ROLE: &str = "tester";

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
-use super::charter::TESTER;
 use super::copies::copy;
 use super::detect::FORGE;
 use super::request::{Site, Start, usage};
@@ -41,6 +40,9 @@ const RECORDED: [&str; 13] = [
     "NO_PROXY",
     "no_proxy",
 ];
+
+/// The member that runs the tests, and the name of their check.
+pub(super) const TESTER: &str = "tests";
 
 /// The key that the mirror logs in with after `--deploy-key`, in the panel's directory.
 pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";

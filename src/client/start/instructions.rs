@@ -60,7 +60,8 @@ pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<()> 
 /// Returns a text with the line as its last paragraph. `None` if it needs none, or is UTF-16.
 fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
-    if text.contains("git quorum propose") || text.contains("@AGENTS.md") || old.contains(&0) {
+    if text.contains("git quorum propose --wait") || text.contains("@AGENTS.md") || old.contains(&0)
+    {
         return None;
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };

@@ -419,7 +419,7 @@ fn of_other_ledgers() -> Vec<Proof> {
         about,
         real.lab.ledger,
         bundle(&refs, &objects),
-        Err(("BAD_PROOF", "no entry of the ledger")),
+        Err(("BAD_PROOF", "not an entry of the ledger")),
     );
 
     let (mut lab, _, _, voted) = alone();

@@ -58,7 +58,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                 section #open {
                     h2 { "On the way" span.count { (changes.shown.len() + changes.more) } }
                     @if changes.shown.is_empty() {
-                        p.card.empty { "No change is open. " code { "git quorum propose" } " opens one." }
+                        p.card.empty { "No change is open. " code { "git quorum propose --wait" } " opens one." }
                     } @else {
                         ul.card.rows { @for change in &changes.shown { (row(change, &board.needs, place)) } }
                     }
