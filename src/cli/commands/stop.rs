@@ -77,7 +77,7 @@ fn removed(view: &Stopped) -> Text {
     if !view.edited.is_empty() {
         let files = with_and(&view.edited);
         lines.push(format!(
-            "The line for agents is removed from {files}. Commit that."
+            "The line for agents is removed from {files}, and so is a file that had nothing else. Commit that."
         ));
     }
     if view.ended {

@@ -59,10 +59,11 @@ pub fn run(args: WhyArgs) -> CommandResult {
         folder: shell::directory_in_tree(&session.repo),
         name: args.name,
     };
+    let continues = session.succession()?.is_some();
     reply(
         why(&session, &request)?,
         |found| why_text(&with_change_ids(&session, found)),
-        refusal,
+        |found| refusal(found, continues),
     )
 }
 
@@ -78,8 +79,8 @@ fn with_change_ids(session: &Session, found: &WhyView) -> WhyView {
     named
 }
 
-/// Why the result is negative.
-fn refusal(found: &WhyView) -> String {
+/// Why the result is negative. `continues` says that the ledger has a predecessor.
+fn refusal(found: &WhyView, continues: bool) -> String {
     let Some(name) = &found.name else {
         return "The proposal is not decided.".to_owned();
     };
@@ -94,6 +95,8 @@ fn refusal(found: &WhyView) -> String {
         format!("{part} came into {name} without a decision.")
     } else if states.contains(&OriginState::NotInRef) {
         format!("{part} is not in {name}: it is not committed, or not decided yet.")
+    } else if continues {
+        format!("{part} is older than this ledger. Ask the earlier one, as the note says.")
     } else {
         format!("{part} is older than the first decision about {name}, so nobody decided it.")
     }

@@ -60,6 +60,13 @@ pub(super) fn authors(
     Ok(authors)
 }
 
+/// Deletes the keys of this clone's authors, because they may be stolen. A new ledger gets new ones.
+pub(super) fn forget_authors(repo: &Repo) {
+    let own = author_key(repo, None);
+    let _ = std::fs::remove_dir_all(own.with_file_name("others"));
+    let _ = std::fs::remove_file(own);
+}
+
 /// Fails if the name of our remote is taken.
 pub(super) fn check_remote_is_free(repo: &Repo) -> Result<()> {
     if repo.remote_exists(REMOTE)? && repo.config(PANEL_KEY)?.is_none() {

@@ -27,6 +27,8 @@ pub(crate) struct Started {
     pub created: bool,
     /// What this run has changed in the settings and the charter, a line each.
     pub changes: Vec<String>,
+    /// The files to which a commit of this run has added the line for agents.
+    pub instructed: Vec<String>,
     /// The short name of the protected branch.
     pub branch: String,
     /// The reviewers of the panel.
@@ -75,8 +77,13 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     check_whole(site.repo)?;
     let _lock = lock(site)?;
     let situation = Situation::of(site)?;
+    let mut instructed = Vec::new();
     let (ledger, created) = match situation {
-        Situation::New => (create::first(site, request)?, true),
+        Situation::New => {
+            let ledger;
+            (ledger, instructed) = create::first(site, request)?;
+            (ledger, true)
+        }
         Situation::Own(old) | Situation::Lost(old) if request.again => {
             (create::successor(site, request, old)?, true)
         }
@@ -109,6 +116,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         ledger,
         created,
         changes: updated.changes,
+        instructed,
         branch: branch.trim_start_matches("refs/heads/").to_owned(),
         reviewers,
         f: updated.charter.threshold().f,

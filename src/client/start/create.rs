@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use super::attach::{authors, check_remote_is_free};
+use super::attach::{authors, check_remote_is_free, forget_authors};
 use super::charter::{OWNER, Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::Document;
@@ -41,8 +41,8 @@ struct Plan {
     is_guessed: bool,
 }
 
-/// Creates the first ledger of a repository.
-pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<EntryId> {
+/// Creates the first ledger of a repository. Also returns the files that got the line for agents.
+pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Vec<String>)> {
     check_remote_is_free(site.repo)?;
     if site.repo.remote_exists(FORGE)? {
         refuse_second_ledger(site.repo, FORGE)?;
@@ -51,17 +51,18 @@ pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<EntryId> {
     let plan = Plan::make(site, request.clone(), branch, None)?;
     site.require_owner("create the ledger")?;
     if plan.is_guessed {
-        site.confirm(&plan.lines()?)?;
+        let commit = "One commit adds a line for agents to AGENTS.md.".to_owned();
+        site.confirm(&[plan.lines()?, vec![commit]].concat())?;
     }
     let (owner, init) = plan.charter(site)?;
     let clone = plan.repositories(site, site.repo, commit, Vec::new())?;
-    instructions::commit(site, &clone, plan.short_branch())?;
+    let instructed = instructions::commit(site, &clone, plan.short_branch())?;
     let own = format!("{0}:{0}", plan.branch);
     site.open(&plan.draft.repository())?
         .fetch(&path_setting(clone.work_dir())?, &[own])?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
     plan.finish(site, ledger, &owner)?;
-    Ok(ledger)
+    Ok((ledger, instructed))
 }
 
 /// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
@@ -193,7 +194,6 @@ impl Plan {
             (None, Some(check)) => format!("The tests are: {check}"),
             (_, None) => "No tests were found. --check COMMAND names them.".to_owned(),
         });
-        lines.push(format!("One commit on {branch} adds a line to AGENTS.md."));
         if let Some(forge) = self.document.mirror() {
             lines.push(format!(
                 "{branch} is pushed to {forge}, now and after each landing."
@@ -208,6 +208,7 @@ impl Plan {
     /// Creates the keys and the first charter.
     fn charter(&self, site: &Site<'_>) -> Result<(Owner, Init)> {
         let (owner, key) = Owner::create(site, &self.draft)?;
+        forget_authors(site.repo);
         let wishes = Wishes {
             panel: &self.draft,
             document: &self.document,

@@ -33,7 +33,8 @@ fn read(file: &Path) -> Option<Vec<u8>> {
 
 /// Adds the line in the working tree of `clone`, and commits it under the person's name. That
 /// happens before the ledger exists, because afterwards these files need her approval.
-pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<()> {
+/// Returns the names of the changed files.
+pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Vec<String>> {
     let mut changed = Vec::new();
     for (index, name) in FILES.into_iter().enumerate() {
         let file = clone.work_dir().join(name);
@@ -44,17 +45,17 @@ pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<()> 
             changed.push(name);
         }
     }
-    if changed.is_empty() {
-        return Ok(());
+    if !changed.is_empty() {
+        let name = site.repo.config("user.name")?;
+        let email = site.repo.config("user.email")?.unwrap_or_default();
+        let identity = (name.as_deref().unwrap_or("owner"), email.as_str());
+        clone.commit_files(
+            &changed,
+            "Tell coding agents how to propose a change",
+            identity,
+        )?;
     }
-    let name = site.repo.config("user.name")?;
-    let email = site.repo.config("user.email")?.unwrap_or_default();
-    let identity = (name.as_deref().unwrap_or("owner"), email.as_str());
-    Ok(clone.commit_files(
-        &changed,
-        "Tell coding agents how to propose a change",
-        identity,
-    )?)
+    Ok(changed.into_iter().map(str::to_owned).collect())
 }
 
 /// Returns a text with the line as its last paragraph. `None` if it needs none, or is UTF-16.

@@ -70,9 +70,14 @@ fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
     solo.lands("one");
     let first = solo.panel();
     fs::remove_dir_all(first.join("keys")).unwrap();
+    let author = || fs::read(solo.app.dir.join(".git/quorum-author/key")).unwrap();
+    let stolen = author();
     assert_eq!(solo.start(&["--again"])["reviewers"], json!(["a", "b"]));
     assert_ne!(solo.panel(), first);
+    assert_ne!(author(), stolen);
     solo.lands("two");
+    let older = solo.app.no(6, "NO_DECISION", &["why", "one"]);
+    assert!(older.to_string().contains("Ask the earlier one"), "{older}");
 
     solo.app.ok(&["stop"]);
     fs::remove_dir_all(solo.home()).unwrap();

@@ -6,6 +6,7 @@ use crate::client::runtime::panel::mirror::{DryPush, ForgeBranch};
 use crate::client::service::Manager;
 use crate::client::start::{Started, rule_text};
 use crate::quote;
+use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
 pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
@@ -24,6 +25,12 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         (false, _) => rule_text(&view.reviewers, view.check.is_some()),
     };
     lines.push(format!("{rule} Dashboard: {}", view.dashboard));
+    if !view.instructed.is_empty() {
+        let (branch, files) = (&view.branch, with_and(&view.instructed));
+        lines.push(format!(
+            "A commit on {branch} has added the agents' command to {files}."
+        ));
+    }
     lines.extend(mirror(view));
     for author in &view.authors {
         let (name, key) = (&author.name, quote::shell_path(&author.key));
@@ -61,9 +68,9 @@ fn tried(view: &Started) -> String {
 
 fn worth(view: &Started) -> [String; 2] {
     let liars = match view.f {
-        0 => "It tolerates no lying reviewer; that takes four.".to_owned(),
-        1 => "It tolerates one lying reviewer.".to_owned(),
-        f => format!("It tolerates {f} lying reviewers."),
+        0 => "With fewer than four reviewers, each must be honest.".to_owned(),
+        1 => "One of its reviewers may lie.".to_owned(),
+        f => format!("{f} of its reviewers may lie."),
     };
     [
         format!("The panel stops an agent's shortcuts. {liars}"),
