@@ -116,7 +116,9 @@ fn measure_idling(process: &str, form: Form) {
             .map(|it| it.parse::<f64>().unwrap())
             .sum()
     };
-    let (seconds, before) = (form.pick(10, 300), ticks());
+    // Polls thin out after the last change.
+    std::thread::sleep(Duration::from_secs(form.pick(0, 30) as u64));
+    let (seconds, before) = (form.pick(10, 180), ticks());
     std::thread::sleep(Duration::from_secs(seconds as u64));
     let share = (ticks() - before) / crate::TICKS / seconds as f64 * 100.0;
     let status = read("status");

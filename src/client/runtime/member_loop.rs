@@ -28,8 +28,9 @@ use crate::ledger::Statement;
 use crate::repo::Repo;
 use crate::store::{LedgerStamps, shown_refs};
 
-/// How often a sleeping loop looks at its jobs, and at the times of files on this machine.
-const GLANCE: Duration = Duration::from_millis(100);
+/// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
+/// eighth of the time that it has slept, within these limits. Most news follows other news closely.
+const GLANCE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(250));
 
 /// The shortest sleep between two ticks.
 const SHORTEST: Duration = Duration::from_millis(20);
@@ -256,7 +257,7 @@ impl<'a> Member<'a> {
         let mut slept = Duration::ZERO;
         while slept < pause {
             let left = pause - slept;
-            let nap = wakes_after.map_or(left, |_| left.min(GLANCE));
+            let nap = wakes_after.map_or(left, |_| left.min((slept / 8).clamp(GLANCE.0, GLANCE.1)));
             self.context.clock.sleep(nap);
             slept += nap;
             let may_wake = wakes_after.is_some_and(|rest| slept >= rest);

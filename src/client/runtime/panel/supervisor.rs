@@ -30,6 +30,9 @@ use crate::signer::new_nonce;
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_millis(500);
 
+/// The longest pause between two polls of a panel's own repository. Each push wakes the panel anyway.
+const LOCAL_INTERVAL: Duration = Duration::from_secs(120);
+
 /// The first and the longest pause before a panel that has failed is opened again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(60));
 
@@ -193,6 +196,11 @@ impl Keeper<'_> {
         directory_of(&self.file)
     }
 
+    /// Returns whether the ledger's home is in the panel's directory, and not on a team's server.
+    fn is_home(&self) -> bool {
+        self.directory().join("repo.git").exists()
+    }
+
     fn has_ended(&self) -> bool {
         self.signals.stop.load(Ordering::Relaxed) || (self.serve.is_interrupted)()
     }
@@ -217,7 +225,12 @@ impl Keeper<'_> {
         panel.alarm = self.signals.alarm.clone();
         report.failure = None;
         let _ = self.save(report);
-        panel.run(self.serve.interval, &self.signals.stop)
+        let interval = if self.is_home() {
+            LOCAL_INTERVAL
+        } else {
+            self.serve.interval
+        };
+        panel.run(interval, &self.signals.stop)
     }
 
     /// Checks the signature. Completes the proof if the settings are new, or `start` has asked.
@@ -231,7 +244,7 @@ impl Keeper<'_> {
         let clone = self.directory().join("clone");
         let repo = crate::repo::Repo::discover_with(&clone, self.serve.git.clone())?;
         let session = fetched_session(&repo, &self.context, &WriteOptions::default())?;
-        signed.check(&session, self.directory().join("repo.git").exists())?;
+        signed.check(&session, self.is_home())?;
         let commands = json_line(&session.charter()?.1.workflow().steps)?;
         let basis = Some(Digest::of((commands + signed.text()).as_bytes()));
         if report.basis == basis && report.request == self.request {
