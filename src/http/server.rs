@@ -24,7 +24,7 @@ const HEAD_BYTES: usize = 32 << 10;
 const CONNECTIONS: usize = 256;
 
 /// How often the server looks whether it should stop.
-const STOP_POLL: Duration = Duration::from_millis(500);
+const STOP_POLL: Duration = Duration::from_secs(1);
 
 type Handler = Arc<dyn Fn(Request) -> Response + Send + Sync>;
 

@@ -130,7 +130,8 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
     let mut lines = Vec::new();
     for finding in complaint.findings.iter().take(FINDINGS_SHOWN) {
         let line = finding.line.map(|it| format!(":{it}")).unwrap_or_default();
-        let what = quote::line(&finding.what.replacen(". When: ", ". ", 1));
+        let what = finding.what.replacen(". When: ", " When: ", 1);
+        let what = quote::line(&what.replacen(" When: ", ". ", 1));
         lines.push(format!(
             "{start} {}{line} {what}",
             quote::path(&finding.file)

@@ -30,7 +30,10 @@ use crate::store::{LedgerStamps, shown_refs};
 
 /// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
 /// eighth of the time that it has slept, within these limits. Most news follows other news closely.
-const GLANCE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(250));
+const GLANCE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(100));
+
+/// After a sleep of this length, the loop looks only this often.
+const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_millis(500));
 
 /// The shortest sleep between two ticks.
 const SHORTEST: Duration = Duration::from_millis(20);
@@ -257,7 +260,7 @@ impl<'a> Member<'a> {
         let mut slept = Duration::ZERO;
         while slept < pause {
             let left = pause - slept;
-            let nap = wakes_after.map_or(left, |_| left.min((slept / 8).clamp(GLANCE.0, GLANCE.1)));
+            let nap = wakes_after.map_or(left, |_| left.min(glance_after(slept)));
             self.context.clock.sleep(nap);
             slept += nap;
             let may_wake = wakes_after.is_some_and(|rest| slept >= rest);
@@ -298,6 +301,13 @@ impl<'a> Member<'a> {
             self.participant.as_mut()?.writer()?,
         ))
     }
+}
+
+fn glance_after(slept: Duration) -> Duration {
+    if slept >= IDLE_GLANCE.0 {
+        return IDLE_GLANCE.1;
+    }
+    (slept / 8).clamp(GLANCE.0, GLANCE.1)
 }
 
 impl Node for Member<'_> {

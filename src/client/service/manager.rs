@@ -125,6 +125,14 @@ impl Service<'_> {
     fn manager_file(&self) -> Option<(Manager, PathBuf)> {
         let user = Path::new(self.host.variable("HOME")?);
         if cfg!(target_os = "macos") {
+            // launchd has one agent of this name. The home of a demo or test must not replace it.
+            if user
+                .canonicalize()
+                .ok()?
+                .starts_with(self.host.options.scratch.canonicalize().ok()?)
+            {
+                return None;
+            }
             let file = user.join(format!("Library/LaunchAgents/{LABEL}.plist"));
             return Some((Manager::Launchd, file));
         }

@@ -183,3 +183,35 @@ fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
         bob.sync();
     }
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key() {
+    let solo = Solo::unstarted();
+    // Stands in for ssh, and admits only a client that names a key.
+    let ssh = "for word; do last=$word; done\n\
+        case \"$*\" in *-G*) exit 0;; *deploy-key*) [ -e \"$HOME/added\" ] && exec sh -c \"$last\";; esac\n\
+        echo 'git@forge: Permission denied (publickey).' >&2; exit 255";
+    fs::create_dir(solo.world.path("bin")).unwrap();
+    solo.world.script("bin/ssh", ssh);
+    let path = format!(
+        "{}:{}",
+        solo.world.path("bin").display(),
+        solo.world.path_with_program()
+    );
+    let app = solo.app.with("PATH", &path);
+    let url = format!("git@forge:{}", solo.forge.display());
+    app.git(&["remote", "set-url", "origin", &url]);
+
+    let denied = app.run(&solo.start_args(&PANEL));
+    assert!(
+        denied.code == 0 && denied.out.contains("start --deploy-key"),
+        "{denied:?}"
+    );
+    solo.lands("one");
+    let offered = app.run(&solo.start_args(&["--deploy-key"]));
+    assert!(offered.out.contains("\nssh-ed25519 "), "{offered:?}");
+    fs::write(solo.world.path("home/added"), "").unwrap();
+    assert_eq!(app.ok(&["start"])["tried"]["mirror"]["push"], "possible");
+    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+}

@@ -32,6 +32,15 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
         ));
     }
     lines.extend(mirror(view));
+    if let Some(key) = &view.deploy_key
+        && !matches!(view.tried.mirror, Some(DryPush::Possible { .. }))
+    {
+        lines.push(
+            "Give the forge this deploy key with write access, and run `git quorum start`:"
+                .to_owned(),
+        );
+        lines.push(key.clone());
+    }
     for author in &view.authors {
         let (name, key) = (&author.name, quote::shell_path(&author.key));
         lines.push(format!(
@@ -99,22 +108,16 @@ fn mirror(view: &Started) -> Vec<String> {
             lines
         }
         DryPush::Denied { words } => {
-            let offer = match &view.deploy_key {
-                Some(key) => format!(
-                    "Give the forge this deploy key, with write access, and run `git quorum start`:\n{key}"
-                ),
-                None if forge.starts_with("http") => {
-                    "To give it a token: git quorum start --token-file FILE".to_owned()
-                }
-                None => "To give it a key of its own: git quorum start --deploy-key".to_owned(),
-            };
             let words = quote::indented(words.trim_end());
-            vec![
-                format!(
-                    "The mirror is paused, because the service may not push to {forge}:{words}"
-                ),
-                offer,
-            ]
+            let mut lines = vec![format!(
+                "The mirror is paused, because the service may not push to {forge}:{words}"
+            )];
+            if forge.starts_with("http") {
+                lines.push("To give it a token: git quorum start --token-file FILE".to_owned());
+            } else if view.deploy_key.is_none() {
+                lines.push("To give it a key of its own: git quorum start --deploy-key".to_owned());
+            }
+            lines
         }
         DryPush::Failed { words } => {
             let words = quote::indented(words.trim_end());

@@ -28,7 +28,7 @@ use crate::id::Digest;
 use crate::signer::new_nonce;
 
 /// How often the service looks for new panels and requests.
-const POLL: Duration = Duration::from_millis(500);
+const POLL: Duration = Duration::from_secs(1);
 
 /// The longest pause between two polls of a panel's own repository. Each push wakes the panel anyway.
 const LOCAL_INTERVAL: Duration = Duration::from_secs(120);
