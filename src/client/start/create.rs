@@ -263,7 +263,6 @@ impl Plan {
         create_private_directory(directory_of(&panel.0))?;
         // First, so that no panel exists which the next run could not find.
         site.repo.set_config(PANEL_KEY, &ledger.to_string())?;
-        crate::fault::point("start.named");
         fs::rename(&self.draft.0, &panel.0).map_err(|error| Error::file(&panel.0, error))
     }
 }
