@@ -15,11 +15,11 @@ use crate::client::{Answer, Bounded, SHOWN};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
-/// Reads only this clone; `git quorum sync` fetches first. A proposal is in one of these states:
-/// open (it needs approvals), approved (votes are under way), decided, landed (the ref holds it),
-/// queued (it waits for its turn), rejected, withdrawn or replaced, stale (its ref has moved on),
-/// conflicts or superseded (another change was decided first), contained (the ref has everything
-/// that it would bring), stacked (it waits in this clone for the change that it is built on). A
+/// Reads only this clone; `git quorum sync` fetches first. On its way, a proposal is open (it needs
+/// approvals), approved (votes are under way), decided, and landed (the ref holds it). It can be
+/// queued (it waits for its turn), or stacked (it waits in this clone for the change that it is built
+/// on). It can be rejected, withdrawn, replaced, or stale (its ref has moved on). If another change
+/// was decided first, it conflicts, is superseded, or is contained (the ref has all of it). A
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say what is pending from each member, and since when this clone has seen that.

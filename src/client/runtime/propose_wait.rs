@@ -96,7 +96,7 @@ pub(crate) fn propose_and_wait(
         }
         repetitions += 1;
     };
-    if let Some(head) = head.filter(|_| is_checked_out) {
+    if is_checked_out && let Some(head) = head {
         catch_up(
             Session::open(repo.clone(), context)?,
             &head,

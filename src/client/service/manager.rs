@@ -69,8 +69,13 @@ impl Service<'_> {
             }
             self.launch()?;
         }
-        let listening = || self.home.address().filter(|it| it.process.is_some());
-        wait_for(|| listening().filter(|_| self.home.is_served())).ok_or_else(|| self.not_started())
+        wait_for(|| self.listening()).ok_or_else(|| self.not_started())
+    }
+
+    /// Returns the address of the service. `None` until a running process has recorded it.
+    fn listening(&self) -> Option<Address> {
+        let address = self.home.address()?;
+        (address.process.is_some() && self.home.is_served()).then_some(address)
     }
 
     /// Ends the service until the next `start`. Returns whether it ran.

@@ -142,10 +142,7 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
     }
     let key = author_key(repo, None);
     // A relative path moves with the clone. It starts at the directory that contains `.git`.
-    let top = repo
-        .git_dir()
-        .parent()
-        .filter(|_| repo.git_dir().ends_with(".git"));
+    let top = site.beside_git_dir();
     let key = match top.and_then(|top| key.strip_prefix(top).ok()) {
         Some(relative) => relative.display().to_string(),
         None => path_setting(&key)?,

@@ -128,7 +128,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         proposal,
         tried: report.proof,
         // Reviewers that are no members yet cannot start.
-        failure: report.failure.filter(|_| proposal.is_none()),
+        failure: if proposal.is_some() {
+            None
+        } else {
+            report.failure
+        },
         service: site.service().manager(),
         settings: panel.settings(),
         dashboard: site

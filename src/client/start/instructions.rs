@@ -38,8 +38,11 @@ pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Vec<
     let mut changed = Vec::new();
     for (index, name) in FILES.into_iter().enumerate() {
         let file = clone.work_dir().join(name);
-        let is_missing = file.symlink_metadata().is_err();
-        let old = read(&file).or((index == 0 && is_missing).then(Vec::new));
+        let old = if index == 0 && file.symlink_metadata().is_err() {
+            Some(Vec::new())
+        } else {
+            read(&file)
+        };
         if let Some(new) = old.and_then(|old| with_line(&old, &line(branch))) {
             fs::write(&file, new).map_err(|error| Error::file(&file, error))?;
             changed.push(name);

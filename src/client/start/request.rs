@@ -71,11 +71,18 @@ impl Site<'_> {
         }
     }
 
+    /// Returns the directory that contains `.git`. `None` if the git directory has another name.
+    pub(super) fn beside_git_dir(&self) -> Option<&Path> {
+        let git_dir = self.repo.git_dir();
+        if !git_dir.ends_with(".git") {
+            return None;
+        }
+        git_dir.parent()
+    }
+
     /// Returns the main working tree.
     pub(super) fn top(&self) -> &Path {
-        let git_dir = self.repo.git_dir();
-        let top = git_dir.parent().filter(|_| git_dir.ends_with(".git"));
-        top.unwrap_or(self.repo.work_dir())
+        self.beside_git_dir().unwrap_or(self.repo.work_dir())
     }
 
     /// Returns what people call the repository.

@@ -10,8 +10,10 @@ use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.
 pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
-    let changes = view.changes.iter().filter(|_| shows_changes);
-    let mut lines = Vec::from_iter(changes.map(|line| quote::line(line)));
+    let mut lines = Vec::new();
+    if shows_changes {
+        lines.extend(view.changes.iter().map(|line| quote::line(line)));
+    }
     if view.failure.is_some() || !view.tried.holds() {
         return Text::from(lines.join("\n"));
     }

@@ -16,13 +16,12 @@ const PAGE: usize = 50;
 
 pub fn history(reader: &Reader, place: &Place<'_>, number: u16) -> Result<Document> {
     let history = reader.history(usize::from(number) * PAGE, PAGE)?;
-    let older = number.checked_add(1).filter(|_| history.has_older);
     let main = html! {
         header.heading { h1 { "All that landed" } }
         (landed_list(&history, place))
         nav.more aria-label="Pages" {
             @if let Some(newer) = number.checked_sub(1) { a href=(place.links.history(newer)) { "Newer" } }
-            @if let Some(older) = older { a href=(place.links.history(older)) { "Older" } }
+            @if let (true, Some(older)) = (history.has_older, number.checked_add(1)) { a href=(place.links.history(older)) { "Older" } }
         }
     };
     Ok(Document::new(format!("Landed in {}", place.name), main))

@@ -27,6 +27,9 @@ use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
 use crate::signer::new_nonce;
 
+/// The file in which the service answers `start`.
+const REPORT: &str = "report.json";
+
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_secs(1);
 
@@ -59,7 +62,7 @@ pub(crate) struct Report {
 impl Report {
     /// Reads the last report about the panel in a directory.
     pub fn read(directory: &Path) -> Option<Self> {
-        load_json(&directory.join("report.json"))
+        load_json(&directory.join(REPORT))
     }
 
     /// Returns whether this process of the service has written it after the latest request.
@@ -271,7 +274,7 @@ impl Keeper<'_> {
 
     fn save(&self, report: &mut Report) -> Result<()> {
         (report.request, report.process) = (self.request.clone(), std::process::id());
-        save_json(&self.directory().join("report.json"), report)
+        save_json(&self.directory().join(REPORT), report)
     }
 
     fn tell(&self, failure: String) {
