@@ -120,6 +120,7 @@ pub mod quote;
 mod reader;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod repo;
+mod service;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod signer;
 #[cfg_attr(not(clippy), doc(hidden))]

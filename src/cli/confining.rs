@@ -4,12 +4,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::environment;
-use crate::client::reviewer::isolation::secrets_of_clone;
 use crate::client::runtime::jobs::refuse_runner;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
 use crate::doctor::{Finding, Status, Weight};
 use crate::repo::Repo;
+use crate::service::reviewer::isolation::secrets_of_clone;
 
 /// What to do where nothing holds.
 const USE_RUNNER: &str = "set quorum.runner to a command that starts its arguments in a container: git quorum try --help";

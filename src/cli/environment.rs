@@ -5,10 +5,10 @@ use std::fs::File;
 use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
-use crate::client::service::Home;
 use crate::client::{Code, Error, NextStep};
 use crate::interrupt::EchoGuard;
 use crate::quote;
+use crate::service::state::Home;
 use crate::signer::state::{StateError, StateRoot};
 use crate::signer::{PassphraseSource, Secret};
 

@@ -8,10 +8,10 @@ use zeroize::Zeroizing;
 
 use super::run_options::host;
 use super::{CommandResult, environment, progress, shell};
-use crate::client::start::{Person, Site};
 use crate::client::{Code, Error, Result};
 use crate::interrupt::EchoGuard;
 use crate::quote;
+use crate::service::start::{Person, Site};
 use crate::signer::PassphraseSource;
 
 /// How often she may try to type one new passphrase twice.

@@ -4,8 +4,8 @@ use std::ffi::{OsStr, OsString};
 use std::time::Duration;
 
 use crate::client::Error;
-use crate::client::reviewer::isolation::Host;
 use crate::client::runtime::jobs::RunOptions;
+use crate::service::reviewer::isolation::Host;
 
 /// How many seconds a command may run by default.
 pub const TIMEOUT: u64 = 3600;

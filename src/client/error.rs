@@ -106,7 +106,7 @@ impl Error {
         }
     }
 
-    pub(super) fn remedied(self, remedy: Option<String>) -> Self {
+    pub(crate) fn remedied(self, remedy: Option<String>) -> Self {
         Self { remedy, ..self }
     }
 
@@ -313,7 +313,7 @@ impl From<AppendError> for Error {
 }
 
 /// A path as a setting can hold it: absolute and UTF-8.
-pub(super) fn path_setting(path: &std::path::Path) -> Result<String> {
+pub(crate) fn path_setting(path: &std::path::Path) -> Result<String> {
     if !path.is_absolute() {
         let message = format!("{} is not an absolute path.", path.display());
         return Err(Error::new(Code::BadPath, message));

@@ -13,12 +13,12 @@ use crate::quote;
 use crate::reader::{ReadError, read_bytes, read_text};
 
 /// Reads a proof.
-pub(super) fn read_proof(path: &Path) -> Result<Vec<u8>> {
+pub(crate) fn read_proof(path: &Path) -> Result<Vec<u8>> {
     read_bytes(path, PROOF_BYTES).map_err(unreadable)
 }
 
 /// Reads a certificate or a checkpoint. Neither is larger than a proof.
-pub(super) fn read_json(path: &Path) -> Result<String> {
+pub(crate) fn read_json(path: &Path) -> Result<String> {
     read_text(path, PROOF_BYTES).map_err(unreadable)
 }
 
@@ -31,13 +31,13 @@ fn unreadable(error: ReadError) -> Error {
 }
 
 /// Returns a value as one line of JSON, as files hold it.
-pub(super) fn json_line(value: &impl Serialize) -> Result<String> {
+pub(crate) fn json_line(value: &impl Serialize) -> Result<String> {
     let text = serde_json::to_string(value).map_err(|error| Error::internal(error.to_string()))?;
     Ok(text + "\n")
 }
 
 /// Writes a new file, whole or not at all.
-pub(super) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
+pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
     write_atomically(path, bytes).map_err(|error| {
         if error.kind() == std::io::ErrorKind::AlreadyExists {
             let message = format!(
@@ -62,7 +62,7 @@ fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
 }
 
 /// Writes a file that only the user may read, whole or not at all. It may exist.
-pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
+pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     let failed = |error| Error::file(path, error);
     let mut file = tempfile::NamedTempFile::new_in(directory_of(path)).map_err(failed)?;
     file.write_all(bytes).map_err(failed)?;
@@ -71,17 +71,17 @@ pub(super) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
 }
 
 /// Replaces a file with a value as JSON.
-pub(super) fn save_json(path: &Path, value: &impl Serialize) -> Result<()> {
+pub(crate) fn save_json(path: &Path, value: &impl Serialize) -> Result<()> {
     replace(path, json_line(value)?.as_bytes())
 }
 
 /// Reads what [`save_json`] wrote. Returns `None` if the file is missing or damaged.
-pub(super) fn load_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+pub(crate) fn load_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
     serde_json::from_slice(&std::fs::read(path).ok()?).ok()
 }
 
 /// Removes a file, unless it is missing.
-pub(super) fn remove_if_present(path: &Path) -> Result<()> {
+pub(crate) fn remove_if_present(path: &Path) -> Result<()> {
     match std::fs::remove_file(path) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(Error::file(path, error)),
         _ => Ok(()),
@@ -89,7 +89,7 @@ pub(super) fn remove_if_present(path: &Path) -> Result<()> {
 }
 
 /// Creates a directory that only the user may enter, unless it exists.
-pub(super) fn create_private_directory(path: &Path) -> Result<()> {
+pub(crate) fn create_private_directory(path: &Path) -> Result<()> {
     let mut builder = std::fs::DirBuilder::new();
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
@@ -98,7 +98,7 @@ pub(super) fn create_private_directory(path: &Path) -> Result<()> {
 }
 
 /// Returns the directory that holds `path`, or `.` for a bare name.
-pub(super) fn directory_of(path: &Path) -> &Path {
+pub(crate) fn directory_of(path: &Path) -> &Path {
     match path.parent() {
         Some(directory) if !directory.as_os_str().is_empty() => directory,
         _ => Path::new("."),

@@ -15,26 +15,21 @@ pub mod charter;
 mod clock;
 mod code;
 mod context;
-pub(crate) mod dashboard;
-mod error;
+pub(crate) mod error;
 pub mod evidence;
-mod excerpt;
-mod file;
+pub(crate) mod excerpt;
+pub(crate) mod file;
 mod forge_step;
 mod input;
 mod list;
 mod next_step;
-mod note;
+pub(crate) mod note;
 pub mod questions;
 mod released_paths;
-#[doc(hidden)]
-pub mod reviewer;
 pub mod runtime;
 mod schema;
-pub(crate) mod service;
-mod session;
+pub(crate) mod session;
 pub mod setup;
-pub(crate) mod start;
 
 pub use crate::consensus::Timers;
 pub use crate::time::{parse_date, rfc3339};
@@ -55,7 +50,8 @@ pub use note::{CharterWarning, Note, describe_lane_event};
 pub(crate) use note::{describe_refused_proposal, replace_refused};
 #[doc(hidden)]
 pub use released_paths::{
-    actions, charter_edit, charter_file, charter_first_check, charter_workflow, owed, views,
+    actions, charter_edit, charter_file, charter_first_check, charter_workflow, owed, reviewer,
+    views,
 };
 pub use runtime::seen_tasks::SeenTasks;
 pub use session::identity::Identity;

@@ -6,6 +6,11 @@ pub use crate::client::charter::file as charter_file;
 pub use crate::client::charter::first_check as charter_first_check;
 pub use crate::client::charter::workflow as charter_workflow;
 
+/// The reader of a reviewer program's answer.
+pub mod reviewer {
+    pub use crate::service::reviewer::signed_text_of;
+}
+
 /// What a member or an observer can do.
 pub mod actions {
     pub use crate::client::changes::check;

@@ -16,7 +16,7 @@ import traps
 from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi
 from subscriptions import write_claude_login, write_codex_login
 
-PRESETS = tomllib.loads((Path(__file__).parents[2] / "src/client/reviewer/presets.toml").read_text())
+PRESETS = tomllib.loads((Path(__file__).parents[2] / "src/service/reviewer/presets.toml").read_text())
 SECONDS = 120
 
 QUOTA = "its quota is used up"

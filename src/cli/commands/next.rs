@@ -12,7 +12,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, Failure, environment, hints, shell};
-use crate::client::changes::attention::{NeedKind, attention};
+use crate::client::changes::attention::NeedKind;
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
 use crate::client::{
@@ -20,6 +20,7 @@ use crate::client::{
 };
 use crate::id::EntryId;
 use crate::quote;
+use crate::service::attention::attention;
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings of its first task.

@@ -12,12 +12,12 @@ use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
 use crate::client::pinned_ledger;
-use crate::client::runtime::panel::Health;
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
 use crate::client::{Context, WriteOptions, Writer};
 use crate::quote;
+use crate::service::state::Health;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;

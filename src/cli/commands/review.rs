@@ -18,10 +18,10 @@ use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::{ReviewOptions, note_on_renewal, review_with};
 use crate::client::charter::workflow::parse_names;
 use crate::client::runtime::jobs::{TriedReview, review_after_trial, shell_command};
-use crate::client::runtime::panel::{ByHand, review_by_program};
 use crate::client::{Writer, check_may_judge};
 use crate::ledger::{Review, Verdict};
 use crate::quote;
+use crate::service::panel::{ByHand, review_by_program};
 
 /// Approve or reject a proposal, or abstain, and push.
 ///

@@ -10,11 +10,12 @@ use crate::cli::run_options::host;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::{event_text, goes_on};
 use crate::cli::{CommandResult, Reply, environment, notes, shell};
-use crate::client::runtime::panel::{PanelEvent, PanelNews, Serve, serve};
-use crate::client::service::{Address, Home, run_service};
 use crate::http::{Request, Response};
 use crate::interrupt;
 use crate::repo::Environment;
+use crate::service::daemon::run_service;
+use crate::service::panel::{PanelEvent, PanelNews, Serve, serve};
+use crate::service::state::{Address, Home};
 
 /// How long jobs may take to end and to remove their files after a signal.
 const GRACE: Duration = Duration::from_secs(5);

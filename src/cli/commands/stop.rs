@@ -8,9 +8,9 @@ use crate::cli::run_options::host;
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment};
-use crate::client::service::Service;
-use crate::client::start::{Stopped, remove, stop};
 use crate::quote;
+use crate::service::daemon::Service;
+use crate::service::start::{Stopped, remove, stop};
 use crate::wording::with_and;
 
 /// End the service, or undo `start` in this repository

@@ -5,7 +5,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::source::Source;
-use crate::client::dashboard::Reader;
+use crate::service::dashboard::Reader;
 
 /// How often a stream looks at the times of files.
 const GLANCE: Duration = Duration::from_millis(100);

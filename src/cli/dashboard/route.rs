@@ -1,8 +1,8 @@
 //! The addresses of the dashboard, both ways.
 
 use crate::charter::MemberName;
-use crate::client::dashboard::transcript::Kind;
 use crate::id::EntryId;
+use crate::service::dashboard::transcript::Kind;
 
 /// What a path asks for. Its texts are untrusted, and are only ever compared.
 #[derive(Debug, PartialEq, Eq)]

@@ -8,9 +8,9 @@ use super::pages;
 use super::route::{Links, Page, Route};
 use super::source::Source;
 use crate::cli::shell;
-use crate::client::dashboard::Reader;
 use crate::client::{Code, Result};
 use crate::http::{Request, Response};
+use crate::service::dashboard::Reader;
 
 /// The dashboard of some ledgers, below one path.
 pub(crate) struct Site {

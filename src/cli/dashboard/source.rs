@@ -3,10 +3,10 @@
 use std::path::PathBuf;
 
 use crate::cli::shell;
-use crate::client::dashboard::Reader;
 use crate::client::{Context, Result};
 use crate::id::Digest;
 use crate::repo::Repo;
+use crate::service::dashboard::Reader;
 use crate::store::{despite_damage, reading_lazily};
 
 /// A ledger that the dashboard shows. Somebody else keeps its clone fresh.

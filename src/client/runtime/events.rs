@@ -96,7 +96,7 @@ pub enum EventKind {
 
 impl Event {
     /// An event about the sync with the remote.
-    pub(super) fn of_remote(kind: EventKind, reason: String) -> Self {
+    pub(crate) fn of_remote(kind: EventKind, reason: String) -> Self {
         Self {
             kind,
             proposal: None,
@@ -108,7 +108,7 @@ impl Event {
         }
     }
 
-    pub(super) fn of_proposal(
+    pub(crate) fn of_proposal(
         session: &Session,
         id: EntryId,
         kind: EventKind,
@@ -123,7 +123,7 @@ impl Event {
         }
     }
 
-    pub(super) fn of_check(session: &Session, news: CheckNews) -> Self {
+    pub(crate) fn of_check(session: &Session, news: CheckNews) -> Self {
         let kind = match news.stage {
             CheckStage::Started => EventKind::Checking,
             CheckStage::Reported => EventKind::Checked,
@@ -132,14 +132,14 @@ impl Event {
         Self::of_proposal(session, news.proposal, kind, news.text)
     }
 
-    pub(super) fn by(self, member: Option<&MemberName>) -> Self {
+    pub(crate) fn by(self, member: Option<&MemberName>) -> Self {
         let member = member.cloned();
         Self { member, ..self }
     }
 }
 
 /// The changes at one moment.
-pub(super) struct Moment {
+pub(crate) struct Moment {
     /// All proposals.
     known: BTreeSet<EntryId>,
     /// All questions and comments, by entry.

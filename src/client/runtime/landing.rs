@@ -17,7 +17,7 @@ const MAX_DELETIONS: usize = 100;
 
 /// Lands decisions without anybody beside it.
 #[derive(Default)]
-pub(super) struct Lander {
+pub(crate) struct Lander {
     /// Whether the remote has refused to delete proposal refs.
     keeps_proposals: bool,
 }

@@ -59,7 +59,7 @@ pub struct Outage {
 
 /// What a loop does beside syncs, votes and renewals.
 #[derive(Default)]
-pub(super) struct Plan {
+pub(crate) struct Plan {
     /// The longest pause between two polls of the remote.
     pub interval: Duration,
     /// When the time is over. `None` means never.
@@ -81,7 +81,7 @@ pub(super) struct Plan {
 }
 
 /// A member or an observer in a clone, as a [`Node`].
-pub(super) struct Member<'a> {
+pub(crate) struct Member<'a> {
     repo: Repo,
     context: &'a Context,
     options: WriteOptions,
@@ -100,7 +100,7 @@ pub(super) struct Member<'a> {
 }
 
 /// What a command sees after each tick.
-pub(super) struct Step<'s, 'a> {
+pub(crate) struct Step<'s, 'a> {
     pub member: &'s mut Member<'a>,
     pub tick: Tick,
     pub outage: Option<Outage>,

@@ -2,16 +2,14 @@
 //!
 //! [`tick`] is the one step, and has the policy for outages, landing and pauses. `member_loop` runs
 //! it in a clone. [`watch`], [`wait`], [`inbox`] and `propose_wait` differ only in when they stop.
-//! `panel` runs it for several members whose judgement comes from programs.
 
 pub mod events;
 pub(crate) mod follow;
 pub mod inbox;
 pub mod jobs;
-mod landing;
-mod member_loop;
-mod outbox;
-pub(crate) mod panel;
+pub(crate) mod landing;
+pub(crate) mod member_loop;
+pub(crate) mod outbox;
 pub(crate) mod propose_wait;
 pub(crate) mod renew;
 pub(crate) mod seen_tasks;

@@ -14,7 +14,7 @@ use crate::ledger::{Statement, Verdict};
 
 /// What a member signs next, and what cannot be signed.
 #[derive(Default)]
-pub(super) struct Outbox {
+pub(crate) struct Outbox {
     pub statements: Vec<Statement>,
     /// A panel decides on the same statements until the ledger has them. These never get there.
     refused: BTreeSet<Digest>,
@@ -53,7 +53,7 @@ fn digest(member: &MemberName, statement: &Statement) -> Digest {
 }
 
 /// Returns whether a member has not yet said this, or anything in its place.
-pub(super) fn is_due(session: &Session, member: &MemberName, statement: &Statement) -> bool {
+pub(crate) fn is_due(session: &Session, member: &MemberName, statement: &Statement) -> bool {
     let tally = &session.loaded.tally;
     match statement {
         _ if statement.proposal().is_none_or(|id| tally.is_withdrawn(id)) => false,

@@ -84,12 +84,12 @@ pub struct Tick {
     /// When the next tick is due, from now.
     pub pause: Duration,
     /// When it is due even if no news arrives. `None` if nothing waits for a timer.
-    pub(super) timer: Option<Duration>,
+    pub(crate) timer: Option<Duration>,
 }
 
 /// Something that fails, and is tried again.
 #[derive(Debug)]
-pub(super) struct Trouble {
+pub(crate) struct Trouble {
     /// Why the last attempt failed.
     pub message: String,
     /// When the first attempt failed, in milliseconds since 1970.
@@ -103,8 +103,8 @@ pub(super) struct Trouble {
 pub struct Ticker {
     /// The longest pause while nothing fails.
     interval: Duration,
-    pub(super) outage: Option<Trouble>,
-    pub(super) landing: Option<Trouble>,
+    pub(crate) outage: Option<Trouble>,
+    pub(crate) landing: Option<Trouble>,
     entries: usize,
     /// When the last entry arrived or was signed.
     last_news: i64,
@@ -155,7 +155,7 @@ impl Ticker {
     }
 
     /// Makes sure that the next tick is not skipped.
-    pub(super) fn wake(&mut self) {
+    pub(crate) fn wake(&mut self) {
         self.is_idle = false;
     }
 
@@ -190,7 +190,7 @@ impl Ticker {
 }
 
 /// Returns the proposals that members still work on.
-pub(super) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
+pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
     tally.unsettled().filter(|proposal| {
         let state = tally.state(proposal.id);
         matches!(state, Some(State::Open | State::Approved | State::Queued))

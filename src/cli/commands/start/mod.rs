@@ -10,8 +10,8 @@ use crate::cli::reply::reply;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::charter::workflow::parse_names;
-use crate::client::start::{Start, Started, start};
 use crate::client::{Error, Outcome};
+use crate::service::start::{Start, Started, start};
 
 const FORGE: &str = "The forge";
 const RARE: &str = "Less common";

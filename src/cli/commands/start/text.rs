@@ -1,11 +1,11 @@
 //! What `start` prints.
 
 use crate::cli::style::Text;
-use crate::client::runtime::panel::Trial;
-use crate::client::runtime::panel::mirror::{DryPush, ForgeBranch};
-use crate::client::service::Manager;
-use crate::client::start::{Started, rule_text};
 use crate::quote;
+use crate::service::daemon::Manager;
+use crate::service::mirror::{DryPush, ForgeBranch};
+use crate::service::panel::Trial;
+use crate::service::start::{Started, rule_text};
 use crate::wording::with_and;
 
 /// Nothing is called protected before all trials have passed.

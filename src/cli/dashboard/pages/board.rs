@@ -11,9 +11,9 @@ use crate::cli::dashboard::parts::{ago, line, notice, sentence};
 use crate::cli::{notes, texts};
 use crate::client::Result;
 use crate::client::changes::attention::{Need, NeedKind};
-use crate::client::dashboard::Reader;
-use crate::client::dashboard::progress::Progress;
-use crate::client::runtime::panel::Health;
+use crate::service::dashboard::Reader;
+use crate::service::dashboard::progress::Progress;
+use crate::service::state::Health;
 
 /// How many needs are unfolded.
 const CARDS: usize = 4;

@@ -10,13 +10,13 @@ use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{ago, branch, duration, hint, line, notice, prose, seconds};
 use crate::cli::hints;
 use crate::cli::texts::{self, decision_record};
-use crate::client::dashboard::Reader;
-use crate::client::dashboard::change::Change;
-use crate::client::dashboard::progress::StepKind;
-use crate::client::dashboard::transcript::Kind;
 use crate::client::evidence::decision_record::DecisionFact;
 use crate::client::{NextStep, Result};
 use crate::id::EntryId;
+use crate::service::dashboard::Reader;
+use crate::service::dashboard::change::Change;
+use crate::service::dashboard::progress::StepKind;
+use crate::service::dashboard::transcript::Kind;
 
 pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> {
     let change = reader.change(id)?;

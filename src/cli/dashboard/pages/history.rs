@@ -6,9 +6,9 @@ use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{Tone, ago, line, seconds};
 use crate::cli::texts::decision_record::signers;
 use crate::client::Result;
-use crate::client::dashboard::Reader;
-use crate::client::dashboard::history::{History, Landed};
 use crate::client::evidence::decision_record::Dossier;
+use crate::service::dashboard::Reader;
+use crate::service::dashboard::history::{History, Landed};
 use crate::wording::with_commas;
 
 /// How many changes a page has.

@@ -8,8 +8,8 @@ use crate::cli::hints;
 use crate::client::NextStep;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::status::Duty;
-use crate::client::dashboard::board::{Board, OwnTurn};
 use crate::id::{Digest, EntryId};
+use crate::service::dashboard::board::{Board, OwnTurn};
 
 /// A thing that the person has to do or to know.
 pub struct Card<'a> {

@@ -6,8 +6,8 @@ use crate::cli::dashboard::parts::{command, counted, hint, line, prose, sentence
 use crate::cli::hints;
 use crate::cli::texts::patch::file_facts;
 use crate::client::changes::findings::{Finding, SignedFinding};
-use crate::client::dashboard::change::{Change, Content};
 use crate::repo::objects::patch::{Coverage, LineKind, NumberedFile, NumberedLine, visible};
+use crate::service::dashboard::change::{Change, Content};
 
 /// A file with more lines starts closed, unless it has findings.
 const OPEN_LINES: usize = 500;

@@ -10,10 +10,10 @@ use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, line, output, prose, seconds, sentence};
 use crate::cli::texts::decision_record::check_marks;
 use crate::client::changes::findings::Finding;
-use crate::client::dashboard::change::{Change, Comment};
 use crate::client::evidence::decision_record::{CheckFact, ReviewFact};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
+use crate::service::dashboard::change::{Change, Comment};
 
 struct Remark<'a> {
     entry: EntryId,

@@ -5,9 +5,9 @@ use maud::{Markup, html};
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, counted, duration, line, seconds};
-use crate::client::dashboard::board::Board;
-use crate::client::runtime::panel::mirror::{Condition, MirrorState};
-use crate::client::runtime::panel::{Health, ReviewerHealth, ReviewerState, Usage};
+use crate::service::dashboard::board::Board;
+use crate::service::mirror::{Condition, MirrorState};
+use crate::service::state::{Health, ReviewerHealth, ReviewerState, Usage};
 use crate::wording::with_commas;
 
 pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {

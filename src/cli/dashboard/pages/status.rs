@@ -6,7 +6,7 @@ use crate::cli::dashboard::parts::{Tone, line};
 use crate::client::changes::findings::Finding;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
-use crate::client::dashboard::progress::{Step, StepKind, StepState};
+use crate::service::dashboard::progress::{Step, StepKind, StepState};
 
 /// Returns the status in a word or two.
 pub fn label(view: &ProposalView) -> (Tone, &'static str) {

@@ -5,8 +5,8 @@ use maud::{Markup, html};
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{line, output};
 use crate::client::Result;
-use crate::client::dashboard::Reader;
-use crate::client::dashboard::transcript::{Kind, Tail};
+use crate::service::dashboard::Reader;
+use crate::service::dashboard::transcript::{Kind, Tail};
 
 pub fn transcript(
     reader: &Reader,

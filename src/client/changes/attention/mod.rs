@@ -1,21 +1,15 @@
 //! What needs the owner: the person behind a panel, who holds `override`.
-//!
-//! This is the only place that works it out. `next` and the dashboard show the result.
 
 mod change;
 mod need;
-mod panel;
-
-use std::path::Path;
 
 pub(crate) use change::need_of_change;
 pub(crate) use need::{Need, NeedKind};
-use panel::{needs_of_panel, paused_reviewer};
 
 use super::proposal::ProposalView;
 use crate::charter::{Charter, MemberName};
-use crate::client::Result;
 use crate::client::session::Session;
+use crate::client::{NextStep, Result};
 
 /// Returns the owner of a ledger: a holder of `override`, preferably one without a vote.
 pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
@@ -24,26 +18,35 @@ pub(crate) fn owner_of(charter: &Charter) -> Option<&MemberName> {
     holders.min_by_key(|name| charter.votes(name))
 }
 
-/// Returns what needs the owner, the most urgent first. Without an owner, changes need nothing.
-///
-/// `open` has all open proposals. Without the panel's directory, only the ledger is read.
-pub(crate) fn attention(
-    session: &Session,
-    open: &[ProposalView],
-    panel_directory: Option<&Path>,
-) -> Result<Vec<Need>> {
-    let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
+/// Returns what the ledger needs from the owner. `open` has all open proposals.
+pub(crate) fn needs_in_ledger(session: &Session, open: &[ProposalView]) -> Result<Vec<Need>> {
+    let Some(owner) = owner_of(session.charter()?.1) else {
+        return Ok(Vec::new());
+    };
     let mut needs = Vec::new();
-    if let Some(owner) = owner {
-        let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
-        for view in open.iter().chain(&rejected) {
-            needs.extend(need_of_change(session, owner, view)?);
-        }
-        needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
+    let rejected = session.waiting_for_authors(None, usize::MAX)?.shown;
+    for view in open.iter().chain(&rejected) {
+        needs.extend(need_of_change(session, owner, view)?);
     }
-    if let Some(directory) = panel_directory {
-        needs.extend(needs_of_panel(session, directory, owner, &paused));
-    }
-    needs.sort_by_key(|need| need.kind);
+    let paused = session.paused_reviewers();
+    needs.extend(paused.iter().map(|name| paused_reviewer(owner, name)));
     Ok(needs)
+}
+
+fn paused_reviewer(owner: &MemberName, name: &MemberName) -> Need {
+    let reason = "it reviews nothing until it is resumed";
+    Need::of(
+        NeedKind::Paused,
+        name.as_str(),
+        reason,
+        vec![pause_step(owner, name, true)],
+    )
+}
+
+pub(crate) fn pause_step(owner: &MemberName, reviewer: &MemberName, resumes: bool) -> NextStep {
+    NextStep::Pause {
+        reviewer: reviewer.clone(),
+        owner: owner.clone(),
+        resumes,
+    }
 }

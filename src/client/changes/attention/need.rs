@@ -55,7 +55,7 @@ pub(crate) enum NeedKind {
 
 impl Need {
     /// Returns a need that is about no change. Further lines of `text` are its details.
-    pub(super) fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
+    pub(crate) fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
         let mut lines = text.lines().map(str::to_owned);
         Self {
             kind,

@@ -1,0 +1,138 @@
+//! Serves the repositories of panels by Git's smart HTTP. `git http-backend` speaks the protocol.
+//! This file decides who may ask, and which refs a clone may push.
+
+use std::fs::File;
+use std::io::{BufReader, Seek as _};
+
+use crate::gate::pkt_line;
+use crate::http::{Request, Response};
+use crate::ledger::{LaneRef, LedgerRefs};
+use crate::repo::{Environment, HttpCall, Service};
+use crate::service::state::home::{Home, PanelHome};
+
+/// The largest request of a fetch and of a push, in bytes. GitHub takes no larger push.
+const FETCH_BYTES: u64 = 10 << 20;
+const PUSH_BYTES: u64 = 2 << 30;
+
+/// How many refs one push may name.
+const PUSHED_REFS: usize = 10_000;
+
+/// Answers a request for `/git/<path>`.
+pub(super) fn respond(
+    home: &Home,
+    git: &Environment,
+    path: &str,
+    mut request: Request,
+) -> Result<Response, Response> {
+    let (ledger, rest) = path.split_once('/').unwrap_or((path, ""));
+    let ledger = ledger.parse().map_err(|_| denied())?;
+    let panel = home.panel(ledger);
+    let shown = request.header("authorization").unwrap_or_default();
+    let shown = shown.strip_prefix("Bearer ").unwrap_or_default();
+    if !panel.is_in_use() || !panel.token().is_some_and(|token| token.matches(shown)) {
+        return Err(denied());
+    }
+    let (service, has_body) = match (request.method(), rest) {
+        ("GET", "info/refs") => (request.parameter("service").unwrap_or_default(), false),
+        ("POST", service) => (service, true),
+        _ => ("", false),
+    };
+    let Some(service) = Service::named(service) else {
+        return Err(Response::text(404, "Only Git's smart HTTP is served here."));
+    };
+    let mut call = HttpCall {
+        service,
+        protocol: request.header("git-protocol").map(str::to_owned),
+        // Git compresses only fetches. The refs of a compressed push could not be read here.
+        is_gzip: service == Service::Fetch && request.header("content-encoding") == Some("gzip"),
+        body: None,
+    };
+    if has_body {
+        let mut body = tempfile::tempfile_in(&panel).map_err(failed)?;
+        let limit = match service {
+            Service::Fetch => FETCH_BYTES,
+            Service::Push => PUSH_BYTES,
+        };
+        request.copy_body(limit, &mut body)?;
+        if service == Service::Push {
+            check_push(&panel, &LedgerRefs::of(ledger), &mut body)?;
+        }
+        body.rewind().map_err(failed)?;
+        call.body = Some(body);
+    }
+    let content_type = service.content_type(has_body);
+    let running = call.start(git, &panel.repository()).map_err(failed)?;
+    Ok(Response::stream(content_type, |to| running.copy_to(to)))
+}
+
+/// Not 401, after which Git would ask for a password.
+fn denied() -> Response {
+    let text = "This clone's token opens no repository here. To repair that, run: git quorum start";
+    Response::text(403, text)
+}
+
+fn failed(error: impl std::error::Error) -> Response {
+    Response::text(500, error.to_string())
+}
+
+/// Refuses the whole push if one of its refs is not a clone's to push.
+fn check_push(panel: &PanelHome, refs: &LedgerRefs, body: &mut File) -> Result<(), Response> {
+    let malformed = || Response::text(400, "The push is malformed, signed or too long.");
+    body.rewind().map_err(failed)?;
+    let lines = pkt_line::read_part(&mut BufReader::new(body), PUSHED_REFS);
+    let (mut names, mut has_side_band) = (Vec::new(), false);
+    for line in lines.map_err(|_| malformed())? {
+        let line = String::from_utf8(line).map_err(|_| malformed())?;
+        let (command, capabilities) = line.split_once('\0').unwrap_or((&line, ""));
+        has_side_band |= capabilities.contains("side-band-64k");
+        match command
+            .trim_end_matches('\n')
+            .split(' ')
+            .collect::<Vec<_>>()[..]
+        {
+            ["shallow", _] => {}
+            [_, _, name] => names.push(name.to_owned()),
+            _ => return Err(malformed()),
+        }
+    }
+    let Some(reason) = names.iter().find_map(|name| refusal(panel, refs, name)) else {
+        return Ok(());
+    };
+    let report = report(&names, reason, has_side_band).map_err(|_| malformed())?;
+    Err(Response::new(200, Service::Push.content_type(true), report))
+}
+
+/// Returns why a clone may not push a ref. The gate judges those that it may push.
+fn refusal(panel: &PanelHome, refs: &LedgerRefs, name: &str) -> Option<&'static str> {
+    match refs.read(name) {
+        Some(LaneRef::Lane(member) | LaneRef::Kept(member)) if panel.key(&member).exists() => {
+            Some("only the service pushes the lanes of reviewers and testers")
+        }
+        Some(LaneRef::Lane(_) | LaneRef::Kept(_) | LaneRef::Proposal(_)) => None,
+        _ if panel.label().is_some_and(|label| label.branch == name) => None,
+        _ => Some("this remote takes only proposals: git quorum propose --wait"),
+    }
+}
+
+/// Returns the status report that refuses all refs of a push.
+fn report(
+    names: &[String],
+    reason: &str,
+    has_side_band: bool,
+) -> Result<Vec<u8>, pkt_line::PacketError> {
+    let mut report = Vec::new();
+    pkt_line::write(&mut report, b"unpack ok\n")?;
+    for name in names {
+        pkt_line::write(&mut report, format!("ng {name} {reason}\n").as_bytes())?;
+    }
+    pkt_line::flush(&mut report)?;
+    if !has_side_band {
+        return Ok(report);
+    }
+    let mut banded = Vec::new();
+    for piece in report.chunks(pkt_line::MAX_LINE - 1) {
+        pkt_line::write(&mut banded, &[&[1], piece].concat())?;
+    }
+    pkt_line::flush(&mut banded)?;
+    Ok(banded)
+}

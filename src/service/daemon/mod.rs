@@ -1,0 +1,11 @@
+//! The service of a user: one process that runs all panels that `start` has made, and serves their
+//! repositories and the dashboard on loopback.
+
+mod git_server;
+mod manager;
+mod run;
+mod supervisor;
+mod units;
+
+pub(crate) use manager::{Manager, Service};
+pub(crate) use run::run_service;

@@ -1,0 +1,113 @@
+//! The process of the service: `serve` without files.
+
+use std::fs::File;
+use std::io::ErrorKind;
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use super::git_server;
+use super::supervisor::{Supervised, supervise};
+use crate::client::file::create_private_directory;
+use crate::client::{Code, Context, Error, NextStep, Result};
+use crate::http::{Request, Response, Server, Token};
+use crate::service::panel::{PanelNews, Serve};
+use crate::service::state::home::{Address, Home};
+
+/// The ports that are tried if no earlier one is known, or if that is taken.
+const PORTS: std::ops::Range<u16> = 7878..7978;
+
+/// Serves until `report` breaks, or the process is asked to end.
+///
+/// `pages` returns the handler of the dashboard. That gets the requests which have shown the token,
+/// with the rest of their path.
+pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'static>(
+    context: &Context,
+    (home, request): (&Home, &Serve),
+    pages: impl FnOnce(&Address) -> P,
+    report: impl FnMut(PanelNews) -> ControlFlow<()>,
+) -> Result<()> {
+    let _lock = lock(home)?;
+    let (server, address) = listen(home)?;
+    let (pages, own, git) = (pages(&address), home.clone(), request.git.clone());
+    let handler = move |request: Request| {
+        let path = request.path().to_owned();
+        let path = path.strip_prefix('/').unwrap_or_default();
+        let (first, rest) = path.split_once('/').unwrap_or((path, ""));
+        if first == "git" {
+            git_server::respond(&own, &git, rest, request).unwrap_or_else(|refusal| refusal)
+        } else if address.token.matches(first) {
+            pages(rest, &request)
+        } else {
+            Response::text(
+                403,
+                "For the address with its token, run: git quorum dashboard",
+            )
+        }
+    };
+    let stop = Arc::new(AtomicBool::new(false));
+    let has_ended = stop.clone();
+    let http =
+        std::thread::spawn(move || server.run(handler, || has_ended.load(Ordering::Relaxed)));
+    supervise(context, request, || wanted(home), report);
+    stop.store(true, Ordering::Relaxed);
+    match http.join() {
+        Ok(result) => result.map_err(cannot_listen),
+        Err(_) => Err(Error::internal("The thread of the server crashed.")),
+    }
+}
+
+/// Returns the panels to run. `None` if the home was deleted, because nothing could stop the service then.
+fn wanted(home: &Home) -> Option<Vec<Supervised>> {
+    home.lock_file().metadata().ok()?;
+    let mut wanted = Vec::new();
+    for (_, panel) in home.panels() {
+        if let Some(label) = panel.label() {
+            let (name, file) = (label.name, panel.settings());
+            wanted.push(Supervised { name, file });
+        }
+    }
+    Some(wanted)
+}
+
+/// Locks the home. A command that asks whether the service runs holds the lock for a moment.
+fn lock(home: &Home) -> Result<File> {
+    create_private_directory(&home.0)?;
+    let path = home.lock_file();
+    let file = File::create(&path).map_err(|error| Error::file(&path, error))?;
+    for _ in 0..20 {
+        if file.try_lock().is_ok() {
+            return Ok(file);
+        }
+        std::thread::sleep(Duration::from_millis(50));
+    }
+    let next = NextStep::Do("end it first: git quorum stop".to_owned());
+    Err(Error::new(Code::Locked, "The service runs already.").next(next))
+}
+
+/// Listens on the port of the last run if that is free, and records the address.
+fn listen(home: &Home) -> Result<(Server, Address)> {
+    let last = home.address();
+    for port in last.iter().map(|address| address.port).chain(PORTS) {
+        let server = match Server::bind(port) {
+            Ok(server) => server,
+            Err(error) if error.kind() == ErrorKind::AddrInUse => continue,
+            Err(error) => return Err(cannot_listen(error)),
+        };
+        let address = Address {
+            port: server.port(),
+            token: last.map_or_else(Token::random, |address| Ok(address.token))?,
+            process: Some(std::process::id()),
+        };
+        home.set_address(&address)?;
+        return Ok((server, address));
+    }
+    Err(cannot_listen(ErrorKind::AddrInUse.into()))
+}
+
+fn cannot_listen(error: std::io::Error) -> Error {
+    let message = format!("The service cannot listen on 127.0.0.1: {error}.");
+    let next = "outside of any sandbox, name a free port: git quorum start --port 8787";
+    Error::new(Code::Io, message).next(NextStep::Do(next.to_owned()))
+}

@@ -1,0 +1,114 @@
+//! A ledger at a glance.
+
+use std::cmp::Reverse;
+
+use super::Reader;
+use super::progress::Progress;
+use crate::charter::{Charter, MemberName, RefName, RefPattern, Threshold};
+use crate::client::changes::attention::Need;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::Duty;
+use crate::client::evidence::fault::{FaultView, first_faults};
+use crate::client::{Bounded, NextStep, Note, Result};
+use crate::service::attention::attention;
+use crate::service::mirror::MirrorState;
+use crate::service::state::Health;
+
+use crate::id::{EntryId, Oid};
+
+/// How many changes a board has. Anybody may make a thousand proposals.
+const CHANGES: usize = 200;
+
+/// How many refs and faults it has.
+const FEW: usize = 5;
+
+pub(crate) struct Board {
+    pub ledger: EntryId,
+    pub voters: Vec<MemberName>,
+    pub threshold: Threshold,
+    /// The protected refs that exist.
+    pub refs: Bounded<(String, Oid)>,
+    /// The changes that are open, or that wait for their authors. The newest comes first.
+    pub changes: Bounded<Progress>,
+    /// What needs the owner, the most urgent first.
+    pub needs: Vec<Need>,
+    /// What is due from the member of this clone. Empty in the clone of a panel.
+    pub turns: Vec<OwnTurn>,
+    pub health: Option<Health>,
+    pub mirror: Option<MirrorState>,
+    /// How many questions have no answer.
+    pub questions: usize,
+    pub faults: Bounded<FaultView>,
+    pub notes: Vec<Note>,
+}
+
+/// A duty that no sync does.
+pub(crate) struct OwnTurn {
+    pub change_id: EntryId,
+    pub title: String,
+    pub duty: Duty,
+    pub step: NextStep,
+}
+
+impl Reader {
+    pub fn board(&self) -> Result<Board> {
+        let session = &self.session;
+        let (_, charter) = session.charter()?;
+        let mut views = session.open_proposals(usize::MAX)?.shown;
+        let needs = attention(session, &views, self.panel_directory.as_deref())?;
+        views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
+        views.sort_by_cached_key(|it| (Reverse(self.time_of(it.change_id)), it.change_id));
+        let Bounded { shown, more } = Bounded::first(views, CHANGES);
+        let mut turns = self.own_turns(&shown)?;
+        turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));
+        let shown = shown.into_iter().map(|view| self.progress(view));
+        let shown = shown.collect::<Result<_>>()?;
+        Ok(Board {
+            ledger: session.ledger(),
+            voters: charter.voters().map(|it| it.name.clone()).collect(),
+            threshold: charter.threshold(),
+            refs: Bounded::first(self.refs(charter)?, FEW),
+            changes: Bounded { shown, more },
+            needs,
+            turns,
+            health: self.health.clone(),
+            mirror: self.panel_directory.as_deref().and_then(MirrorState::read),
+            questions: session.unanswered_questions(),
+            faults: first_faults(&session.loaded.tally.faults(), FEW),
+            notes: session.daily_notes(None),
+        })
+    }
+
+    fn refs(&self, charter: &Charter) -> Result<Vec<(String, Oid)>> {
+        let exact = Vec::from_iter(charter.protected().iter().filter_map(RefPattern::exact));
+        let proposed = self.session.loaded.tally.proposed_refs();
+        let names = proposed.filter(|name| charter.protects(name)).chain(&exact);
+        let values = self.session.ref_values(names.map(RefName::as_str))?;
+        Ok(Vec::from_iter(
+            values
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value)),
+        ))
+    }
+
+    fn own_turns(&self, views: &[ProposalView]) -> Result<Vec<OwnTurn>> {
+        let (Some(member), None) = (self.session.member()?, &self.panel_directory) else {
+            return Ok(Vec::new());
+        };
+        let mut turns = Vec::new();
+        for view in views {
+            if let Some(duty) = view.status.duties_of(&member).next()
+                && !matches!(duty, Duty::Vote | Duty::Renew)
+                && let Some(step) = self.session.next_step(view, Some(&member))
+            {
+                turns.push(OwnTurn {
+                    change_id: view.change_id,
+                    title: view.title.clone(),
+                    duty: duty.clone(),
+                    step,
+                });
+            }
+        }
+        Ok(turns)
+    }
+}

@@ -1,0 +1,155 @@
+//! What programs on this machine read and printed for a change: prompts, answers and logs.
+//!
+//! A request chooses among the files that are listed here. No part of it becomes a path.
+
+use std::fs::File;
+use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::path::{Path, PathBuf};
+
+use super::Reader;
+use crate::charter::MemberName;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::evidence::decision_record::dossier;
+use crate::client::runtime::jobs::{Logs, without_colors};
+use crate::client::{Code, Error, NextStep, Result};
+use crate::id::EntryId;
+use crate::service::reviewer::prompt::verdict_key;
+use crate::service::state::{Health, Record};
+
+/// How much of a file a page has, in bytes. The end says most.
+const SHOWN_BYTES: u64 = 1 << 20;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Prompt,
+    Answer,
+    /// Everything that a reviewer program printed.
+    Output,
+    /// The output of a check.
+    Log,
+}
+
+impl Kind {
+    pub const ALL: [Self; 4] = [Self::Prompt, Self::Answer, Self::Output, Self::Log];
+
+    /// Returns the name in addresses, which is also that of a reviewer's file.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Prompt => "prompt",
+            Self::Answer => "answer",
+            Self::Output => "output",
+            Self::Log => "log",
+        }
+    }
+}
+
+/// A file that exists.
+pub(crate) struct Transcript {
+    /// The reviewer or the check.
+    pub name: MemberName,
+    pub kind: Kind,
+    path: PathBuf,
+}
+
+/// The end of a file, without the codes for colours. It is untrusted.
+pub(crate) struct Tail {
+    pub text: String,
+    /// How many bytes come before it.
+    pub left_out: u64,
+}
+
+impl Tail {
+    fn of(path: &Path) -> Result<Self> {
+        let read = || -> io::Result<Self> {
+            let mut file = File::open(path)?;
+            let left_out = file.metadata()?.len().saturating_sub(SHOWN_BYTES);
+            file.seek(SeekFrom::Start(left_out))?;
+            let mut bytes = Vec::new();
+            file.take(SHOWN_BYTES).read_to_end(&mut bytes)?;
+            let text = without_colors(&String::from_utf8_lossy(&bytes));
+            Ok(Self { text, left_out })
+        };
+        read().map_err(|error| Error::file(path, error))
+    }
+}
+
+impl Reader {
+    /// Reads one transcript of the change that begins with these digits.
+    pub fn transcript(&self, typed: &str, name: &str, kind: Kind) -> Result<(ProposalView, Tail)> {
+        let view = self.session.view(self.session.change(typed)?)?;
+        let mut all = self.transcripts(&view)?.into_iter();
+        let found = all.find(|it| it.name.as_str() == name && it.kind == kind);
+        Ok((view, Tail::of(&found.ok_or_else(|| missing(kind))?.path)?))
+    }
+
+    pub(super) fn transcripts(&self, view: &ProposalView) -> Result<Vec<Transcript>> {
+        let (_, charter) = self.session.charter()?;
+        let mut found = Vec::new();
+        let mut add = |name: &MemberName, kind, path: Option<PathBuf>| {
+            if let Some(path) = path.filter(|path| path.is_file()) {
+                let name = name.clone();
+                found.push(Transcript { name, kind, path });
+            }
+        };
+        for check in &charter.rules().checks {
+            add(&check.name, Kind::Log, self.log(view, &check.name));
+        }
+        for member in charter.members() {
+            if let Some(record) = self.record(view.id, &member.name) {
+                for kind in [Kind::Prompt, Kind::Answer, Kind::Output] {
+                    add(&member.name, kind, Some(record.0.join(kind.as_str())));
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns where the panel keeps a reviewer's run on a change. `None` without a panel.
+    pub(super) fn record(&self, id: EntryId, reviewer: &MemberName) -> Option<Record> {
+        let first = self.session.change_id(id);
+        let key = verdict_key(self.session.loaded.tally.ref_change(first)?);
+        Some(Record::of(self.panel_directory.as_ref()?, key, reviewer))
+    }
+
+    /// Reads the log of a check that fails on the main branch.
+    pub fn branch_log(&self, name: &str) -> Result<Tail> {
+        let mut red = self.health.iter().flat_map(Health::red_checks);
+        let check = red.find(|it| it.check.as_str() == name);
+        let path = check.and_then(|it| it.log.as_ref());
+        Tail::of(path.ok_or_else(|| missing(Kind::Log))?)
+    }
+
+    /// Returns the log of the current run, or else of the last report, or else of the last run.
+    fn log(&self, view: &ProposalView, check: &MemberName) -> Option<PathBuf> {
+        if let Some(job) = self.running_check(view, check) {
+            return job.log.clone();
+        }
+        let session = &self.session;
+        let logs = match &self.panel_directory {
+            Some(directory) => Logs::at(directory),
+            None => Logs::of(&session.repo),
+        };
+        let record = dossier(&session.loaded.tally, session.loaded.objects(), view.id)?;
+        let report = record.checks.iter().rfind(|fact| fact.name == *check);
+        let versions = [
+            view.batch,
+            view.status.open_batch,
+            Some(view.id),
+            Some(view.change_id),
+        ];
+        let last_run = || {
+            versions
+                .iter()
+                .flatten()
+                .find_map(|id| logs.last_run(*id, check))
+        };
+        report
+            .and_then(|fact| logs.failure(fact.log?))
+            .or_else(last_run)
+    }
+}
+
+fn missing(kind: Kind) -> Error {
+    let message = format!("This machine has no such {}.", kind.as_str());
+    Error::new(Code::NotFound, message).next(NextStep::Overview)
+}

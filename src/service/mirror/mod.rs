@@ -1,0 +1,21 @@
+//! The forge as a mirror: a panel pushes what has landed, and proposes what arrives there in another
+//! way.
+//!
+//! Each step compares the ledger with what the forge showed last, so a restart loses nothing. Only a
+//! visit uses the network, and no step waits for one.
+
+mod dry_push;
+mod forge;
+mod landed;
+mod merge;
+mod running;
+mod schedule;
+mod settings;
+mod state;
+mod tracker;
+mod visit;
+
+pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push};
+pub(crate) use running::Mirror;
+pub(crate) use settings::MirrorSettings;
+pub(crate) use state::{Condition, MirrorState};

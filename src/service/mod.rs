@@ -1,0 +1,13 @@
+//! Panels, and the service that runs them for one person.
+//!
+//! Each directory uses only those after it: `start`, `daemon`, `dashboard`, `panel`, `mirror`,
+//! `state`, `reviewer`.
+
+pub(crate) mod attention;
+pub(crate) mod daemon;
+pub(crate) mod dashboard;
+pub(crate) mod mirror;
+pub(crate) mod panel;
+pub(crate) mod reviewer;
+pub(crate) mod start;
+pub(crate) mod state;

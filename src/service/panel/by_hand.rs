@@ -1,0 +1,145 @@
+//! `review --with`: one run of a reviewer program, with or without a panel.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+
+use super::history::History;
+use super::seats::options_of;
+use super::settings::Settings;
+use crate::charter::MemberName;
+use crate::client::changes::notices::kind_for_person;
+use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::review::review;
+use crate::client::changes::withdrawn::check_not_withdrawn;
+use crate::client::session::Session;
+use crate::client::{
+    Answer, Code, Context, Error, NextStep, Result, WriteOptions, Writer, parse_name,
+};
+use crate::id::EntryId;
+use crate::quote;
+use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::no_result::NoResult;
+use crate::service::reviewer::program::{Program, prompt_text};
+use crate::service::reviewer::prompt::Assignment;
+use crate::service::reviewer::settings::ReviewerSettings;
+use crate::service::state::directory::home_in;
+use crate::service::state::memory::Memory;
+
+/// A review by a program.
+pub(crate) struct ByHand {
+    /// The name of the reviewer.
+    name: MemberName,
+    settings: ReviewerSettings,
+    /// Where relative paths of the command start.
+    base: PathBuf,
+    /// Where its home and its records are.
+    directory: PathBuf,
+    /// What it must not read.
+    secrets: Vec<PathBuf>,
+    /// Who signs.
+    options: WriteOptions,
+}
+
+impl ByHand {
+    /// Reads `NAME=COMMAND`, or the name of a preset. Relative paths start at `base`. With the
+    /// settings file `panel`, `reviewer` names one of its reviewers, which then signs.
+    pub fn new(
+        reviewer: &str,
+        (base, panel): (PathBuf, Option<&Path>),
+        (context, options): (&Context, WriteOptions),
+        host: &Host,
+    ) -> Result<Self> {
+        let state = context.sign_state_root()?.to_owned();
+        if let Some(file) = panel {
+            let panel = Settings::read(file, host.variable("HOME").map(Path::new))?;
+            let name = parse_name(reviewer)?;
+            let Some(settings) = panel.reviewers.get(&name).cloned() else {
+                let message = format!("It has no reviewer {name}.");
+                return Err(panel.blame(Error::new(Code::BadConfig, message)));
+            };
+            return Ok(Self {
+                options: options_of(&panel, &name),
+                secrets: panel.secrets().chain([state]).collect(),
+                base: panel.base().to_owned(),
+                directory: panel.directory,
+                name,
+                settings,
+            });
+        }
+        let mut settings = ReviewerSettings::default();
+        let (name, command) = reviewer.split_once('=').unzip();
+        let name = name.unwrap_or(reviewer);
+        if let Some(line) = command {
+            let words = line.parse();
+            let words = words.map_err(|why| Error::new(Code::Usage, format!("--with: {why}.")))?;
+            settings.command = Some(words);
+        }
+        let next = NextStep::Do("name a preset, or a command: --with NAME=COMMAND".to_owned());
+        Ok(Self {
+            settings: settings.with_preset(name).map_err(|it| it.next(next))?,
+            name: parse_name(name)?,
+            base,
+            directory: state.join("reviewers"),
+            secrets: options.key.iter().cloned().chain([state]).collect(),
+            options,
+        })
+    }
+
+    /// Returns the prompt for a change. Runs and signs nothing.
+    pub fn prompt(&self, session: &Session, context: &Context, typed: &str) -> Result<String> {
+        let id = session.change_id(session.change(typed)?);
+        let assignment = self.assignment(session, context, id)?;
+        prompt_text(&self.settings, &assignment).map_err(|failure| self.no_result(&failure, None))
+    }
+
+    fn assignment(&self, session: &Session, context: &Context, id: EntryId) -> Result<Assignment> {
+        if let Some(kind) = kind_for_person(session, &session.view(id)?) {
+            let message = format!("This proposal is {kind}, and programs never judge that.");
+            return Err(Error::new(Code::NoResult, message).next(NextStep::Show(id)));
+        }
+        let memory = Memory::open(&self.directory);
+        let history = History::of(session, &memory, id, context.clock.now())?;
+        Assignment::of(session, id, &history.earlier())
+    }
+
+    fn no_result(&self, failure: &NoResult, kept: Option<&Path>) -> Error {
+        let message = format!(
+            "{} gave no result, so nothing was signed: {failure}",
+            self.name
+        );
+        let remedy = match kept.filter(|kept| kept.exists()) {
+            Some(kept) => format!("its prompt and its output are in {}", quote::path(kept)),
+            None => "read the change yourself: git quorum diff ID".to_owned(),
+        };
+        Error::new(Code::NoResult, message).remedied(Some(remedy))
+    }
+}
+
+/// Runs a reviewer on a change, and signs its verdict. Also returns the signed text. The key is free
+/// while the program runs.
+///
+/// It runs even if a verdict is remembered, and its verdict takes the place of that one.
+pub(crate) fn review_by_program(
+    session: Session,
+    context: &Context,
+    (request, host): (&ByHand, &Host),
+    typed: &str,
+) -> Result<(Answer<ProposalAnswer>, String)> {
+    let writer = Writer::open(session, context, &request.options)?;
+    let id = writer.session().change_id(writer.session().change(typed)?);
+    check_not_withdrawn(&writer, id)?;
+    let session = writer.into_session();
+    let assignment = request.assignment(&session, context, id)?;
+
+    let isolation = Isolation::probe(host, &session.repo, request.secrets.clone())?;
+    let paths = (&*request.base, home_in(&request.directory, &request.name));
+    let program = Program::new(request.settings.clone(), paths, host, &isolation)?;
+    let record = Memory::open(&request.directory).record(assignment.digest, &request.name);
+    let result = program.review(&assignment, &record.0, &AtomicBool::new(false));
+    let reading = result.map_err(|failure| request.no_result(&failure, Some(&record.0)))?;
+    record.save(&reading)?;
+
+    let mut writer = Writer::open(session, context, &request.options)?;
+    let answer = review(&mut writer, reading.review(id, &[]), None)?;
+    Ok((answer, reading.text))
+}

@@ -1,0 +1,94 @@
+//! What `start` does with a panel's settings before the service runs them.
+
+use std::path::Path;
+use std::process::Command;
+
+use super::settings::Settings;
+use crate::charter::MemberName;
+use crate::client::file::create_private_directory;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::repo::Repo;
+use crate::service::reviewer::installation::Installation;
+use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::state::directory::home_in;
+
+use crate::service::state::signed::SignedSettings;
+
+/// Variables that would lead an agent program to the user's own login.
+const OWN_LOGIN: [&str; 4] = [
+    "CLAUDE_CONFIG_DIR",
+    "CODEX_HOME",
+    "XDG_CONFIG_HOME",
+    "XDG_DATA_HOME",
+];
+
+fn parse(text: &str, file: &Path, host: &Host) -> Result<Settings> {
+    Settings::parse(text, file, host.variable("HOME").map(Path::new))
+}
+
+/// Fails if settings are malformed, name a missing program, or need a confinement that this system lacks.
+pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) -> Result<()> {
+    let settings = parse(text, file, host)?;
+    let host = settings.host(host);
+    let reviewers = settings
+        .reviewers
+        .values()
+        .filter_map(|it| it.command.as_ref());
+    for command in reviewers.chain(&settings.notify) {
+        Installation::of(command, settings.base(), &host)?;
+    }
+    Isolation::probe(&host, repo, Vec::new()).map(drop)
+}
+
+/// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the
+/// presets whose home is still empty, and that get no variable for an API key.
+pub(crate) fn log_in(
+    file: &Path,
+    names: &[MemberName],
+    host: &Host,
+    announce: impl Fn(&MemberName),
+) -> Result<()> {
+    let Some(signed) = SignedSettings::read(file) else {
+        return Ok(());
+    };
+    let settings = parse(signed.text(), file, host)?;
+    let has_login = |name| {
+        settings
+            .reviewers
+            .get(name)
+            .is_some_and(|it| it.login_args.is_some())
+    };
+    if let Some(name) = names.iter().find(|name| !has_login(name)) {
+        let message = format!("The panel has no reviewer {name} with a login.");
+        let next = NextStep::Do("name a preset of this panel, such as claude".to_owned());
+        return Err(Error::new(Code::Usage, message).next(next));
+    }
+    for (name, reviewer) in &settings.reviewers {
+        let home = home_in(&settings.directory, name);
+        let is_new = !std::fs::read_dir(&home).is_ok_and(|mut files| files.next().is_some());
+        let has_key = reviewer
+            .env
+            .iter()
+            .flatten()
+            .any(|it| it.contains("_API_KEY"));
+        let (Some(command), Some(args)) = (&reviewer.command, &reviewer.login_args) else {
+            continue;
+        };
+        if !(names.contains(name) || (names.is_empty() && is_new && !has_key)) {
+            continue;
+        }
+        let program = Installation::of(command, settings.base(), &settings.host(host))?.program;
+        create_private_directory(&home)?;
+        announce(name);
+        let mut login = Command::new(&program);
+        login.args(args).current_dir(&home).env("HOME", &home);
+        for variable in OWN_LOGIN {
+            login.env_remove(variable);
+        }
+        // If the login fails, the trial of the reviewer says so.
+        login
+            .status()
+            .map_err(|error| Error::file(&program, error))?;
+    }
+    Ok(())
+}

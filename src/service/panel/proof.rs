@@ -1,0 +1,132 @@
+//! Tries a panel's tests, reviewers and mirror once, in the process that will run them.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::atomic::AtomicBool;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::main_checks::check_main;
+use super::settings::Settings;
+use super::testers::Testers;
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::session::Session;
+use crate::service::mirror::{DryPush, dry_push};
+use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::no_result::Reaction;
+use crate::service::reviewer::program::Program;
+use crate::service::reviewer::prompt::Assignment;
+use crate::service::state::directory::home_in;
+
+/// What was tried, and how it ended.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Proof {
+    /// Each check, run on the protected branch.
+    pub checks: BTreeMap<MemberName, Trial>,
+    /// Each reviewer, given a small change.
+    pub reviewers: BTreeMap<MemberName, Trial>,
+    /// Whether a command could read a key with the rights of a reviewer.
+    pub reads_keys: bool,
+    /// The login to the forge. `None` without a mirror.
+    pub mirror: Option<DryPush>,
+}
+
+/// How one run ended.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "result", rename_all = "kebab-case")]
+pub(crate) enum Trial {
+    /// The check passed, or the reviewer gave a verdict.
+    Passed,
+    /// The reviewer is not logged in. `words` are untrusted text.
+    NeedsLogin { words: String },
+    /// `words` are untrusted text.
+    Failed { words: String },
+}
+
+/// What a proof runs on.
+pub(crate) struct Bench<'a> {
+    pub settings: &'a Settings,
+    pub session: &'a Session,
+    pub host: &'a Host,
+    pub isolation: &'a Isolation,
+    pub stop: &'a AtomicBool,
+}
+
+impl Proof {
+    /// Returns whether changes can land. They also land while the mirror fails.
+    pub fn holds(&self) -> bool {
+        let mut trials = self.checks.values().chain(self.reviewers.values());
+        trials.all(|trial| *trial == Trial::Passed)
+    }
+
+    pub fn is_complete(&self) -> bool {
+        self.holds() && matches!(self.mirror, None | Some(DryPush::Possible { .. }))
+    }
+
+    /// Tries what has not passed yet. Reviews cost money, so a pass is never repeated.
+    pub(crate) fn complete(&mut self, bench: &Bench<'_>) -> Result<()> {
+        let Bench {
+            settings, session, ..
+        } = bench;
+        let assignment = Assignment::trial(&session.repo)?;
+        let mut due = Vec::new();
+        for (name, reviewer) in &settings.reviewers {
+            let paths = (settings.base(), home_in(&settings.directory, name));
+            let program = Program::new(reviewer.clone(), paths, bench.host, bench.isolation)?;
+            let mut keys = settings.keys.values();
+            self.reads_keys |= keys.any(|key| program.can_read(key));
+            if self.reviewers.get(name) != Some(&Trial::Passed) {
+                let kept = settings.directory.join("trials").join(name.as_str());
+                due.push((name, program, kept));
+            }
+        }
+        let stop = bench.stop;
+        std::thread::scope(|scope| {
+            let reviews = Vec::from_iter(due.iter().map(|(name, program, kept)| {
+                (
+                    *name,
+                    scope.spawn(|| review(program, &assignment, kept, stop)),
+                )
+            }));
+            if self.checks.is_empty() || self.checks.values().any(|it| *it != Trial::Passed) {
+                self.checks = run_checks(bench)?;
+            }
+            if let Some(mirror) = &settings.mirror {
+                self.mirror = Some(dry_push(session, mirror)?);
+            }
+            for (name, thread) in reviews {
+                let words = "the review crashed".to_owned();
+                let trial = thread.join().unwrap_or(Trial::Failed { words });
+                self.reviewers.insert(name.clone(), trial);
+            }
+            Ok(())
+        })
+    }
+}
+
+fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &AtomicBool) -> Trial {
+    let Err(failure) = program.review(assignment, kept, stop) else {
+        return Trial::Passed;
+    };
+    let words = failure.to_string();
+    if failure.reaction == Reaction::TellPerson && program.has_login() {
+        return Trial::NeedsLogin { words };
+    }
+    Trial::Failed { words }
+}
+
+fn run_checks(bench: &Bench<'_>) -> Result<BTreeMap<MemberName, Trial>> {
+    let testers = Testers::new(bench.settings, bench.host, bench.isolation)?;
+    let mut trials = BTreeMap::new();
+    for result in check_main(&testers, bench.session, bench.stop)? {
+        let trial = if result.passed {
+            Trial::Passed
+        } else {
+            Trial::Failed { words: result.text }
+        };
+        trials.insert(result.check, trial);
+    }
+    Ok(trials)
+}

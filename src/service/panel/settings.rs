@@ -1,0 +1,198 @@
+//! The settings file of a panel (`docs/reference/panels.md`, "Settings").
+
+use std::collections::BTreeMap;
+use std::num::NonZeroU64;
+use std::path::{Path, PathBuf};
+
+use serde::Deserialize;
+
+use crate::charter::MemberName;
+use crate::client::file::directory_of;
+use crate::client::runtime::jobs::ExtraFiles;
+use crate::client::{Code, Error, Result};
+use crate::quote;
+use crate::reader::read_text;
+use crate::service::mirror::MirrorSettings;
+use crate::service::reviewer::isolation::Host;
+use crate::service::reviewer::settings::{ReviewerSettings, Words};
+use crate::service::state::signed::SignedSettings;
+
+/// The largest settings file, in bytes.
+const FILE_BYTES: usize = 1 << 20;
+
+/// The settings of a panel. Its paths are absolute.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Settings {
+    /// The settings file.
+    #[serde(skip)]
+    pub file: PathBuf,
+    /// What events call the panel.
+    #[serde(skip)]
+    pub name: String,
+    /// A clone of the repository.
+    pub clone: PathBuf,
+    pub remote: Option<String>,
+    /// Where the panel keeps verdicts, homes, caches and its log. Empty until the file is read.
+    #[serde(default)]
+    pub directory: PathBuf,
+    /// Whether the panel moves protected refs to their decisions.
+    #[serde(default = "yes")]
+    pub land: bool,
+    /// How many runs of reviewers the changes of one author get in a day.
+    #[serde(default = "reviews_per_day")]
+    pub reviews_per_day: u32,
+    /// After how many seconds without a reviewer's result a quorum is enough.
+    #[serde(default = "wait_for_reviewer")]
+    pub wait_for_reviewer: u64,
+    pub notify: Option<Words>,
+    /// Whether jobs are confined.
+    #[serde(default = "yes")]
+    confine: bool,
+    /// More paths that jobs must never read.
+    #[serde(default)]
+    hide: Vec<PathBuf>,
+    /// Variables of all jobs, in place of those of the process.
+    #[serde(default)]
+    environment: BTreeMap<String, String>,
+    #[serde(default)]
+    pub reviewers: BTreeMap<MemberName, ReviewerSettings>,
+    #[serde(default)]
+    pub testers: BTreeMap<MemberName, TesterSettings>,
+    pub mirror: Option<MirrorSettings>,
+    /// The key of each member.
+    #[serde(skip)]
+    pub keys: BTreeMap<MemberName, PathBuf>,
+}
+
+/// A member that runs the commands of the charter's checks.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct TesterSettings {
+    key: PathBuf,
+    /// Variables, each as `NAME` or `NAME=VALUE`.
+    #[serde(default)]
+    pub env: Vec<String>,
+    /// More paths that a confined command may read.
+    #[serde(default)]
+    pub read: Vec<PathBuf>,
+    /// A line of the shell that runs before the command of each check.
+    pub setup: Option<String>,
+    #[serde(default)]
+    pub files: ExtraFiles,
+    /// How many seconds a run may take.
+    pub timeout: Option<NonZeroU64>,
+    #[serde(default = "yes")]
+    pub confine: bool,
+}
+
+fn yes() -> bool {
+    true
+}
+
+fn reviews_per_day() -> u32 {
+    300
+}
+
+fn wait_for_reviewer() -> u64 {
+    600
+}
+
+impl Settings {
+    /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
+    /// stands for `home`.
+    pub fn read(file: &Path, home: Option<&Path>) -> Result<Self> {
+        if SignedSettings::read(file).is_some() {
+            let message = format!("Only the service runs the panel of {}.", quote::path(file));
+            let remedy = "start the service: git quorum start".to_owned();
+            return Err(Error::new(Code::BadConfig, message).remedied(Some(remedy)));
+        }
+        let text = read_text(file, FILE_BYTES).map_err(|it| Error::input(it, Code::BadConfig))?;
+        Self::parse(&text, file, home)
+    }
+
+    /// Parses the text of a settings file.
+    pub fn parse(text: &str, file: &Path, home: Option<&Path>) -> Result<Self> {
+        let mut settings: Self = toml::from_str(text).map_err(|error| {
+            let start = error.span().map_or(0, |span| span.start);
+            let line = text.get(..start).unwrap_or_default().split('\n').count();
+            invalid(file, &format!("line {line}: {}.", error.message().trim()))
+        })?;
+        settings.file = file.to_owned();
+        settings.name = quote::path(file.file_stem().unwrap_or_default());
+        if settings.directory.as_os_str().is_empty() {
+            settings.directory = file.with_extension("d");
+        }
+        let mut keys = Vec::new();
+        let mut paths = vec![&mut settings.clone, &mut settings.directory];
+        paths.extend(&mut settings.hide);
+        for (name, reviewer) in &mut settings.reviewers {
+            let completed = std::mem::take(reviewer).with_preset(name.as_str());
+            *reviewer = completed.map_err(|error| invalid(file, &error.message))?;
+            let Some(key) = reviewer.key.clone() else {
+                return Err(invalid(file, &format!("The reviewer {name} has no key.")));
+            };
+            keys.push((name.clone(), key));
+            paths.extend(reviewer.read.iter_mut().flatten());
+        }
+        for (name, tester) in &mut settings.testers {
+            keys.push((name.clone(), tester.key.clone()));
+            paths.extend(&mut tester.read);
+            paths.extend(tester.files.sources_mut());
+        }
+        if keys.is_empty() {
+            let why = "It has neither [reviewers.NAME] nor [testers.NAME].";
+            return Err(invalid(file, why));
+        }
+        if let Some(mirror) = &mut settings.mirror {
+            mirror.check().map_err(|why| invalid(file, why))?;
+            keys.push((mirror.member.clone(), mirror.key.clone()));
+            paths.extend(mirror.ssh_key.iter_mut().chain(&mut mirror.token_file));
+        }
+        for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
+            *path = match (path.strip_prefix("~"), home) {
+                (Ok(rest), Some(home)) => home.join(rest),
+                _ => directory_of(file).join(&*path),
+            };
+        }
+        settings.keys = BTreeMap::from_iter(keys);
+        Ok(settings)
+    }
+
+    /// Returns what the process provides to the jobs of this panel.
+    pub fn host(&self, process: &Host) -> Host {
+        let mut host = process.clone();
+        host.is_unconfined |= !self.confine;
+        for variables in [&mut host.environment, &mut host.options.environment] {
+            for (name, value) in &self.environment {
+                variables.retain(|(known, _)| known != name.as_str());
+                variables.push((name.into(), value.into()));
+            }
+        }
+        host
+    }
+
+    /// Returns the directory at which relative paths start.
+    pub fn base(&self) -> &Path {
+        directory_of(&self.file)
+    }
+
+    /// Returns what jobs must never read, beside clone and sign state.
+    pub fn secrets(&self) -> impl Iterator<Item = PathBuf> {
+        let own = [&self.file, &self.directory].into_iter().chain(&self.hide);
+        let logins = self.mirror.iter().flat_map(MirrorSettings::secrets);
+        self.keys.values().chain(own).chain(logins).cloned()
+    }
+
+    /// Says in an error which settings it is about.
+    pub fn blame(&self, mut error: Error) -> Error {
+        error.message = format!("{}: {}", quote::path(&self.file), error.message);
+        error
+    }
+}
+
+fn invalid(file: &Path, why: &str) -> Error {
+    let message = format!("{}: {}", quote::path(file), quote::line(why));
+    let remedy = "correct the file; `git quorum serve --help` has an example";
+    Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
+}

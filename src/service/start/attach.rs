@@ -1,0 +1,212 @@
+//! Connects a clone to its panel, and disconnects it.
+
+use std::path::PathBuf;
+
+use super::charter::{AUTHOR, OWNER, key_in};
+use super::detect::FORGE;
+use super::locate::DRAFT_KEY;
+use super::owner;
+use super::request::{Site, usage};
+use crate::charter::{Charter, MemberName, PublicKey};
+use crate::client::error::path_setting;
+use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
+use crate::client::session::service::PANEL_KEY;
+use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
+use crate::client::setup::install::{Install, Uninstall, install, uninstall};
+use crate::client::setup::join::{Join, join};
+use crate::client::setup::switch_ledger::{Succeed, succeed};
+use crate::client::{Error, Note, Result, parse_name};
+use crate::id::EntryId;
+use crate::quote;
+use crate::repo::Repo;
+use crate::service::state::Address;
+
+/// The remote that leads to the service.
+const REMOTE: &str = "quorum";
+
+/// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
+/// write there.
+const AUTHORS: &str = "quorum-author";
+
+/// Returns the key file of an author that `--author` has added. `None` is the clone's own author.
+pub(super) fn author_key(repo: &Repo, name: Option<&MemberName>) -> PathBuf {
+    let file = name.map_or("key".to_owned(), |name| format!("others/{name}"));
+    repo.git_dir().join(AUTHORS).join(file)
+}
+
+/// Returns the authors of this clone, its own first. Creates missing keys.
+///
+/// Each clone has a key of its own, because two sign states for one key could contradict each other.
+pub(super) fn authors(
+    repo: &Repo,
+    charter: Option<&Charter>,
+    others: &[MemberName],
+) -> Result<Vec<(MemberName, PublicKey)>> {
+    let key = key_in(&author_key(repo, None))?;
+    let members = charter.map_or(&[][..], Charter::members);
+    let removed = charter.map_or(&[][..], Charter::removed);
+    let mut name = parse_name(AUTHOR)?;
+    for number in 2.. {
+        let has_other_key = members.iter().any(|it| it.name == name && it.key != key);
+        if !has_other_key && removed.iter().all(|it| it.name != name) {
+            break;
+        }
+        name = parse_name(&format!("{AUTHOR}-{number}"))?;
+    }
+    let mut authors = vec![(name.clone(), key)];
+    for other in others.iter().filter(|other| **other != name) {
+        authors.push((other.clone(), key_in(&author_key(repo, Some(other)))?));
+    }
+    Ok(authors)
+}
+
+/// Deletes the keys of this clone's authors, because they may be stolen. A new ledger gets new ones.
+pub(super) fn forget_authors(repo: &Repo) {
+    let own = author_key(repo, None);
+    let _ = std::fs::remove_dir_all(own.with_file_name("others"));
+    let _ = std::fs::remove_file(own);
+}
+
+/// Fails if the name of our remote is taken.
+pub(super) fn check_remote_is_free(repo: &Repo) -> Result<()> {
+    if repo.remote_exists(REMOTE)? && repo.config(PANEL_KEY)?.is_none() {
+        let next = "rename it: git remote rename quorum other";
+        return Err(usage("This clone has a remote quorum already.", next));
+    }
+    Ok(())
+}
+
+/// What a clone is connected to.
+pub(super) struct Link<'a> {
+    pub ledger: EntryId,
+    pub address: &'a Address,
+    pub author: &'a MemberName,
+    /// The full name of the protected branch.
+    pub branch: &'a str,
+}
+
+/// Sets the remote, the author and the hooks, and brings the protected branch up to date.
+pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
+    let repo = site.repo;
+    let short = link.branch.trim_start_matches("refs/heads/");
+    let is_new = repo.config(&format!("branch.{short}.remote"))?.as_deref() != Some(REMOTE);
+    configure(site, link)?;
+    let tracking = format!("refs/remotes/{REMOTE}/{short}");
+    repo.fetch(REMOTE, &[format!("+{}:{tracking}", link.branch)])?;
+    if pinned_ledger(repo)?.is_some_and(|pinned| pinned != link.ledger) {
+        let switch = Succeed {
+            ledger: link.ledger.to_string(),
+            accept: true,
+            remote: None,
+            local: false,
+        };
+        succeed(repo, site.context, &switch)?;
+    }
+    let request = Join {
+        genesis: Some(link.ledger.to_string()),
+        ..Join::default()
+    };
+    join(repo, site.context, &request)?;
+    let mut notes = Vec::new();
+    if is_new && let Some(commit) = repo.read(&tracking)? {
+        if !repo.fast_forward(link.branch, commit)? {
+            notes.push(Note::Install(format!(
+                "{short} was left as it is, because it has edits or other commits. Later, run \
+                 `git pull` there."
+            )));
+        }
+        repo.set_config(&format!("branch.{short}.merge"), link.branch)?;
+        repo.set_config(&format!("branch.{short}.remote"), REMOTE)?;
+    }
+    let hooks = Install::Clone {
+        program: site.home.program(),
+        remote: None,
+    };
+    if let Err(error) = install(repo, &hooks) {
+        notes.push(Note::Install(format!(
+            "The clone has no hooks, so only the gate protects {short}. {}",
+            quote::line(&error.message)
+        )));
+    }
+    repo.unset_config(DRAFT_KEY)?;
+    Ok(notes)
+}
+
+fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
+    let (repo, panel) = (site.repo, site.home.panel(link.ledger));
+    let url = link.address.repository(link.ledger);
+    let token = panel.token();
+    let token = token.ok_or_else(|| Error::internal("The panel has no token."))?;
+    if repo.config(&url_key())?.is_some_and(|old| old != url) {
+        forget_token(repo)?;
+    }
+    let key = author_key(repo, None);
+    // A relative path moves with the clone. It starts at the directory that contains `.git`.
+    let top = site.beside_git_dir();
+    let key = match top.and_then(|top| key.strip_prefix(top).ok()) {
+        Some(relative) => relative.display().to_string(),
+        None => path_setting(&key)?,
+    };
+    let settings = [
+        (PANEL_KEY, link.ledger.to_string()),
+        (
+            &format!("http.{url}.extraHeader"),
+            format!("Authorization: Bearer {token}"),
+        ),
+        (&url_key(), url),
+        (REMOTE_KEY, REMOTE.to_owned()),
+        (MEMBER_KEY, link.author.to_string()),
+        ("quorum.key", key),
+        (SIGN_STATE_KEY, format!("{AUTHORS}/state")),
+        (OWNER_SETTING, OWNER.to_owned()),
+        (
+            OWNER_KEY_SETTING,
+            path_setting(&owner::file_of(site, &panel)?)?,
+        ),
+    ];
+    for (name, value) in settings {
+        if repo.local_config(name)?.as_ref() != Some(&value) {
+            repo.set_config(name, &value)?;
+        }
+    }
+    let fetch = format!("remote.{REMOTE}.fetch");
+    if repo.config(&fetch)?.is_none() {
+        repo.set_config(&fetch, &format!("+refs/heads/*:refs/remotes/{REMOTE}/*"))?;
+        // The token must not travel through the user's proxy.
+        repo.set_config(&format!("remote.{REMOTE}.proxy"), "")?;
+    }
+    Ok(())
+}
+
+fn url_key() -> String {
+    format!("remote.{REMOTE}.url")
+}
+
+fn forget_token(repo: &Repo) -> Result<()> {
+    if let Some(url) = repo.config(&url_key())? {
+        repo.unset_config(&format!("http.{url}.extraHeader"))?;
+    }
+    Ok(())
+}
+
+/// Removes the hooks, the remote and the settings. The ledger and the author's key stay.
+pub(super) fn detach(repo: &Repo, branch: &str) -> Result<()> {
+    uninstall(repo, Uninstall::Clone)?;
+    forget_token(repo)?;
+    if repo.remote_exists(REMOTE)? {
+        repo.remove_remote(REMOTE)?;
+    }
+    let short = branch.trim_start_matches("refs/heads/");
+    if repo.remote_exists(FORGE)? {
+        repo.set_config(&format!("branch.{short}.remote"), FORGE)?;
+        repo.set_config(&format!("branch.{short}.merge"), branch)?;
+    }
+    let names = [REMOTE_KEY, MEMBER_KEY, "quorum.key", SIGN_STATE_KEY];
+    for name in names
+        .into_iter()
+        .chain([OWNER_SETTING, OWNER_KEY_SETTING, PANEL_KEY])
+    {
+        repo.unset_config(name)?;
+    }
+    Ok(())
+}

@@ -1,0 +1,177 @@
+//! `start`: chooses between a new ledger, a successor, an update and a team's ledger.
+
+use std::fs::File;
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::attach::author_key;
+use super::charter::check_of;
+use super::locate::Situation;
+use super::request::{Site, Start, usage};
+use super::running::{await_report, deploy_key, run_logins};
+use super::{create, team, update};
+use crate::charter::MemberName;
+use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
+use crate::id::EntryId;
+use crate::service::daemon::Manager;
+use crate::service::panel::Proof;
+
+/// A panel that the service runs.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Started {
+    /// The id of the ledger.
+    pub ledger: EntryId,
+    /// Whether this run has created the ledger.
+    pub created: bool,
+    /// What this run has changed in the settings and the charter, a line each.
+    pub changes: Vec<String>,
+    /// The files to which a commit of this run has added the line for agents.
+    pub instructed: Vec<String>,
+    /// The short name of the protected branch.
+    pub branch: String,
+    /// The reviewers of the panel.
+    pub reviewers: Vec<MemberName>,
+    /// How many voters may lie.
+    pub f: usize,
+    /// The command of the tests. `None` if there are none.
+    pub check: Option<String>,
+    /// The authors that `--author` names.
+    pub authors: Vec<Author>,
+    /// The address of the forge. `None` without a mirror.
+    pub mirror: Option<String>,
+    /// The public key that the forge must accept. `None` without `--deploy-key`.
+    pub deploy_key: Option<String>,
+    /// Whether the ledger is a team's.
+    pub team: bool,
+    /// The charter with the reviewers, which that team must approve.
+    pub proposal: Option<EntryId>,
+    /// What the service has tried.
+    pub tried: Proof,
+    /// Why the service cannot run the panel.
+    pub failure: Option<String>,
+    /// What keeps the service running.
+    pub service: Manager,
+    /// The settings file of the panel.
+    pub settings: PathBuf,
+    /// The address of the dashboard.
+    pub dashboard: String,
+}
+
+/// A further author of a clone.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct Author {
+    /// The member.
+    pub name: MemberName,
+    /// Its private key file.
+    pub key: PathBuf,
+}
+
+/// Sets up a panel or changes it, starts the service, and waits for its proof.
+pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>> {
+    if site.repo.is_bare() {
+        return Err(Error::new(Code::NoWorkTree, "This repository is bare.")
+            .next(NextStep::Do("run the command in a clone".to_owned())));
+    }
+    check_whole(site.repo)?;
+    let _lock = lock(site)?;
+    let situation = Situation::of(site)?;
+    let mut instructed = Vec::new();
+    let (ledger, created) = match situation {
+        Situation::New => {
+            let ledger;
+            (ledger, instructed) = create::first(site, request)?;
+            (ledger, true)
+        }
+        Situation::Own(old) | Situation::Lost(old) if request.again => {
+            (create::successor(site, request, old)?, true)
+        }
+        Situation::Own(ledger) | Situation::Team(ledger) => (ledger, false),
+        Situation::Lost(ledger) => {
+            let message = format!("This user has no panel for the ledger {}.", ledger.short());
+            let next = "if its keys are lost, the owner runs: git quorum start --again";
+            return Err(usage(message, next));
+        }
+    };
+    let is_team = matches!(situation, Situation::Team(_));
+    let (mut updated, proposal) = if is_team {
+        team::update(site, request, ledger)?
+    } else {
+        (update::update(site, request, ledger, created)?, None)
+    };
+    let panel = site.home.panel(ledger);
+    let deploy_key = deploy_key(&panel, &updated.document)?;
+    run_logins(site, &panel, &request.logins)?;
+    let has_changed = created || !updated.changes.is_empty() || !request.logins.is_empty();
+    let report = await_report(site, &panel, has_changed)?;
+    let reviewers = updated.document.reviewers()?;
+    updated.notes.extend(note_on_others(request, &reviewers));
+    let branch = panel.label().map(|it| it.branch).unwrap_or_default();
+    let authors = request.authors.iter().map(|name| Author {
+        name: name.clone(),
+        key: author_key(site.repo, Some(name)),
+    });
+    let view = Started {
+        ledger,
+        created,
+        changes: updated.changes,
+        instructed,
+        branch: branch.trim_start_matches("refs/heads/").to_owned(),
+        reviewers,
+        f: updated.charter.threshold().f,
+        check: check_of(&updated.charter).map(str::to_owned),
+        authors: authors.collect(),
+        mirror: updated.document.mirror().map(str::to_owned),
+        deploy_key,
+        team: is_team,
+        proposal,
+        tried: report.proof,
+        // Reviewers that are no members yet cannot start.
+        failure: if proposal.is_some() {
+            None
+        } else {
+            report.failure
+        },
+        service: site.service().manager(),
+        settings: panel.settings(),
+        dashboard: site
+            .home
+            .address()
+            .map(|it| it.dashboard())
+            .unwrap_or_default(),
+    };
+    let answer = if view.failure.is_some() || !view.tried.holds() {
+        Answer::no(Code::TrialFailed, view)
+    } else {
+        Answer::yes(view).next(proposal.map(NextStep::Status))
+    };
+    Ok(answer.notes(updated.notes))
+}
+
+/// Keeps two runs in one clone from creating two ledgers.
+fn lock(site: &Site<'_>) -> Result<File> {
+    let path = site.repo.git_dir();
+    let directory = File::open(path).map_err(|error| Error::file(path, error))?;
+    if matches!(directory.try_lock(), Err(std::fs::TryLockError::WouldBlock)) {
+        let next = NextStep::Do("wait until it has ended".to_owned());
+        return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").next(next));
+    }
+    Ok(directory)
+}
+
+/// Says how to remove a reviewer that the options have left out.
+fn note_on_others(request: &Start, reviewers: &[MemberName]) -> Option<Note> {
+    let named = Vec::from_iter(
+        request
+            .reviewers
+            .iter()
+            .filter_map(|it| it.split('=').next()),
+    );
+    let other = reviewers.iter().find(|it| !named.contains(&it.as_str()))?;
+    (!named.is_empty()).then(|| {
+        Note::Install(format!(
+            "Reviewers that you do not name stay. To end one: git quorum start --remove-reviewer {other}"
+        ))
+    })
+}

@@ -1,0 +1,268 @@
+//! Creates a ledger with its repository and its panel, or a successor of one.
+
+use std::collections::BTreeMap;
+use std::fs;
+
+use super::attach::{authors, check_remote_is_free, forget_authors};
+use super::charter::{OWNER, Wishes, check_of};
+use super::detect::{self, FORGE};
+use super::document::Document;
+use super::instructions;
+use super::locate::{DRAFT_KEY, successor_file};
+use super::owner::{Owner, require_key_or_word};
+use super::request::{Site, Start};
+use super::running::{rule_text, save_settings};
+use crate::charter::RefPattern;
+use crate::client::error::path_setting;
+use crate::client::file::{create_private_directory, directory_of, replace};
+use crate::client::session::Session;
+use crate::client::session::service::PANEL_KEY;
+use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
+use crate::client::setup::join::{Join, join};
+use crate::client::setup::settings::remember;
+use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
+use crate::client::{Error, Result, parse_name};
+use crate::id::{EntryId, Oid};
+use crate::ledger::{LaneRef, LedgerRefs};
+use crate::quote;
+use crate::repo::{Repo, remove_all};
+use crate::service::state::PanelHome;
+use crate::service::state::SignedSettings;
+use crate::signer::new_nonce;
+use crate::store::find_ledgers;
+
+/// What is about to be created.
+struct Plan {
+    request: Start,
+    draft: PanelHome,
+    document: Document,
+    branch: RefPattern,
+    /// Whether the reviewers were found, and not named.
+    is_guessed: bool,
+}
+
+/// Creates the first ledger of a repository. Also returns the files that got the line for agents.
+pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Vec<String>)> {
+    check_remote_is_free(site.repo)?;
+    if site.repo.remote_exists(FORGE)? {
+        refuse_second_ledger(site.repo, FORGE)?;
+    }
+    let (branch, commit) = detect::branch(site.repo, request.protect.as_deref())?;
+    let plan = Plan::make(site, request.clone(), branch, None)?;
+    site.require_owner("create the ledger")?;
+    if plan.is_guessed {
+        let commit = "One commit adds a line for agents to AGENTS.md.".to_owned();
+        site.confirm(&[plan.lines()?, vec![commit]].concat())?;
+    }
+    let (owner, init) = plan.charter(site)?;
+    let clone = plan.repositories(site, site.repo, commit, Vec::new())?;
+    let instructed = instructions::commit(site, &clone, plan.short_branch())?;
+    let own = format!("{0}:{0}", plan.branch);
+    site.open(&plan.draft.repository())?
+        .fetch(&path_setting(clone.work_dir())?, &[own])?;
+    let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
+    plan.finish(site, ledger, &owner)?;
+    Ok((ledger, instructed))
+}
+
+/// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
+pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Result<EntryId> {
+    let panel = site.home.panel(old);
+    let source = match panel.repository() {
+        bare if bare.exists() => site.open(&bare)?,
+        _ => site.repo.clone(),
+    };
+    let session = Session::open(source.clone(), site.context)?;
+    let (_, charter) = session.charter()?;
+    let protected = charter.protected().iter().find_map(RefPattern::exact);
+    let (branch, commit) = detect::branch(&source, protected.as_ref().map(|it| it.as_str()))?;
+    let decided = session.loaded.tally.last_decisions();
+    let last = decided
+        .iter()
+        .find(|it| it.name.as_str() == branch.as_str());
+    let commit = last.and_then(|last| last.value).unwrap_or(commit);
+
+    let mut request = request.clone();
+    request.check = request.check.or(check_of(charter).map(str::to_owned));
+    let signed = SignedSettings::read(&panel.settings());
+    let plan = Plan::make(
+        site,
+        request,
+        branch,
+        signed.as_ref().map(SignedSettings::text),
+    )?;
+    let mut lines = vec!["A new ledger with new keys continues the old one.".to_owned()];
+    lines.extend(plan.lines()?);
+    require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
+
+    let (owner, init) = plan.charter(site)?;
+    let clone = plan.repositories(site, &source, commit, ledger_refspecs(&source)?)?;
+    let bare = site.open(&plan.draft.repository())?;
+    remember(&bare, old, None)?;
+    let request = Join {
+        genesis: Some(old.to_string()),
+        ..Join::default()
+    };
+    join(&clone, site.context, &request)?;
+    let why = "The owner has replaced all keys.";
+    let ledger = found_successor(&clone, site.context, &init, why)?
+        .view
+        .ledger;
+    let switch = Succeed {
+        ledger: ledger.to_string(),
+        accept: true,
+        remote: None,
+        local: true,
+    };
+    for repo in [&bare, &clone] {
+        succeed(repo, site.context, &switch)?;
+    }
+    panel.retire()?;
+    plan.finish(site, ledger, &owner)?;
+    create_private_directory(&panel.0)?;
+    replace(&successor_file(&panel), ledger.to_string().as_bytes())?;
+    for kept in ["homes", "forge"] {
+        // Logins must move, because a copy of one would end the other. A missing one is made again.
+        let _ = fs::rename(panel.0.join(kept), site.home.panel(ledger).0.join(kept));
+    }
+    Ok(ledger)
+}
+
+/// Returns the refspecs that bring a server all ledgers of a repository.
+fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
+    let mut sources = BTreeMap::new();
+    for refs in find_ledgers(repo)?.into_iter().map(LedgerRefs::of) {
+        for name in repo.list(&[refs.prefix()])?.into_keys() {
+            match refs.read(&name) {
+                // A clone has the lanes of its former home under these names.
+                Some(LaneRef::Remote(_, member)) => {
+                    sources.insert(refs.admitted_from(&name, &member), name);
+                }
+                None | Some(LaneRef::Fork(..)) => {}
+                Some(_) => drop(sources.entry(name.clone()).or_insert(name)),
+            }
+        }
+    }
+    Ok(Vec::from_iter(
+        sources.iter().map(|(to, from)| format!("{from}:{to}")),
+    ))
+}
+
+impl Plan {
+    /// Completes a request, and fails if its panel could not start. `old` are earlier settings.
+    fn make(
+        site: &Site<'_>,
+        mut request: Start,
+        branch: RefPattern,
+        old: Option<&str>,
+    ) -> Result<Self> {
+        let known = site.repo.config(DRAFT_KEY)?.and_then(|it| it.parse().ok());
+        let name = known.map_or_else(new_nonce, Ok)?.to_string();
+        let draft = site.home.draft(&name);
+        let is_guessed = request.reviewers.is_empty() && old.is_none();
+        if is_guessed {
+            detect::complete(site, &mut request)?;
+        }
+        if old.is_none() && site.repo.remote_exists(FORGE)? {
+            request.mirror.get_or_insert(true);
+        }
+        request.protect = Some(branch.as_str().trim_start_matches("refs/heads/").to_owned());
+        let mut document = Document::parse(old, &draft)?;
+        document.apply(site, &request, request.check.is_some())?;
+        document.record_environment(site)?;
+        document.check(site, &draft)?;
+        site.repo.set_config(DRAFT_KEY, &name)?;
+        Ok(Self {
+            request,
+            draft,
+            document,
+            branch,
+            is_guessed,
+        })
+    }
+
+    fn short_branch(&self) -> &str {
+        self.branch.as_str().trim_start_matches("refs/heads/")
+    }
+
+    fn lines(&self) -> Result<Vec<String>> {
+        let (request, branch) = (&self.request, self.short_branch());
+        let rule = rule_text(&self.document.reviewers()?, request.check.is_some());
+        let mut lines = vec![format!("{branch} will be protected. {rule}")];
+        lines.push(match (&request.setup, &request.check) {
+            (Some(setup), Some(check)) => format!("The tests are: {setup}, then {check}"),
+            (None, Some(check)) => format!("The tests are: {check}"),
+            (_, None) => "No tests were found. --check COMMAND names them.".to_owned(),
+        });
+        if let Some(forge) = self.document.mirror() {
+            lines.push(format!(
+                "{branch} is pushed to {forge}, now and after each landing."
+            ));
+        }
+        lines.push(
+            "A service of your user runs the reviewers. Each review uses your quota.".to_owned(),
+        );
+        Ok(lines.iter().map(|line| quote::line(line)).collect())
+    }
+
+    /// Creates the keys and the first charter.
+    fn charter(&self, site: &Site<'_>) -> Result<(Owner, Init)> {
+        let (owner, key) = Owner::create(site, &self.draft)?;
+        forget_authors(site.repo);
+        let wishes = Wishes {
+            panel: &self.draft,
+            document: &self.document,
+            authors: authors(site.repo, None, &self.request.authors)?,
+            check: self.request.check.as_deref(),
+        };
+        let init = Init {
+            charter: wishes.first_charter(self.branch.clone(), key)?,
+            founder: parse_name(OWNER)?,
+            key: owner.file.clone(),
+            agent: false,
+            remote: None,
+            local: false,
+            nonce: new_nonce()?,
+        };
+        Ok((owner, init))
+    }
+
+    /// Creates the bare repository with the branch and these refspecs of `source`. Returns its clone.
+    ///
+    /// Nobody has seen what an interrupted run left here, so that is thrown away.
+    fn repositories(
+        &self,
+        site: &Site<'_>,
+        source: &Repo,
+        commit: Oid,
+        mut refspecs: Vec<String>,
+    ) -> Result<Repo> {
+        let (path, clone) = (self.draft.repository(), self.draft.clone_directory());
+        for old in [&path, &clone].into_iter().filter(|it| it.exists()) {
+            remove_all(old).map_err(|error| Error::file(old, error))?;
+        }
+        site.repo.create_bare(&path, self.branch.as_str())?;
+        let bare = site.open(&path)?;
+        refspecs.push(format!("{commit}:{}", self.branch));
+        bare.fetch(&path_setting(source.git_dir())?, &refspecs)?;
+        let clone = bare.clone_remote(&path_setting(&path)?, &clone, &[])?;
+        // The directory will be renamed.
+        clone.set_config("remote.origin.url", "../repo.git")?;
+        for name in ["quorum.runner", "core.sshCommand"] {
+            if let Some(value) = site.repo.local_config(name)? {
+                clone.set_config(name, &value)?;
+            }
+        }
+        Ok(clone)
+    }
+
+    /// Signs the settings, and makes the draft a panel.
+    fn finish(&self, site: &Site<'_>, ledger: EntryId, owner: &Owner) -> Result<()> {
+        save_settings(site, (ledger, &self.draft), &self.document, &owner.signer)?;
+        let panel = site.home.panel(ledger);
+        create_private_directory(directory_of(&panel.0))?;
+        // First, so that no panel exists which the next run could not find.
+        site.repo.set_config(PANEL_KEY, &ledger.to_string())?;
+        fs::rename(&self.draft.0, &panel.0).map_err(|error| Error::file(&panel.0, error))
+    }
+}

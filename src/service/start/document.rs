@@ -1,0 +1,315 @@
+//! Applies the options of `start` to the text of a panel's settings. The owner's own lines stay.
+
+use std::path::{Path, PathBuf};
+
+use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
+
+use super::copies::copy;
+use super::detect::FORGE;
+use super::request::{Site, Start, usage};
+use crate::charter::MemberName;
+use crate::client::error::path_setting;
+use crate::client::file::directory_of;
+use crate::client::session::service::FORGE_MEMBER;
+use crate::client::{Code, Error, Result, parse_name};
+use crate::quote;
+use crate::repo::public_address;
+use crate::service::panel::check_settings;
+use crate::service::reviewer::settings::Words;
+use crate::service::state::PanelHome;
+
+const FIRST_LINES: &str = "\
+# After an edit, run `git quorum start` in the clone. It shows the change, and the owner signs it.
+clone = \"clone\"
+directory = \".\"
+";
+
+/// The variables that lead jobs to their toolchains, and through a company's network.
+const RECORDED: [&str; 13] = [
+    "PATH",
+    "RUSTUP_HOME",
+    "JAVA_HOME",
+    "LANG",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+    "NODE_EXTRA_CA_CERTS",
+    "REQUESTS_CA_BUNDLE",
+    "PIP_CERT",
+    "HTTPS_PROXY",
+    "https_proxy",
+    "NO_PROXY",
+    "no_proxy",
+];
+
+/// The member that runs the tests, and the name of their check.
+pub(super) const TESTER: &str = "tests";
+
+/// The key that the mirror logs in with after `--deploy-key`, in the panel's directory.
+pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";
+
+/// The settings of a panel, while they change.
+pub(super) struct Document(DocumentMut);
+
+impl Document {
+    /// Parses settings. `None` gives those of a new panel.
+    pub fn parse(text: Option<&str>, panel: &PanelHome) -> Result<Self> {
+        let parsed = text.unwrap_or(FIRST_LINES).parse();
+        parsed.map(Self).map_err(|error: toml_edit::TomlError| {
+            let (file, why) = (quote::path(panel.settings()), quote::line(error.message()));
+            let start = error.span().map_or(0, |span| span.start);
+            let before = text.and_then(|text| text.get(..start)).unwrap_or_default();
+            let line = before.split('\n').count();
+            Error::new(Code::BadConfig, format!("{file}: line {line}: {why}.")).remedied(Some(
+                "correct the file, and run the command again".to_owned(),
+            ))
+        })
+    }
+
+    pub fn text(&self) -> String {
+        self.0.to_string()
+    }
+
+    pub fn reviewers(&self) -> Result<Vec<MemberName>> {
+        let table = self.0.get("reviewers").and_then(Item::as_table_like);
+        let entries = table.into_iter().flat_map(|table| table.iter());
+        let mut names = entries
+            .map(|(name, _)| parse_name(name))
+            .collect::<Result<Vec<_>>>()?;
+        names.sort();
+        Ok(names)
+    }
+
+    pub fn mirror(&self) -> Option<&str> {
+        self.0.get("mirror")?.get("url")?.as_str()
+    }
+
+    /// Applies a request. `has_check` says whether the charter will have a check.
+    pub fn apply(&mut self, site: &Site<'_>, request: &Start, has_check: bool) -> Result<()> {
+        for name in &request.removed_reviewers {
+            self.table(&["reviewers"])?.remove(name.as_str());
+        }
+        for text in &request.reviewers {
+            self.set_reviewer(site, text, &request.directory)?;
+        }
+        if self.reviewers()?.is_empty() {
+            let next = "name one: git quorum start --reviewer claude";
+            return Err(usage("A panel needs a reviewer.", next));
+        }
+        if has_check {
+            self.set_tester(site, request)?;
+        } else if request.setup.is_some() || !request.check_files.is_empty() {
+            let message = "--setup and --check-file prepare a check, and there is none.";
+            return Err(usage(message, "name it too: --check COMMAND"));
+        }
+        if let Some(line) = &request.notify {
+            let command = command(site, "--notify", line, &request.directory)?;
+            self.0.insert("notify", value(command));
+        }
+        if request.unconfined {
+            self.0.insert("confine", value(false));
+        }
+        self.set_mirror(site, request)
+    }
+
+    fn set_reviewer(&mut self, site: &Site<'_>, text: &str, directory: &Path) -> Result<()> {
+        let (name, line) = text.split_once('=').unzip();
+        let name = parse_name(name.unwrap_or(text))?;
+        let table = self.table(&["reviewers", name.as_str()])?;
+        table.entry("key").or_insert(value(format!("keys/{name}")));
+        if let Some(line) = line {
+            let command = command(site, "--reviewer", line, directory)?;
+            table.insert("command", value(command));
+        }
+        Ok(())
+    }
+
+    fn set_tester(&mut self, site: &Site<'_>, request: &Start) -> Result<()> {
+        let table = self.table(&["testers", TESTER])?;
+        table
+            .entry("key")
+            .or_insert(value(format!("keys/{TESTER}")));
+        match request.setup.as_deref() {
+            Some("") => drop(table.remove("setup")),
+            Some(line) => drop(table.insert("setup", value(line))),
+            None => {}
+        }
+        for file in &request.check_files {
+            let Ok(inside) = file.strip_prefix(site.repo.work_dir()) else {
+                let message = format!("{} is outside of this clone.", quote::path(file));
+                return Err(usage(
+                    message,
+                    "put it where the tests expect it, and name it there",
+                ));
+            };
+            let files = table.entry("files").or_insert(value(InlineTable::new()));
+            if let Some(files) = files.as_table_like_mut() {
+                files.insert(&inside.to_string_lossy(), value(copy(site, file)?));
+            }
+        }
+        Ok(())
+    }
+
+    fn set_mirror(&mut self, site: &Site<'_>, request: &Start) -> Result<()> {
+        if request.mirror == Some(false) {
+            self.0.remove("mirror");
+        } else if request.mirror == Some(true) {
+            let url = forge_address(site)?;
+            let table = self.table(&["mirror"])?;
+            table.insert("url", value(url));
+            if let Some(branch) = &request.protect {
+                table.insert("branch", value(branch));
+            }
+            table.insert("member", value(FORGE_MEMBER));
+            table.insert("key", value(format!("keys/{FORGE_MEMBER}")));
+        }
+        let is_set = request.publish_ledger.is_some() || request.token_file.is_some();
+        if !is_set && !request.deploy_key {
+            return Ok(());
+        }
+        if self.mirror().is_none() {
+            let next = "give the clone a remote origin, and add --mirror";
+            return Err(usage("This panel has no mirror.", next));
+        }
+        let table = self.table(&["mirror"])?;
+        if let Some(publishes) = request.publish_ledger {
+            table.insert("publish_ledger", value(publishes));
+        }
+        if let Some(file) = &request.token_file {
+            table.insert("token_file", value(copy(site, file)?));
+        }
+        if request.deploy_key {
+            table.insert("ssh_key", value(DEPLOY_KEY));
+        }
+        Ok(())
+    }
+
+    /// Records where the owner's shell finds programs. The service itself may have been started by
+    /// systemd with a short `PATH`, or by an agent with one of its choice. Also records the clone,
+    /// which may lie in a directory that jobs can read, such as `/opt`.
+    pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
+        let clone = path_setting(site.top())?;
+        let hidden = self.0.entry("hide").or_insert(value(Array::new()));
+        if let Some(paths) = hidden.as_array_mut()
+            && paths.iter().all(|known| known.as_str() != Some(&clone))
+        {
+            paths.push(clone);
+        }
+        let table = self.table(&["environment"])?;
+        for name in RECORDED {
+            let Some(text) = site.host.variable(name).and_then(|it| it.to_str()) else {
+                continue;
+            };
+            if name == "PATH" {
+                let is_lasting =
+                    |it: &&str| it.starts_with('/') && !is_in_clone(site, Path::new(it));
+                table.insert(
+                    name,
+                    value(Vec::from_iter(text.split(':').filter(is_lasting)).join(":")),
+                );
+            } else if !text.contains('@') {
+                // The address of a proxy may hold a password, which unread code must not get.
+                table.insert(name, value(text));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if a panel could not start with these settings.
+    pub fn check(&self, site: &Site<'_>, panel: &PanelHome) -> Result<()> {
+        check_settings(&self.text(), &panel.settings(), site.repo, site.host)
+    }
+
+    /// Returns a table, which is created if it is missing.
+    fn table(&mut self, path: &[&str]) -> Result<&mut Table> {
+        let mut table = self.0.as_table_mut();
+        for name in path {
+            let mut new = Table::new();
+            new.set_implicit(true);
+            let item = table.entry(name).or_insert(Item::Table(new));
+            table = item.as_table_mut().ok_or_else(|| {
+                let message = format!("In the panel's settings, {name} is not a table.");
+                usage(message, &format!("write it as [{}]", path.join(".")))
+            })?;
+        }
+        Ok(table)
+    }
+}
+
+/// Returns the address of the forge without a password, as any directory would find it.
+pub(super) fn forge_address(site: &Site<'_>) -> Result<String> {
+    if !site.repo.remote_exists(FORGE)? {
+        let next = "add it first: git remote add origin URL";
+        return Err(usage("This clone has no remote origin.", next));
+    }
+    let address = site.repo.fetch_address(FORGE)?;
+    match site.repo.work_dir().join(&address).canonicalize() {
+        Ok(path) => path_setting(&path),
+        Err(_) if address.starts_with("http") => Ok(public_address(&address)),
+        Err(_) => Ok(address),
+    }
+}
+
+/// Splits a command, and makes its files absolute. A file of the clone is copied, because the
+/// agent could rewrite it.
+fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Result<Array> {
+    let words: Words = line
+        .parse()
+        .map_err(|why| usage(format!("{option}: {why}."), "correct the command"))?;
+    let mut array = Array::new();
+    for (index, word) in [words.program].into_iter().chain(words.args).enumerate() {
+        let may_be_file = word.contains('/') || index == 1 || (index > 0 && word.contains('.'));
+        let file = with_real_directory(&directory.join(&word));
+        array.push(
+            if may_be_file && file.is_file() && is_in_clone(site, &file) {
+                copy(site, &file)?
+            } else if (may_be_file && file.is_file()) || (index == 0 && word.contains('/')) {
+                path_setting(&file)?
+            } else {
+                word
+            },
+        );
+    }
+    Ok(array)
+}
+
+/// Resolves all of a path but its last part. The `python` of a venv is a link, and must stay one.
+fn with_real_directory(path: &Path) -> PathBuf {
+    match (directory_of(path).canonicalize(), path.file_name()) {
+        (Ok(directory), Some(name)) => directory.join(name),
+        _ => path.to_owned(),
+    }
+}
+
+fn is_in_clone(site: &Site<'_>, path: &Path) -> bool {
+    let real = path.canonicalize().unwrap_or_default();
+    let mut forms = [with_real_directory(path), real].into_iter();
+    forms.any(|it| it.starts_with(site.top()) || it.starts_with(site.repo.work_dir()))
+}
+
+/// Returns the settings that are in only one of two texts. Comments and layout do not count, so they
+/// can hide nothing.
+pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
+    let [old, new] = [old, new].map(|text| {
+        let mut lines = Vec::new();
+        flatten("", &toml::from_str(text).unwrap_or_default(), &mut lines);
+        lines
+    });
+    let removed = old.iter().filter(|line| !new.contains(line));
+    let added = new.iter().filter(|line| !old.contains(line));
+    let removed = removed.map(|line| format!("- {line}"));
+    removed
+        .chain(added.map(|line| format!("+ {line}")))
+        .collect()
+}
+
+fn flatten(key: &str, value: &serde_json::Value, lines: &mut Vec<String>) {
+    let Some(table) = value.as_object() else {
+        return lines.push(quote::line(&format!(
+            "{} = {value}",
+            key.trim_start_matches('.')
+        )));
+    };
+    for (name, inner) in table {
+        flatten(&format!("{key}.{name}"), inner, lines);
+    }
+}

@@ -1,0 +1,141 @@
+//! What `start` is asked to do, and where it runs.
+
+use std::path::{Path, PathBuf};
+
+use zeroize::Zeroizing;
+
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::client::session::participant::Participant;
+use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions};
+use crate::repo::Repo;
+use crate::service::daemon::Service;
+use crate::service::panel::context_of_panel;
+use crate::service::reviewer::isolation::Host;
+use crate::service::state::{Home, PanelHome};
+
+/// The options of `start`. What they leave out stays as it is. Paths are absolute.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Start {
+    /// Each is a preset, or `NAME=COMMAND`.
+    pub reviewers: Vec<String>,
+    pub removed_reviewers: Vec<MemberName>,
+    pub check: Option<String>,
+    pub setup: Option<String>,
+    pub check_files: Vec<PathBuf>,
+    pub authors: Vec<MemberName>,
+    pub protect: Option<String>,
+    pub notify: Option<String>,
+    pub mirror: Option<bool>,
+    pub publish_ledger: Option<bool>,
+    pub deploy_key: bool,
+    pub token_file: Option<PathBuf>,
+    pub unconfined: bool,
+    pub logins: Vec<MemberName>,
+    pub again: bool,
+    pub port: Option<u16>,
+    /// Where relative paths in commands start.
+    pub directory: PathBuf,
+}
+
+/// The person at the terminal.
+pub(crate) trait Person {
+    /// Shows some lines and a question, and returns the line that she types.
+    fn ask(&self, lines: &[String], question: &str) -> Result<String>;
+
+    /// Lets her choose the passphrase of a new key. The context then unlocks that key.
+    fn new_passphrase(&self) -> Result<Zeroizing<String>>;
+
+    /// Says what takes time.
+    fn tell(&self, line: &str);
+}
+
+/// The clone, the machine and the person of one run.
+pub(crate) struct Site<'a> {
+    pub repo: &'a Repo,
+    pub context: &'a Context,
+    pub home: &'a Home,
+    pub host: &'a Host,
+    /// `None` without a terminal, and with `owner_key`.
+    pub person: Option<&'a dyn Person>,
+    /// The value of `--owner-key`.
+    pub owner_key: Option<&'a Path>,
+    /// The command that runs, for the person to repeat.
+    pub command_line: String,
+}
+
+impl Site<'_> {
+    pub(super) fn service(&self) -> Service<'_> {
+        Service {
+            home: self.home,
+            host: self.host,
+        }
+    }
+
+    /// Returns the directory that contains `.git`. `None` if the git directory has another name.
+    pub(super) fn beside_git_dir(&self) -> Option<&Path> {
+        let git_dir = self.repo.git_dir();
+        if !git_dir.ends_with(".git") {
+            return None;
+        }
+        git_dir.parent()
+    }
+
+    /// Returns the main working tree.
+    pub(super) fn top(&self) -> &Path {
+        self.beside_git_dir().unwrap_or(self.repo.work_dir())
+    }
+
+    /// Returns what people call the repository.
+    pub(super) fn name(&self) -> String {
+        let name = self.top().file_name().unwrap_or_default();
+        name.to_string_lossy().into_owned()
+    }
+
+    /// Opens the ledger in the clone of a panel, after a fetch.
+    pub(super) fn session_of(&self, panel: &PanelHome) -> Result<Session> {
+        let clone = self.open(&panel.clone_directory())?;
+        let session = Session::open(clone, &context_of_panel(self.context, &panel.0))?;
+        Ok(Participant::observe(session, &WriteOptions::default())?.into_session())
+    }
+
+    /// Opens another repository, without the variables and settings of this command.
+    pub(super) fn open(&self, directory: &Path) -> Result<Repo> {
+        let git = crate::repo::Environment::scrubbed(self.host.environment.clone());
+        Ok(Repo::discover_with(directory, git)?)
+    }
+
+    /// Shows a plan, and fails if the person declines it. With `--owner-key` nobody is asked.
+    pub(super) fn confirm(&self, plan: &[String]) -> Result<()> {
+        let Some(person) = self.person else {
+            return Ok(());
+        };
+        let typed = person.ask(plan, "Go on? [y/N] ")?.to_lowercase();
+        if typed == "y" || typed == "yes" {
+            return Ok(());
+        }
+        let next = NextStep::Do("see the options: git quorum start -h".to_owned());
+        Err(Error::new(Code::NotConfirmed, "Nothing was changed.").next(next))
+    }
+
+    /// Fails unless a person or her key is present. `what` says what needs her.
+    pub(super) fn require_owner(&self, what: &str) -> Result<()> {
+        if self.person.is_some() || self.owner_key.is_some() {
+            return Ok(());
+        }
+        let message = format!("Only the owner may {what}, and there is no terminal to ask her.");
+        let next = format!("ask her to run this on her terminal: {}", self.command_line);
+        Err(Error::new(Code::NotConfirmed, message).next(NextStep::Do(next)))
+    }
+
+    pub(super) fn tell(&self, line: &str) {
+        if let Some(person) = self.person {
+            person.tell(line);
+        }
+    }
+}
+
+/// Returns an error about the options, with what to do instead.
+pub(super) fn usage(message: impl Into<String>, next: &str) -> Error {
+    Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned()))
+}

@@ -1,0 +1,105 @@
+//! `stop`: ends the service, or takes one repository out of it.
+
+use std::path::PathBuf;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::attach::detach;
+use super::instructions;
+use super::locate::Situation;
+use super::owner::require_key_or_word;
+use super::request::{Site, Start, usage};
+use super::update::protected_branch;
+use crate::client::session::Session;
+use crate::client::{Answer, Result};
+use crate::service::daemon::Service;
+use crate::service::state::SignedSettings;
+use crate::store::find_ledgers;
+
+/// What has ended.
+#[derive(Debug, Clone, Default, Serialize, JsonSchema)]
+pub(crate) struct Stopped {
+    /// Whether this run has ended the service.
+    pub ended: bool,
+    /// The repositories that still have a panel.
+    pub panels: Vec<String>,
+    /// The directory of the removed panel, with its ledger, keys and logins.
+    pub kept: Option<PathBuf>,
+    /// The files from which the line for agents was removed. That is not committed.
+    pub edited: Vec<String>,
+}
+
+/// Ends the service of this user. Nothing lands until the next `start`.
+pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
+    Ok(Answer::yes(Stopped {
+        ended: service.stop()?,
+        panels: names(service),
+        ..Stopped::default()
+    }))
+}
+
+fn names(service: &Service<'_>) -> Vec<String> {
+    let panels = service.home.panels().into_iter();
+    Vec::from_iter(panels.filter_map(|(_, panel)| Some(panel.label()?.name)))
+}
+
+/// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
+pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
+    let mut view = Stopped::default();
+    let ledger = match Situation::of(site)? {
+        Situation::Own(ledger) | Situation::Lost(ledger) => {
+            view.edited = release_clone(site, ledger)?;
+            ledger
+        }
+        Situation::Team(ledger)
+            if SignedSettings::read(&site.home.panel(ledger).settings()).is_some() =>
+        {
+            site.require_owner("remove the panel")?;
+            site.confirm(&["The reviewers stop. They stay in the team's charter.".to_owned()])?;
+            ledger
+        }
+        _ => {
+            return Err(usage(
+                "This clone has no panel.",
+                "to end the service: git quorum stop",
+            ));
+        }
+    };
+    let (panel, service) = (site.home.panel(ledger), site.service());
+    panel.retire()?;
+    view.kept = Some(panel.0).filter(|directory| directory.exists());
+    view.panels = names(&service);
+    view.ended = view.panels.is_empty() && service.stop()?;
+    Ok(Answer::yes(view))
+}
+
+/// Returns the files from which the line for agents was removed.
+fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<String>> {
+    let panel = site.home.panel(ledger);
+    let has_home = panel.repository().exists();
+    let source = if has_home {
+        site.open(&panel.repository())?
+    } else {
+        site.repo.clone()
+    };
+    let session = Session::open(source, site.context)?;
+    let (_, charter) = session.charter()?;
+    let branch = protected_branch(charter, &Start::default())?;
+    let short = branch.trim_start_matches("refs/heads/");
+    let plan = [format!(
+        "{short} will no longer be protected. The ledger stays."
+    )];
+    require_key_or_word(site, (&panel, charter), "remove the panel", &plan)?;
+    if has_home && find_ledgers(site.repo)?.contains(&ledger) {
+        // By its path, because the service may be down.
+        let path = crate::client::error::path_setting(&panel.repository())?;
+        Session::open(site.repo.clone(), site.context)?.fetch(&path)?;
+        site.repo.fetch(&path, std::slice::from_ref(&branch))?;
+    }
+    detach(site.repo, &branch)?;
+    if has_home && let Some(commit) = session.repo.read(&branch)? {
+        site.repo.fast_forward(&branch, commit)?;
+    }
+    instructions::remove(site.repo.work_dir())
+}

@@ -1,0 +1,122 @@
+//! `start` in the clone of a team's member: runs reviewers here, and proposes them as members.
+
+use super::charter::Wishes;
+use super::detect;
+use super::document::difference;
+use super::request::{Site, Start, usage};
+use super::running::save_settings;
+use super::update::{Updated, next_charter, protected_branch, read_document};
+use crate::client::charter::propose::{ProposeCharter, propose_charter};
+use crate::client::file::create_private_directory;
+use crate::client::session::Session;
+use crate::client::setup::join::{Join, join};
+use crate::client::{Error, Result, WriteOptions, Writer, choose_remote};
+use crate::id::EntryId;
+use crate::repo::remove_all;
+use crate::service::state::SignedSettings;
+use crate::service::state::{Label, PanelHome};
+use crate::wording::with_commas;
+
+/// Sets up the panel. Also returns the proposal that the team must approve, if one is needed.
+pub(super) fn update(
+    site: &Site<'_>,
+    request: &Start,
+    ledger: EntryId,
+) -> Result<(Updated, Option<EntryId>)> {
+    let is_about_ledger = request.check.is_some() || !request.authors.is_empty();
+    if is_about_ledger || request.again || request.mirror.is_some() {
+        let message = "This is a team's ledger, so `start` adds only reviewers.";
+        return Err(usage(
+            message,
+            "propose other changes: git quorum charter -h",
+        ));
+    }
+    let options = WriteOptions {
+        key: site.owner_key.map(Into::into),
+        ..WriteOptions::default()
+    };
+    let session = Session::open(site.repo.clone(), site.context)?;
+    let mut writer = Writer::open(session, site.context, &options)?;
+    let charter = writer.session().charter()?.1.clone();
+    if !charter.version().has_comments {
+        let message = "A panel needs a ledger of format version 2 or later.";
+        return Err(usage(
+            message,
+            "propose that first: git quorum charter upgrade",
+        ));
+    }
+    let panel = site.home.panel(ledger);
+    let signed = SignedSettings::read(&panel.settings());
+    let signed = signed.as_ref().map(SignedSettings::text);
+    let mut document = read_document(&panel, signed)?;
+    let mut request = request.clone();
+    if request.reviewers.is_empty() && signed.is_none() {
+        detect::complete(site, &mut request)?;
+        request.setup = None;
+    }
+    document.apply(site, &request, false)?;
+    let mut changes = Vec::new();
+    if Some(&*document.text()) != signed {
+        document.record_environment(site)?;
+        document.check(site, &panel)?;
+        changes = difference(signed.unwrap_or_default(), &document.text());
+        site.confirm(&changes)?;
+        clone_ledger(site, &panel, ledger)?;
+        let identity = crate::client::Identity::resolve(site.repo, &options)?;
+        let (_, signer) = identity.signer(writer.session(), site.context)?;
+        save_settings(site, (ledger, &panel), &document, &signer)?;
+    }
+    let wishes = Wishes {
+        panel: &panel,
+        document: &document,
+        authors: Vec::new(),
+        check: None,
+    };
+    let mut proposal = None;
+    if let Some(next) = next_charter(wishes.edits(&charter)?) {
+        let request = ProposeCharter {
+            next,
+            title: format!(
+                "Let programs review: {:.150}",
+                with_commas(document.reviewers()?)
+            ),
+            text: String::new(),
+            approve: true,
+        };
+        proposal = Some(propose_charter(&mut writer, &request)?.view.proposal.id);
+    }
+    site.service().start(request.port)?;
+    panel.put_in_use(&Label {
+        name: site.name(),
+        branch: protected_branch(&charter, &request).unwrap_or_default(),
+    })?;
+    let updated = Updated {
+        document,
+        charter,
+        changes,
+        notes: Vec::new(),
+    };
+    Ok((updated, proposal))
+}
+
+/// Gives the panel a clone of its own, whole or not at all.
+fn clone_ledger(site: &Site<'_>, panel: &PanelHome, ledger: EntryId) -> Result<()> {
+    let (path, draft) = (panel.clone_directory(), panel.0.join("clone.new"));
+    if path.exists() {
+        return Ok(());
+    }
+    let Some(remote) = choose_remote(site.repo, None)? else {
+        let next = "add the team's remote: git remote add origin URL";
+        return Err(usage("This clone has no remote.", next));
+    };
+    create_private_directory(&panel.0)?;
+    let _ = remove_all(&draft);
+    site.repo
+        .clone_remote(&remote, &draft, &["core.sshCommand", "quorum.runner"])?;
+    let request = Join {
+        genesis: Some(ledger.to_string()),
+        ..Join::default()
+    };
+    join(&site.open(&draft)?, site.context, &request)?;
+    std::fs::rename(&draft, &path).map_err(|error| Error::file(&path, error))
+}

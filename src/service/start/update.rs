@@ -1,0 +1,214 @@
+//! Changes what differs between a request and a panel whose ledger exists.
+
+use super::attach::{Link, attach, authors};
+use super::charter::{Wishes, check_of};
+use super::document::{Document, difference};
+use super::owner::Owner;
+use super::request::{Site, Start, usage};
+use super::running::save_settings;
+use crate::charter::{Charter, RefPattern};
+use crate::client::changes::overruling::ReviewOptions;
+use crate::client::changes::review::review_with;
+use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::file::parse_pattern;
+use crate::client::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
+use crate::client::runtime::sync::sync;
+use crate::client::session::Session;
+use crate::client::setup::install::{Install, install};
+use crate::client::{Code, Error, NextStep, Note, Participant, Result, WriteOptions, Writer};
+use crate::http::Token;
+use crate::id::EntryId;
+use crate::ledger::{Review, Verdict};
+use crate::quote;
+use crate::reader::read_text;
+use crate::service::panel::{Report, context_of_panel};
+use crate::service::state::SignedSettings;
+use crate::service::state::{Label, PanelHome};
+
+/// How many times each voter syncs at most, until a charter is decided.
+const SYNCS: usize = 6;
+
+/// A panel after an update.
+pub(super) struct Updated {
+    pub document: Document,
+    pub charter: Charter,
+    /// What has changed, a line each.
+    pub changes: Vec<String>,
+    pub notes: Vec<Note>,
+}
+
+/// Reads the settings file of a panel. If it is gone, its signed copy takes its place.
+pub(super) fn read_document(panel: &PanelHome, signed: Option<&str>) -> Result<Document> {
+    match read_text(&panel.settings(), 1 << 20) {
+        Ok(text) => Document::parse(Some(&text), panel),
+        Err(error) if error.is_missing() => Document::parse(signed, panel),
+        Err(error) => Err(Error::input(error, Code::BadConfig)),
+    }
+}
+
+/// Brings settings, charter, gate, service and clone up to date. `is_new` says that the owner has
+/// just created the ledger.
+pub(super) fn update(
+    site: &Site<'_>,
+    request: &Start,
+    ledger: EntryId,
+    is_new: bool,
+) -> Result<Updated> {
+    let panel = site.home.panel(ledger);
+    let session = site.session_of(&panel)?;
+    let charter = session.charter()?.1.clone();
+    let branch = protected_branch(&charter, request)?;
+    let signed =
+        SignedSettings::read(&panel.settings()).filter(|it| it.check(&session, true).is_ok());
+    let signed = signed.as_ref().map(SignedSettings::text);
+    let has_owner = site.person.is_some() || site.owner_key.is_some();
+    // An agent may start the service again. Edits that it cannot sign must not keep it from that.
+    let mut document = match signed {
+        Some(text) if !has_owner => Document::parse(Some(text), &panel)?,
+        _ => read_document(&panel, signed)?,
+    };
+    let check = request.check.as_deref().or(check_of(&charter));
+    document.apply(site, request, check.is_some())?;
+    let has_failed =
+        Report::read(&panel.0).is_some_and(|it| it.failure.is_some() || !it.proof.holds());
+    if has_owner && (has_failed || Some(&*document.text()) != signed) {
+        document.record_environment(site)?;
+    }
+    let text = document.text();
+    if Some(&*text) != signed {
+        site.require_owner("change the panel")?;
+        document.check(site, &panel)?;
+    }
+    let wishes = Wishes {
+        panel: &panel,
+        document: &document,
+        authors: authors(site.repo, Some(&charter), &request.authors)?,
+        check,
+    };
+    let next = next_charter(wishes.edits(&charter)?);
+    let mut changes = difference(signed.unwrap_or_default(), &text);
+    if let Some(next) = &next {
+        changes.extend(plan_charter(&session, next)?.view.changes);
+    }
+    if !panel.is_in_use() && !is_new {
+        changes.push("The service runs this panel.".to_owned());
+    }
+    if !changes.is_empty() || Some(&*text) != signed {
+        site.require_owner("change the panel")?;
+        site.confirm(&changes)?;
+        let owner = Owner::unlock(site, &panel, &charter)?;
+        if let Some(next) = next {
+            amend(site, &panel, &owner, next)?;
+        }
+        save_settings(site, (ledger, &panel), &document, &owner.signer)?;
+    } else if site.owner_key.is_some() {
+        // The clone will remember the path.
+        Owner::unlock(site, &panel, &charter)?;
+    }
+
+    let address = site.service().start(request.port)?;
+    open_gate(site, ledger, &branch)?;
+    let author = wishes.authors.first().map(|(name, _)| name);
+    let link = Link {
+        ledger,
+        address: &address,
+        author: author.ok_or_else(|| Error::internal("The clone has no author."))?,
+        branch: &branch,
+    };
+    let mut notes = attach(site, &link)?;
+    if !read_document(&panel, signed).is_ok_and(|it| it.text() == text) {
+        let file = quote::path(panel.settings());
+        notes.push(Note::Install(format!(
+            "{file} has edits that the owner has not signed, so they are not used."
+        )));
+    }
+    Ok(Updated {
+        charter: site.session_of(&panel)?.charter()?.1.clone(),
+        document,
+        changes,
+        notes,
+    })
+}
+
+pub(super) fn next_charter(edits: Vec<CharterEdit>) -> Option<NextCharter> {
+    (!edits.is_empty()).then_some(NextCharter::Edited {
+        edit: CharterEdit::Several(edits),
+        quorum: None,
+    })
+}
+
+/// Returns the full name of the branch that a panel guards.
+pub(super) fn protected_branch(charter: &Charter, request: &Start) -> Result<String> {
+    let asked = request.protect.as_deref().map(parse_pattern).transpose()?;
+    let mut branches = charter.protected().iter().filter(|it| it.exact().is_some());
+    let is_meant = |it: &&RefPattern| asked.as_ref().is_none_or(|asked| asked == *it);
+    let next = "propose it, and approve that as the owner: git quorum charter protect BRANCH";
+    match branches.find(is_meant) {
+        Some(branch) => Ok(branch.to_string()),
+        None => Err(usage("The charter does not protect that branch.", next)),
+    }
+}
+
+/// Installs the gate. Only then does the repository get a token, and the panel its place in the service.
+fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
+    let panel = site.home.panel(ledger);
+    let gate = Install::Server {
+        program: site.home.program(),
+        ledger: Some(ledger),
+        auto_land: true,
+    };
+    install(&site.open(&panel.repository())?, &gate)?;
+    if panel.token().is_none() {
+        panel.set_token(&Token::random()?)?;
+    }
+    panel.put_in_use(&Label {
+        name: site.name(),
+        branch: branch.to_owned(),
+    })
+}
+
+/// Proposes a charter as the owner, overrides, and casts the votes.
+///
+/// The service may not be able to cast them: its settings can name a program that is gone.
+fn amend(site: &Site<'_>, panel: &PanelHome, owner: &Owner, next: NextCharter) -> Result<()> {
+    let session = site.session_of(panel)?;
+    let clone = session.repo.clone();
+    let voters = Vec::from_iter(session.charter()?.1.voters().map(|it| it.name.clone()));
+    let mut writer = Writer::open(session, site.context, &owner.options())?;
+    let request = ProposeCharter {
+        next,
+        title: "Change the panel".to_owned(),
+        text: String::new(),
+        approve: false,
+    };
+    let proposal = propose_charter(&mut writer, &request)?.view.proposal.id;
+    let node = writer.session().loaded.tally.dag().charter(proposal);
+    let mut options = ReviewOptions::default();
+    (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
+    let review = Review {
+        evidence: Vec::new(),
+        proposal,
+        text: "The owner ran `git quorum start`.".to_owned(),
+        verdict: Verdict::Approve,
+    };
+    review_with(&mut writer, review, &options)?;
+    drop(writer);
+
+    let context = context_of_panel(site.context, &panel.0);
+    let own = Vec::from_iter(voters.into_iter().filter(|name| panel.key(name).exists()));
+    for name in own.iter().cycle().take(SYNCS * own.len()) {
+        let session = Session::open(clone.clone(), &context)?;
+        if session.loaded.tally.is_decided(proposal) {
+            return Ok(());
+        }
+        let options = WriteOptions {
+            member: Some(name.to_string()),
+            key: Some(panel.key(name)),
+            ..WriteOptions::default()
+        };
+        sync(&mut Participant::open(session, &context, &options)?)?;
+    }
+    let message = "The new charter is proposed, and not decided yet.";
+    let next = "wait a minute, and repeat the command; after lost keys: git quorum start --again";
+    Err(Error::new(Code::NotDecided, message).next(NextStep::Do(next.to_owned())))
+}

@@ -1,0 +1,154 @@
+//! What a panel knows and its ledger does not: how its reviewers are doing, which jobs run, and
+//! whether the checks pass on the main branch.
+//!
+//! The file is for people. No verdict and no signature depends on it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::file::{load_json, save_json};
+use crate::id::{EntryId, Oid};
+use crate::quote;
+
+const FILE: &str = "health.json";
+
+/// The state of a panel. It holds no time that moves, so an idle panel never rewrites it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Health {
+    pub reviewers: BTreeMap<MemberName, ReviewerHealth>,
+    pub jobs: Vec<RunningJob>,
+    /// The checks whose result on the main branch is known.
+    pub main: Vec<MainCheck>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct ReviewerHealth {
+    pub state: ReviewerState,
+    /// Why its last run had no result. `None` after a verdict.
+    pub cause: Option<String>,
+    /// When it may run again after a lack of quota or of a login, in seconds since 1970.
+    pub retry_at: Option<u64>,
+    /// What it has used today, in UTC.
+    pub today: Usage,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum ReviewerState {
+    Ready,
+    Reviewing,
+    /// The owner has paused it.
+    Paused,
+    OutOfQuota,
+    NeedsLogin,
+    CannotStart,
+}
+
+/// The runs of a reviewer, and what its program reports about those with a verdict.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Usage {
+    pub runs: u32,
+    pub input_tokens: u64,
+    pub output_tokens: u64,
+    /// In US dollars. `None` if the program reports none.
+    pub cost: Option<f64>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct RunningJob {
+    /// The reviewer or tester.
+    pub member: MemberName,
+    /// `None` for a review.
+    pub check: Option<MemberName>,
+    /// The change id. `None` for a check of the main branch.
+    pub change: Option<EntryId>,
+    /// When it started, in seconds since 1970.
+    pub since: u64,
+    /// The file that grows while a check runs.
+    pub log: Option<PathBuf>,
+}
+
+/// The result of a check on the main branch.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct MainCheck {
+    pub check: MemberName,
+    /// The short name of the branch.
+    pub branch: String,
+    pub commit: Oid,
+    pub passed: bool,
+    /// How the command ended. After a failure, the end of its output follows. Untrusted.
+    pub text: String,
+    /// The whole output of a failure.
+    pub log: Option<PathBuf>,
+}
+
+impl Health {
+    /// Reads the state of the panel in a directory. Returns `None` if it has never run.
+    pub fn read(directory: &Path) -> Option<Self> {
+        load_json(&directory.join(FILE))
+    }
+
+    pub(crate) fn write(&self, directory: &Path) -> Result<()> {
+        save_json(&directory.join(FILE), self)
+    }
+
+    /// Returns the checks that fail on the main branch.
+    pub fn red_checks(&self) -> impl Iterator<Item = &MainCheck> {
+        self.main.iter().filter(|check| !check.passed)
+    }
+}
+
+impl fmt::Display for MainCheck {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verb = if self.passed { "passes" } else { "fails" };
+        let (branch, commit) = (quote::line(&self.branch), self.commit.short());
+        write!(f, "the check {} {verb} on {branch} at {commit}", self.check)?;
+        match &self.log {
+            Some(log) => write!(f, "; its log is {}", quote::path(log)),
+            None => Ok(()),
+        }
+    }
+}
+
+impl Usage {
+    /// Adds what a program reports about one run.
+    pub(crate) fn add(&mut self, reported: &Value) {
+        let count = |field| reported.get(field).and_then(Value::as_u64).unwrap_or(0);
+        // Claude Code leaves cached tokens out of `input_tokens`.
+        for field in [
+            "input_tokens",
+            "cache_creation_input_tokens",
+            "cache_read_input_tokens",
+        ] {
+            self.input_tokens = self.input_tokens.saturating_add(count(field));
+        }
+        self.output_tokens = self.output_tokens.saturating_add(count("output_tokens"));
+        if let Some(cost) = reported.get("cost_usd").and_then(Value::as_f64) {
+            *self.cost.get_or_insert(0.0) += cost;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn usage_counts_each_token_once_and_has_a_cost_only_if_one_is_reported() {
+        let mut usage = Usage::default();
+        usage.add(&json!({"input_tokens": 10, "cached_input_tokens": 4, "output_tokens": 1}));
+        assert_eq!((usage.input_tokens, usage.cost), (10, None));
+        usage.add(&json!({"input_tokens": 5, "cache_read_input_tokens": 20, "cost_usd": 0.25}));
+        usage.add(&json!({"output_tokens": "many", "cost_usd": 0.5}));
+        assert_eq!((usage.input_tokens, usage.output_tokens), (35, 1));
+        assert_eq!(usage.cost, Some(0.75));
+    }
+}

@@ -1,0 +1,186 @@
+//! Where the service and its panels keep their files (`docs/guides/service.md`).
+
+use std::fs::{self, File, TryLockError};
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::file::{load_json, remove_if_present, save_json};
+use crate::http::Token;
+use crate::id::EntryId;
+
+/// The data directory of a user.
+#[derive(Debug, Clone)]
+pub(crate) struct Home(pub PathBuf);
+
+/// The directory of one panel.
+#[derive(Debug, Clone)]
+pub(crate) struct PanelHome(pub PathBuf);
+
+/// What a panel guards.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Label {
+    /// What people call the repository.
+    pub name: String,
+    /// The full name of the protected branch.
+    pub branch: String,
+}
+
+/// Where the service listens. It outlasts the process, because clones and bookmarks hold it.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Address {
+    pub port: u16,
+    /// Opens the dashboard. No clone has it.
+    pub token: Token,
+    /// The process that last listened there. `None` if the port is only a wish.
+    pub process: Option<u32>,
+}
+
+impl Home {
+    /// The service's own copy of the program. Hooks call it too.
+    pub fn program(&self) -> PathBuf {
+        self.0.join("bin/git-quorum")
+    }
+
+    /// The file that a running service keeps locked.
+    pub(crate) fn lock_file(&self) -> PathBuf {
+        self.0.join("service.lock")
+    }
+
+    /// The standard error of a service that systemd does not run.
+    pub(crate) fn log(&self) -> PathBuf {
+        self.0.join("service.log")
+    }
+
+    /// Where copies of reviewer scripts and of files for checks are. Jobs may read some, so they
+    /// are outside of the panels.
+    pub fn copies(&self) -> PathBuf {
+        self.0.join("copies")
+    }
+
+    pub fn address(&self) -> Option<Address> {
+        load_json(&self.0.join("service.json"))
+    }
+
+    pub(crate) fn set_address(&self, address: &Address) -> Result<()> {
+        save_json(&self.0.join("service.json"), address)
+    }
+
+    /// Returns whether a process of the service exists.
+    pub fn is_served(&self) -> bool {
+        let lock = File::open(self.lock_file()).map(|file| file.try_lock_shared());
+        matches!(lock, Ok(Err(TryLockError::WouldBlock)))
+    }
+
+    pub fn panel(&self, ledger: EntryId) -> PanelHome {
+        PanelHome(self.0.join("panels").join(ledger.to_string()))
+    }
+
+    /// Returns the directory in which a panel is built before its ledger has an id.
+    pub fn draft(&self, name: &str) -> PanelHome {
+        PanelHome(self.0.join("drafts").join(name))
+    }
+
+    /// Lists the panels that are in use, by the id of their ledger.
+    pub fn panels(&self) -> Vec<(EntryId, PanelHome)> {
+        let entries = fs::read_dir(self.0.join("panels")).into_iter().flatten();
+        let mut panels = Vec::new();
+        for entry in entries.flatten() {
+            let panel = PanelHome(entry.path());
+            if let Ok(ledger) = entry.file_name().to_string_lossy().parse()
+                && panel.is_in_use()
+            {
+                panels.push((ledger, panel));
+            }
+        }
+        panels.sort_by_key(|(ledger, _)| *ledger);
+        panels
+    }
+}
+
+impl PanelHome {
+    pub fn settings(&self) -> PathBuf {
+        self.0.join("panel.toml")
+    }
+
+    /// The bare repository with the gate. The panel of a team's ledger has none.
+    pub fn repository(&self) -> PathBuf {
+        self.0.join("repo.git")
+    }
+
+    pub fn clone_directory(&self) -> PathBuf {
+        self.0.join("clone")
+    }
+
+    /// The keys of the members for which the service signs.
+    pub fn keys(&self) -> PathBuf {
+        self.0.join("keys")
+    }
+
+    pub fn key(&self, member: &MemberName) -> PathBuf {
+        self.keys().join(member.as_str())
+    }
+
+    /// The owner's encrypted key, unless she has brought her own.
+    pub fn owner_key(&self) -> PathBuf {
+        self.0.join("owner/key")
+    }
+
+    /// Returns what opens the repository over HTTP. `None` until it has its gate.
+    pub fn token(&self) -> Option<Token> {
+        load_json(&self.0.join("token.json"))
+    }
+
+    pub fn set_token(&self, token: &Token) -> Result<()> {
+        save_json(&self.0.join("token.json"), token)
+    }
+
+    /// The file whose presence makes the service run this panel.
+    fn marker(&self) -> PathBuf {
+        self.0.join("in-use.json")
+    }
+
+    pub fn is_in_use(&self) -> bool {
+        self.marker().exists()
+    }
+
+    /// Returns what the panel guards. `None` if it is not in use.
+    pub fn label(&self) -> Option<Label> {
+        load_json(&self.marker())
+    }
+
+    pub fn put_in_use(&self, label: &Label) -> Result<()> {
+        save_json(&self.marker(), label)
+    }
+
+    pub fn retire(&self) -> Result<()> {
+        remove_if_present(&self.marker())
+    }
+}
+
+impl AsRef<Path> for PanelHome {
+    fn as_ref(&self) -> &Path {
+        &self.0
+    }
+}
+
+impl Address {
+    fn origin(&self) -> String {
+        format!("http://127.0.0.1:{}", self.port)
+    }
+
+    pub fn repository(&self, ledger: EntryId) -> String {
+        format!("{}/git/{ledger}", self.origin())
+    }
+
+    /// The path below which the dashboard is.
+    pub fn dashboard_path(&self) -> String {
+        format!("/{}", self.token)
+    }
+
+    pub fn dashboard(&self) -> String {
+        format!("{}{}/", self.origin(), self.dashboard_path())
+    }
+}

@@ -1,0 +1,174 @@
+//! What a panel remembers across restarts: verdicts, recent rejections, and the runs of the day.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use super::health::Usage;
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::file::{load_json, save_json};
+use crate::id::{Digest, EntryId};
+use crate::service::reviewer::reading::Reading;
+
+const VERDICT: &str = "verdict.json";
+const REJECTIONS: &str = "rejections.json";
+const RUNS: &str = "runs.json";
+
+/// How many rejections are recent at most.
+const RECENT_COUNT: usize = 256;
+
+const DAY_MILLIS: i64 = 86_400_000;
+
+/// For how long a rejection is recent.
+const RECENT_MILLIS: i64 = 7 * DAY_MILLIS;
+
+/// A change that a reviewer of the panel has rejected.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Rejection {
+    pub change: EntryId,
+    pub paths: BTreeSet<String>,
+    /// How many versions of this work were rejected, with this one.
+    pub versions: usize,
+    /// Milliseconds since 1970.
+    pub time: i64,
+}
+
+/// The runs of one day in UTC.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Runs {
+    day: i64,
+    by_author: BTreeMap<MemberName, u32>,
+    #[serde(default)]
+    by_reviewer: BTreeMap<MemberName, Usage>,
+}
+
+/// The files of a panel. One that cannot be read counts as missing.
+pub(crate) struct Memory {
+    directory: PathBuf,
+    /// The oldest first.
+    rejections: Vec<Rejection>,
+    runs: Runs,
+}
+
+/// The files of one reviewer's run on one change.
+pub(crate) struct Record(pub PathBuf);
+
+impl Record {
+    pub fn of(directory: &Path, change: Digest, reviewer: &MemberName) -> Self {
+        Self(directory.join(format!("reviews/{change}/{reviewer}")))
+    }
+
+    pub fn reading(&self) -> Option<Reading> {
+        load_json(&self.0.join(VERDICT))
+    }
+
+    pub fn save(&self, reading: &Reading) -> Result<()> {
+        save_json(&self.0.join(VERDICT), reading)
+    }
+}
+
+impl Memory {
+    pub fn open(directory: &Path) -> Self {
+        Self {
+            directory: directory.to_owned(),
+            rejections: load_json(&directory.join(REJECTIONS)).unwrap_or_default(),
+            runs: load_json(&directory.join(RUNS)).unwrap_or_default(),
+        }
+    }
+
+    pub fn record(&self, change: Digest, reviewer: &MemberName) -> Record {
+        Record::of(&self.directory, change, reviewer)
+    }
+
+    /// Returns the recent rejections, the newest first.
+    pub fn rejections(&self, now: i64) -> impl Iterator<Item = &Rejection> {
+        let all = self.rejections.iter().rev();
+        all.filter(move |it| now.saturating_sub(it.time) < RECENT_MILLIS)
+    }
+
+    pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
+        self.rejections.push(rejection);
+        let old = self.rejections.len().saturating_sub(RECENT_COUNT);
+        self.rejections.drain(..old);
+        save_json(&self.directory.join(REJECTIONS), &self.rejections)
+    }
+
+    /// Returns how many runs the changes of an author have had today.
+    pub fn runs_today(&self, author: &MemberName, now: i64) -> u32 {
+        match self.runs.by_author.get(author) {
+            Some(runs) if self.runs.day == now / DAY_MILLIS => *runs,
+            _ => 0,
+        }
+    }
+
+    pub fn usage_today(&self, reviewer: &MemberName, now: i64) -> Usage {
+        match self.runs.by_reviewer.get(reviewer) {
+            Some(usage) if self.runs.day == now / DAY_MILLIS => *usage,
+            _ => Usage::default(),
+        }
+    }
+
+    pub fn count_run(
+        &mut self,
+        author: &MemberName,
+        reviewer: &MemberName,
+        now: i64,
+    ) -> Result<()> {
+        self.update_runs(now, |runs| {
+            *runs.by_author.entry(author.clone()).or_default() += 1;
+            runs.by_reviewer.entry(reviewer.clone()).or_default().runs += 1;
+        })
+    }
+
+    /// Adds the tokens and the cost of a verdict.
+    pub fn count_usage(
+        &mut self,
+        reviewer: &MemberName,
+        reading: &Reading,
+        now: i64,
+    ) -> Result<()> {
+        let Some(reported) = &reading.usage else {
+            return Ok(());
+        };
+        self.update_runs(now, |runs| {
+            runs.by_reviewer
+                .entry(reviewer.clone())
+                .or_default()
+                .add(reported);
+        })
+    }
+
+    fn update_runs(&mut self, now: i64, update: impl FnOnce(&mut Runs)) -> Result<()> {
+        if self.runs.day != now / DAY_MILLIS {
+            self.runs = Runs {
+                day: now / DAY_MILLIS,
+                ..Runs::default()
+            };
+        }
+        update(&mut self.runs);
+        save_json(&self.directory.join(RUNS), &self.runs)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_are_counted_for_each_author_and_day_and_survive_a_restart() {
+        let directory = tempfile::tempdir().unwrap();
+        let (ann, bob) = ("ann".parse().unwrap(), "bob".parse().unwrap());
+        let mut memory = Memory::open(directory.path());
+        for now in [0, DAY_MILLIS, DAY_MILLIS + 1] {
+            memory.count_run(&ann, &bob, now).unwrap();
+        }
+        let memory = Memory::open(directory.path());
+        assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS - 1), 2);
+        assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS), 0);
+        assert_eq!(memory.runs_today(&bob, DAY_MILLIS), 0);
+        assert_eq!(memory.usage_today(&bob, DAY_MILLIS).runs, 2);
+        assert_eq!(memory.usage_today(&bob, 2 * DAY_MILLIS).runs, 0);
+    }
+}

@@ -1,0 +1,12 @@
+//! The files of the service and of its panels.
+
+pub(crate) mod directory;
+pub(crate) mod health;
+pub(crate) mod home;
+pub(crate) mod memory;
+pub(crate) mod signed;
+
+pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
+pub(crate) use home::{Address, Home, Label, PanelHome};
+pub(crate) use memory::Record;
+pub(crate) use signed::SignedSettings;

@@ -1,0 +1,111 @@
+//! The signed copy of a panel's settings (`ledger-spec/steps.md`, "Signed settings").
+//!
+//! The service reads only this copy. So an edit of the settings file has no effect until `start`
+//! has shown it to the owner.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::dsse::{Envelope, EnvelopeSignature};
+use crate::client::file::{json_line, load_json, save_json};
+use crate::client::session::Session;
+use crate::client::{Code, Error, NextStep, Result};
+use crate::consensus::dsse_encoding;
+use crate::id::{Digest, EntryId};
+use crate::quote;
+use crate::signer::Signer;
+
+const PAYLOAD_TYPE: &str = "application/vnd.git-quorum.settings+json";
+
+/// What a signature covers.
+#[derive(Serialize, Deserialize)]
+struct Payload {
+    ledger: EntryId,
+    text: String,
+    /// The digests of the copied scripts and files that the text names.
+    files: BTreeMap<PathBuf, Digest>,
+}
+
+/// A signed copy whose signature is not checked yet.
+pub(crate) struct SignedSettings {
+    envelope: Envelope,
+    payload: Payload,
+}
+
+fn copy_of(file: &Path) -> PathBuf {
+    file.with_extension("signed")
+}
+
+fn digest_of(file: &Path) -> Result<Digest> {
+    let bytes = std::fs::read(file).map_err(|error| Error::file(file, error))?;
+    Ok(Digest::of(&bytes))
+}
+
+impl SignedSettings {
+    /// Signs `text` as the content of the settings file `file`, with the present content of `files`.
+    pub fn write(
+        file: &Path,
+        (ledger, text): (EntryId, &str),
+        files: Vec<PathBuf>,
+        signer: &Signer,
+    ) -> Result<()> {
+        let mut payload = Payload {
+            ledger,
+            text: text.to_owned(),
+            files: BTreeMap::new(),
+        };
+        for path in files {
+            let digest = digest_of(&path)?;
+            payload.files.insert(path, digest);
+        }
+        let body = json_line(&payload)?;
+        let signature = signer.sign_settings(&dsse_encoding(PAYLOAD_TYPE, &body))?;
+        let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
+        let envelope = Envelope::new(PAYLOAD_TYPE, &body, signatures);
+        save_json(&copy_of(file), &envelope)
+    }
+
+    /// Reads the copy of a settings file. Returns `None` if it is missing or damaged.
+    pub fn read(file: &Path) -> Option<Self> {
+        let envelope: Envelope = load_json(&copy_of(file))?;
+        let payload = serde_json::from_str(&envelope.text()?).ok()?;
+        Some(Self { envelope, payload })
+    }
+
+    pub fn text(&self) -> &str {
+        &self.payload.text
+    }
+
+    /// Fails unless the owner has signed the copy for this ledger, and its files are unchanged. A
+    /// ledger whose home is elsewhere has no owner here, and any member may sign.
+    pub fn check(&self, session: &Session, has_owner: bool) -> Result<()> {
+        let (_, charter) = session.charter()?;
+        let data = dsse_encoding(PAYLOAD_TYPE, &self.envelope.text().unwrap_or_default());
+        let is_signed = charter.members().iter().any(|member| {
+            let mut signatures = self.envelope.signatures.iter();
+            (!has_owner || charter.may_override(&member.name))
+                && signatures.any(|signature| signature.is_by(&member.key, &data))
+        });
+        if !is_signed || self.payload.ledger != session.ledger() {
+            return Err(unsigned("The owner has not signed the panel's settings"));
+        }
+        for (file, digest) in &self.payload.files {
+            if digest_of(file).ok() != Some(*digest) {
+                let file = quote::path(file);
+                return Err(unsigned(&format!("{file} is not what the owner signed")));
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn unsigned(why: &str) -> Error {
+    let next = "the owner runs on her terminal: git quorum start";
+    Error::new(
+        Code::BadConfig,
+        format!("{why}, so the panel does not run."),
+    )
+    .next(NextStep::Do(next.to_owned()))
+}
