@@ -196,22 +196,26 @@ impl Tally {
         first: EntryId,
         rejections: &Rejections,
     ) -> Option<(EntryId, Place)> {
-        let latest_open = |list: &[(EntryId, Place)], answerable_on: &BTreeSet<EntryId>| {
-            let is_answered = |rejected: &EntryId, place| {
-                let mut proposals = answerable_on.iter().chain([rejected]);
-                !are_final(list) && proposals.any(|it| self.is_answered_on(place, *it))
-            };
-            let open = list
-                .iter()
-                .filter(|(rejected, place)| !is_answered(rejected, *place));
-            open.max_by_key(|(_, place)| self.rank(*place)).copied()
-        };
-        let own = latest_open(&rejections.own, &BTreeSet::from([first]));
+        let own = self.latest_open(&rejections.own, &BTreeSet::from([first]));
         // A review is the member's stance on this proposal, whatever it said about others.
         if own.is_some() || self.reviews_by(member, first).next().is_some() {
             return own;
         }
-        latest_open(&rejections.passed, &self.with_replaced(first))
+        self.latest_open(&rejections.passed, &self.with_replaced(first))
+    }
+
+    /// Returns the latest rejection that is not answered, on the rejected proposal or on one of
+    /// `answerable_on`. No answer counts once the rejections are final.
+    fn latest_open(
+        &self,
+        rejections: &[(EntryId, Place)],
+        answerable_on: &BTreeSet<EntryId>,
+    ) -> Option<(EntryId, Place)> {
+        let open = rejections.iter().filter(|(rejected, place)| {
+            let mut proposals = answerable_on.iter().chain([rejected]);
+            are_final(rejections) || !proposals.any(|it| self.is_answered_on(*place, *it))
+        });
+        open.max_by_key(|(_, place)| self.rank(*place)).copied()
     }
 
     /// Returns whether the member of a rejection has approved or abstained on a proposal after it.

@@ -139,9 +139,10 @@ impl Tally {
         reviewers
     }
 
-    /// Returns the members that should look at a proposal because of an objection: its member, if
-    /// it has rejected another proposal; approvers that signed before it; and voters that can
-    /// overrule it, if the quorum does not ask them anyway.
+    /// Returns the members that should look at a proposal because of an objection:
+    /// - its member, if it has rejected another proposal;
+    /// - approvers that signed before it;
+    /// - voters that can overrule it, if the quorum does not ask them anyway.
     fn due_about_objections(
         &self,
         report: &ProposalReport,
