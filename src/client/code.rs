@@ -226,6 +226,8 @@ codes! {
     SignStateAhead "SIGN_STATE_AHEAD" Conflict Later "The key has signed an entry that this clone does not have.";
     SplitView "SPLIT_VIEW" Unverified Never "Another copy of the ledger contradicts this one, or both copies together convict a member.";
     Stale "STALE" No Never "The decision is no longer on the chain of its ref.";
+    StateDamaged "STATE_DAMAGED" Failed Never "A file of the service is damaged, and cannot be derived again.";
+    StateNewer "STATE_NEWER" Failed Never "A newer git-quorum wrote a file of the service. It was not changed.";
     Superseded "SUPERSEDED" No Never "Another proposal was decided for the same slot.";
     TakenBack "TAKEN_BACK" No Never "The member has retracted its approval or its passed check twice, which is final, so nothing was signed.";
     Timeout "TIMEOUT" No Later "The time given with `--timeout` passed before the proposal was settled.";

@@ -23,7 +23,7 @@ pub(crate) fn attention(
     let mut needs = needs_in_ledger(session, open)?;
     if let Some(directory) = panel_directory {
         let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
-        needs.extend(needs_of_panel(session, directory, owner, &paused));
+        needs.extend(needs_of_panel(session, directory, owner, &paused)?);
     }
     needs.sort_by_key(|need| need.kind);
     Ok(needs)
@@ -35,18 +35,18 @@ fn needs_of_panel(
     directory: &Path,
     owner: Option<&MemberName>,
     paused: &BTreeSet<MemberName>,
-) -> Vec<Need> {
-    if let Some(failure) = Report::read(directory).and_then(|report| report.failure) {
+) -> Result<Vec<Need>> {
+    if let Some(failure) = Report::read(directory)?.and_then(|report| report.failure) {
         // The other files tell of the time before.
         let steps = vec![NextStep::StartService];
-        return vec![Need::of(
+        return Ok(vec![Need::of(
             NeedKind::Stopped,
             "The panel does not run",
             &failure,
             steps,
-        )];
+        )]);
     }
-    let health = Health::read(directory).unwrap_or_default();
+    let health = Health::read(directory)?.unwrap_or_default();
     let mut needs: Vec<_> = health.red_checks().map(red_main).collect();
     for (name, reviewer) in &health.reviewers {
         if !paused.contains(name) {
@@ -57,7 +57,7 @@ fn needs_of_panel(
         needs.extend(need_of_mirror(&mirror));
         needs.extend(landed_merge(session, &mirror));
     }
-    needs
+    Ok(needs)
 }
 
 fn red_main(check: &MainCheck) -> Need {

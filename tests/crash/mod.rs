@@ -10,3 +10,4 @@ mod install;
 mod points;
 mod races;
 mod random;
+mod state;

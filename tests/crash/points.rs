@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::crash::harness::Mode;
-use crate::crash::{client, gate, install};
+use crate::crash::{client, gate, install, state};
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory)
@@ -48,7 +48,8 @@ fn a_test_crashes_at_every_fault_point() {
         .iter()
         .chain(&gate::SCENES)
         .chain(&install::SCENES);
-    let reached: BTreeSet<String> = scenes.flat_map(|scene| scene(Mode::Trace)).collect();
+    let mut reached: BTreeSet<String> = scenes.flat_map(|scene| scene(Mode::Trace)).collect();
+    reached.extend(state::verdict(Mode::Trace));
     assert_eq!(declared, reached);
 }
 

@@ -55,7 +55,7 @@ mod runners;
 mod running;
 mod runtime;
 mod sandboxes;
-mod solo;
+pub mod solo;
 mod split;
 mod stacks;
 mod story;

@@ -207,7 +207,7 @@ fn run_and_wait(
 /// panel knows them, so this returns `None` if it is not on this machine.
 fn red_branches() -> Option<Vec<String>> {
     let ledger = pinned_ledger(&shell::open_repo().ok()?).ok()??;
-    let health = Health::read(&environment::home().ok()?.panel(ledger).0)?;
+    let health = Health::read(&environment::home().ok()?.panel(ledger).0).ok()??;
     let red = health.red_checks();
     Some(red.map(|it| format!("{it}\n{}", it.text)).collect())
 }

@@ -122,12 +122,14 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
 fn pages(home: Home, address: &Address) -> impl Fn(&str, &Request) -> Response + use<> {
     let site = Site::new(&address.dashboard_path());
     move |path, request| {
-        let found = home.panels().into_iter().filter_map(|(_, panel)| {
-            Some(Source {
-                name: panel.label()?.name,
-                clone: panel.clone_directory(),
-                panel_directory: Some(panel.0),
-            })
+        let panels = match home.panels() {
+            Ok(panels) => panels,
+            Err(error) => return Response::text(500, error.message),
+        };
+        let found = panels.into_iter().map(|panel| Source {
+            name: panel.name(),
+            clone: panel.home.clone_directory(),
+            panel_directory: Some(panel.home.0),
         });
         let mut sources = Vec::from_iter(found);
         sources.sort_by(|a, b| a.name.cmp(&b.name));

@@ -29,7 +29,8 @@ pub(super) fn respond(
     let panel = home.panel(ledger);
     let shown = request.header("authorization").unwrap_or_default();
     let shown = shown.strip_prefix("Bearer ").unwrap_or_default();
-    if !panel.is_in_use() || !panel.token().is_some_and(|token| token.matches(shown)) {
+    // `start` repairs a token that cannot be read, or says why it cannot.
+    if !panel.is_in_use() || !matches!(panel.token(), Ok(Some(token)) if token.matches(shown)) {
         return Err(denied());
     }
     let (service, has_body) = match (request.method(), rest) {
@@ -109,7 +110,7 @@ fn refusal(panel: &PanelHome, refs: &LedgerRefs, name: &str) -> Option<&'static 
             Some("only the service pushes the lanes of reviewers and testers")
         }
         Some(LaneRef::Lane(_) | LaneRef::Kept(_) | LaneRef::Proposal(_)) => None,
-        _ if panel.label().is_some_and(|label| label.branch == name) => None,
+        _ if matches!(panel.label(), Ok(Some(label)) if label.branch == name) => None,
         _ => Some("this remote takes only proposals: git quorum propose --wait"),
     }
 }

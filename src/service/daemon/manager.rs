@@ -44,7 +44,7 @@ pub(crate) struct Service<'a> {
 impl Service<'_> {
     /// Makes sure that this very program runs as the service. `port` is a wish, and 0 is any.
     pub fn start(&self, port: Option<u16>) -> Result<Address> {
-        let address = self.home.address();
+        let address = self.home.address()?;
         let is_elsewhere = |port: &u16| {
             address
                 .as_ref()
@@ -74,7 +74,8 @@ impl Service<'_> {
 
     /// Returns the address of the service. `None` until a running process has recorded it.
     fn listening(&self) -> Option<Address> {
-        let address = self.home.address()?;
+        // `start` has read the file before, and reports a failure there.
+        let address = self.home.address().ok()??;
         (address.process.is_some() && self.home.is_served()).then_some(address)
     }
 
@@ -93,7 +94,7 @@ impl Service<'_> {
             if !self.home.is_served() {
                 return Some(());
             }
-            if !is_asked && let Some(process) = self.home.address().and_then(|it| it.process) {
+            if !is_asked && let Some(process) = self.listening().and_then(|it| it.process) {
                 is_asked = terminate(process);
             }
             None

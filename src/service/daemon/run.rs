@@ -62,9 +62,11 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
 fn wanted(home: &Home) -> Option<Vec<Supervised>> {
     home.lock_file().metadata().ok()?;
     let mut wanted = Vec::new();
-    for (_, panel) in home.panels() {
-        if let Some(label) = panel.label() {
-            let (name, file) = (label.name, panel.settings());
+    let panels = home.panels();
+    let logged = panels.inspect_err(|error| tracing::warn!(%error, "no panel can run"));
+    for panel in logged.into_iter().flatten() {
+        if let Ok(label) = panel.label {
+            let (name, file) = (label.name, panel.home.settings());
             wanted.push(Supervised { name, file });
         }
     }
@@ -88,7 +90,7 @@ fn lock(home: &Home) -> Result<File> {
 
 /// Listens on the port of the last run if that is free, and records the address.
 fn listen(home: &Home) -> Result<(Server, Address)> {
-    let last = home.address();
+    let last = home.address()?;
     for port in last.iter().map(|address| address.port).chain(PORTS) {
         let server = match Server::bind(port) {
             Ok(server) => server,

@@ -12,18 +12,19 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
 
-use crate::client::file::{directory_of, json_line, save_json};
+use crate::client::file::{directory_of, json_line};
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
 use crate::service::mirror::DryPush;
 use crate::service::panel::proof::{Bench, Proof};
-use crate::service::panel::report::{REPORT, Report, context_of_panel, request_in};
+use crate::service::panel::report::{Report, context_of_panel, request_in};
 use crate::service::panel::serve::{
     Panel, PanelEvent, PanelNews, Serve, fetched_session, open_clone,
 };
 use crate::service::panel::settings::Settings;
 use crate::service::panel::slots::Slots;
+use crate::service::state::StateFile;
 use crate::service::state::directory::append_to_log;
 use crate::service::state::signed::{SignedSettings, unsigned};
 
@@ -128,7 +129,9 @@ struct Keeper<'a> {
 
 impl Keeper<'_> {
     fn keep(&self) {
-        let mut report = Report::read(self.directory()).unwrap_or_default();
+        // Without the last report, the trials run again.
+        let last = Report::read(self.directory());
+        let mut report = last.ok().flatten().unwrap_or_default();
         let (mut pause, mut told) = (RETRY.0, None);
         while let Err(error) = self.run(&mut report)
             && !self.has_ended()
@@ -162,7 +165,7 @@ impl Keeper<'_> {
     }
 
     fn run(&self, report: &mut Report) -> Result<()> {
-        let Some(signed) = SignedSettings::read(&self.file) else {
+        let Some(signed) = SignedSettings::read(&self.file)? else {
             return Err(unsigned(
                 "The signed copy of the panel's settings is missing",
             ));
@@ -227,7 +230,7 @@ impl Keeper<'_> {
 
     fn save(&self, report: &mut Report) -> Result<()> {
         (report.request, report.process) = (self.request.clone(), std::process::id());
-        save_json(&self.directory().join(REPORT), report)
+        StateFile::REPORT.write(self.directory(), report)
     }
 
     fn tell(&self, failure: String) {

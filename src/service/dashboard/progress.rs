@@ -105,7 +105,7 @@ impl Reader {
         if self.is_reviewing(view, voter) {
             StepState::Running
         } else if let Some(record) = self.record(view.id, voter)
-            && record.reading().is_some()
+            && matches!(record.reading(), Ok(Some(_)))
         {
             StepState::Unsigned
         } else if view.open_steps.reviewers.contains(voter) {

@@ -21,15 +21,17 @@ pub(crate) struct Reader {
 
 impl Reader {
     pub fn open(repo: Repo, panel_directory: Option<&Path>, context: &Context) -> Result<Self> {
-        let report = panel_directory.and_then(Report::read);
-        let panel_failure = report.and_then(|report| report.failure);
+        // The file of a panel that has failed tells of jobs that have ended.
+        let mut health = None;
+        if let Some(directory) = panel_directory
+            && Report::read(directory)?.is_none_or(|report| report.failure.is_none())
+        {
+            health = Health::read(directory)?;
+        }
         Ok(Self {
             session: Session::open(repo, context)?,
             panel_directory: panel_directory.map(Path::to_owned),
-            // The file of a panel that has failed tells of jobs that have ended.
-            health: panel_directory
-                .filter(|_| panel_failure.is_none())
-                .and_then(Health::read),
+            health,
         })
     }
 

@@ -97,7 +97,7 @@ impl ByHand {
             let message = format!("This proposal is {kind}, and programs never judge that.");
             return Err(Error::new(Code::NoResult, message).next(NextStep::Show(id)));
         }
-        let memory = Memory::open(&self.directory);
+        let memory = Memory::open(&self.directory)?;
         let history = History::of(session, &memory, id, context.clock.now())?;
         Assignment::of(session, id, &history.earlier())
     }
@@ -134,7 +134,7 @@ pub(crate) fn review_by_program(
     let isolation = Isolation::probe(host, &session.repo, request.secrets.clone())?;
     let paths = (&*request.base, home_in(&request.directory, &request.name));
     let program = Program::new(request.settings.clone(), paths, host, &isolation)?;
-    let record = Memory::open(&request.directory).record(assignment.digest, &request.name);
+    let record = Memory::open(&request.directory)?.record(assignment.digest, &request.name);
     let result = program.review(&assignment, &record.0, &AtomicBool::new(false));
     let reading = result.map_err(|failure| request.no_result(&failure, Some(&record.0)))?;
     record.save(&reading)?;

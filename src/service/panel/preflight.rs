@@ -48,7 +48,7 @@ pub(crate) fn log_in(
     host: &Host,
     announce: impl Fn(&MemberName),
 ) -> Result<()> {
-    let Some(signed) = SignedSettings::read(file) else {
+    let Some(signed) = SignedSettings::read(file)? else {
         return Ok(());
     };
     let settings = parse(signed.text(), file, host)?;

@@ -5,13 +5,10 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 
 use super::proof::Proof;
-use crate::client::file::{load_json, replace};
 use crate::client::{Context, Result};
 use crate::id::Digest;
+use crate::service::state::StateFile;
 use crate::signer::new_nonce;
-
-/// The file in which the service answers `start`.
-pub(crate) const REPORT: &str = "report.json";
 
 /// How the service fared with a panel.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
@@ -28,8 +25,8 @@ pub(crate) struct Report {
 
 impl Report {
     /// Reads the last report about the panel in a directory.
-    pub fn read(directory: &Path) -> Option<Self> {
-        load_json(&directory.join(REPORT))
+    pub fn read(directory: &Path) -> Result<Option<Self>> {
+        StateFile::REPORT.read(directory)
     }
 
     /// Returns whether this process of the service has written it after the latest request.
@@ -40,12 +37,15 @@ impl Report {
     /// Asks the service to open a panel again, and to repeat the trials that have failed.
     pub fn request(directory: &Path) -> Result<()> {
         let nonce = new_nonce()?.to_string();
-        replace(&directory.join("request"), nonce.as_bytes())
+        StateFile::REQUEST.write(directory, &nonce)
     }
 }
 
+/// Returns the latest request. One that cannot be read counts as none: `start` fails when it writes
+/// the next one.
 pub(crate) fn request_in(directory: &Path) -> String {
-    std::fs::read_to_string(directory.join("request")).unwrap_or_default()
+    let request = StateFile::REQUEST.read(directory);
+    request.ok().flatten().unwrap_or_default()
 }
 
 /// Returns the context in which the members of the panel in a directory sign. Their sign state is

@@ -76,17 +76,17 @@ struct Standing {
 }
 
 impl Reviews {
-    pub fn new(settings: &Settings, programs: BTreeMap<MemberName, Arc<Program>>) -> Self {
-        Self {
+    pub fn new(settings: &Settings, programs: BTreeMap<MemberName, Arc<Program>>) -> Result<Self> {
+        Ok(Self {
             programs,
-            memory: Memory::open(&settings.directory),
+            memory: Memory::open(&settings.directory)?,
             runs_per_day: settings.reviews_per_day,
             wait: Duration::from_secs(settings.wait_for_reviewer),
             attempts: BTreeMap::new(),
             outages: BTreeMap::new(),
             paused: BTreeSet::new(),
             causes: BTreeMap::new(),
-        }
+        })
     }
 
     /// Ends the runs of paused reviewers. After a pause, a reviewer starts afresh.
@@ -204,7 +204,7 @@ impl Reviews {
         let Some(digest) = change.map(verdict_key) else {
             return Ok(());
         };
-        let standing = self.standing(round, view, digest, &reviewers);
+        let standing = self.standing(round, view, digest, &reviewers)?;
         if standing.is_rejected {
             return self.sign_rejections(round, id, standing);
         }
@@ -244,7 +244,7 @@ impl Reviews {
         view: &ProposalView,
         digest: Digest,
         reviewers: &[MemberName],
-    ) -> Standing {
+    ) -> Result<Standing> {
         let mut standing = Standing::default();
         let has_objections = round
             .session
@@ -263,7 +263,10 @@ impl Reviews {
             }
             let attempt = self.attempts.get(&(digest, name.clone()));
             let known = attempt.and_then(|attempt| attempt.reading.clone());
-            match known.or_else(|| self.memory.record(digest, name).reading()) {
+            match known.map_or_else(
+                || self.memory.record(digest, name).reading(),
+                |it| Ok(Some(it)),
+            )? {
                 Some(reading) => {
                     standing.is_rejected |= reading.verdict == Verdict::Reject;
                     standing.unsigned.push((name.clone(), reading));
@@ -271,7 +274,7 @@ impl Reviews {
                 None => standing.unread.push(name.clone()),
             }
         }
-        standing
+        Ok(standing)
     }
 
     fn sign_rejections(

@@ -208,7 +208,7 @@ impl<'a> Panel<'a> {
             options,
             lands: settings.land,
             seats: Seats::new(settings),
-            reviews: Reviews::new(settings, programs),
+            reviews: Reviews::new(settings, programs)?,
             checks: Checks::new(Testers::new(settings, &host, &isolation)?),
             mirror: Mirror::of(mirror, &settings.directory, context),
             slots,

@@ -102,7 +102,7 @@ impl Settings {
     /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
     /// stands for `home`.
     pub fn read(file: &Path, home: Option<&Path>) -> Result<Self> {
-        if SignedSettings::read(file).is_some() {
+        if SignedSettings::exists(file) {
             let message = format!("Only the service runs the panel of {}.", quote::path(file));
             let remedy = "start the service: git quorum start".to_owned();
             return Err(Error::new(Code::BadConfig, message).remedied(Some(remedy)));

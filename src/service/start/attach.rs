@@ -135,7 +135,7 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
 fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
     let (repo, panel) = (site.repo, site.home.panel(link.ledger));
     let url = link.address.repository(link.ledger);
-    let token = panel.token();
+    let token = panel.token()?;
     let token = token.ok_or_else(|| Error::internal("The panel has no token."))?;
     if repo.config(&url_key())?.is_some_and(|old| old != url) {
         forget_token(repo)?;

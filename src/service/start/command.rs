@@ -107,7 +107,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let report = await_report(site, &panel, has_changed)?;
     let reviewers = updated.document.reviewers()?;
     updated.notes.extend(note_on_others(request, &reviewers));
-    let branch = panel.label().map(|it| it.branch).unwrap_or_default();
+    let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     let authors = request.authors.iter().map(|name| Author {
         name: name.clone(),
         key: author_key(site.repo, Some(name)),
@@ -137,7 +137,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         settings: panel.settings(),
         dashboard: site
             .home
-            .address()
+            .address()?
             .map(|it| it.dashboard())
             .unwrap_or_default(),
     };

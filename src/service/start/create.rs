@@ -8,13 +8,13 @@ use super::charter::{OWNER, Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::Document;
 use super::instructions;
-use super::locate::{DRAFT_KEY, successor_file};
+use super::locate::DRAFT_KEY;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
 use crate::charter::RefPattern;
 use crate::client::error::path_setting;
-use crate::client::file::{create_private_directory, directory_of, replace};
+use crate::client::file::{create_private_directory, directory_of};
 use crate::client::session::Session;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
@@ -27,7 +27,7 @@ use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
 use crate::repo::{Repo, remove_all};
 use crate::service::state::PanelHome;
-use crate::service::state::SignedSettings;
+use crate::service::state::{SignedSettings, StateFile, for_repair};
 use crate::signer::new_nonce;
 use crate::store::find_ledgers;
 
@@ -84,7 +84,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
 
     let mut request = request.clone();
     request.check = request.check.or(check_of(charter).map(str::to_owned));
-    let signed = SignedSettings::read(&panel.settings());
+    let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     let plan = Plan::make(
         site,
         request,
@@ -120,7 +120,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     panel.retire()?;
     plan.finish(site, ledger, &owner)?;
     create_private_directory(&panel.0)?;
-    replace(&successor_file(&panel), ledger.to_string().as_bytes())?;
+    StateFile::SUCCESSOR.write(&panel.0, &ledger)?;
     for kept in ["homes", "forge"] {
         // Logins must move, because a copy of one would end the other. A missing one is made again.
         let _ = fs::rename(panel.0.join(kept), site.home.panel(ledger).0.join(kept));

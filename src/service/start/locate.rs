@@ -8,8 +8,7 @@ use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::id::EntryId;
 use crate::repo::Repo;
-use crate::service::state::SignedSettings;
-use crate::service::state::{Home, PanelHome};
+use crate::service::state::{Home, PanelHome, SignedSettings, StateFile};
 
 /// The setting that names the directory of an unfinished first run.
 pub(super) const DRAFT_KEY: &str = "quorum.draft";
@@ -32,13 +31,13 @@ impl Situation {
         let named = site.repo.config(PANEL_KEY)?.and_then(|id| id.parse().ok());
         let pinned = pinned_ledger(site.repo)?;
         for ledger in named.into_iter().chain(pinned) {
-            let ledger = latest(site.home, ledger);
+            let ledger = latest(site.home, ledger)?;
             if site.home.panel(ledger).repository().exists() {
                 return Ok(Self::Own(ledger));
             }
         }
         let Some(ledger) = pinned else {
-            return Ok(with_same_forge(site).map_or(Self::New, Self::Own));
+            return Ok(with_same_forge(site)?.map_or(Self::New, Self::Own));
         };
         let session = Session::open(site.repo.clone(), site.context)?;
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
@@ -49,37 +48,37 @@ impl Situation {
     }
 }
 
-/// Returns the file that names the ledger which `start --again` has put in a panel's place.
-pub(super) fn successor_file(panel: &PanelHome) -> std::path::PathBuf {
-    panel.0.join("successor")
-}
-
-fn latest(home: &Home, ledger: EntryId) -> EntryId {
-    let successor = |ledger: &EntryId| {
-        let text = std::fs::read_to_string(successor_file(&home.panel(*ledger))).ok()?;
-        text.parse().ok()
-    };
-    let all = std::iter::successors(Some(ledger), successor);
-    all.take(1000).last().unwrap_or(ledger)
+/// Follows the ledgers that `start --again` has put in a panel's place.
+fn latest(home: &Home, mut ledger: EntryId) -> Result<EntryId> {
+    for _ in 0..1000 {
+        match StateFile::SUCCESSOR.read(&home.panel(ledger).0)? {
+            Some(successor) => ledger = successor,
+            None => break,
+        }
+    }
+    Ok(ledger)
 }
 
 /// Returns the panel that mirrors to this clone's forge. Two of them would fight over its branch.
-fn with_same_forge(site: &Site<'_>) -> Option<EntryId> {
+fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
     let plain = |address: &str| {
         address
             .trim_end_matches('/')
             .trim_end_matches(".git")
             .to_owned()
     };
-    let own = plain(&forge_address(site).ok()?);
+    let Ok(own) = forge_address(site).map(|it| plain(&it)) else {
+        return Ok(None);
+    };
     let mirror_of = |panel: &PanelHome| {
-        let signed = SignedSettings::read(&panel.settings())?;
+        // A panel without whole settings mirrors nothing.
+        let signed = SignedSettings::read(&panel.settings()).ok()??;
         let document = Document::parse(Some(signed.text()), panel).ok()?;
         document.mirror().map(plain)
     };
-    let mut panels = site.home.panels().into_iter();
-    let (ledger, _) = panels.find(|(_, panel)| mirror_of(panel).as_ref() == Some(&own))?;
-    Some(ledger)
+    let mut panels = site.home.panels()?.into_iter();
+    let found = panels.find(|panel| mirror_of(&panel.home).as_ref() == Some(&own));
+    Ok(found.map(|panel| panel.ledger))
 }
 
 /// Returns the address of the service's dashboard. `None` if the service has no panel for this clone.
@@ -87,7 +86,7 @@ pub(crate) fn dashboard_of(repo: &Repo, home: &Home) -> Result<Option<String>> {
     if !pinned_ledger(repo)?.is_some_and(|ledger| home.panel(ledger).is_in_use()) {
         return Ok(None);
     }
-    match home.address() {
+    match home.address()? {
         Some(address) if home.is_served() => Ok(Some(address.dashboard())),
         _ => Err(Error::new(Code::ServiceDown, "The service is not running.")
             .next(NextStep::StartService)),

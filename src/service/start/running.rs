@@ -57,14 +57,14 @@ pub(super) fn await_report(
     panel: &PanelHome,
     has_changed: bool,
 ) -> Result<Report> {
-    let last = Report::read(&panel.0);
+    let last = Report::read(&panel.0)?;
     if has_changed || last.is_some_and(|it| it.failure.is_some() || !it.proof.is_complete()) {
         site.tell("The service tries the tests and the reviewers. That can take some minutes.");
         Report::request(&panel.0)?;
     }
     while site.home.is_served() {
-        let process = site.home.address().and_then(|address| address.process);
-        if let Some(report) = Report::read(&panel.0)
+        let process = site.home.address()?.and_then(|address| address.process);
+        if let Some(report) = Report::read(&panel.0)?
             && report.is_current(&panel.0, process)
         {
             return Ok(report);

@@ -34,14 +34,13 @@ pub(crate) struct Stopped {
 pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
     Ok(Answer::yes(Stopped {
         ended: service.stop()?,
-        panels: names(service),
+        panels: names(service)?,
         ..Stopped::default()
     }))
 }
 
-fn names(service: &Service<'_>) -> Vec<String> {
-    let panels = service.home.panels().into_iter();
-    Vec::from_iter(panels.filter_map(|(_, panel)| Some(panel.label()?.name)))
+fn names(service: &Service<'_>) -> Result<Vec<String>> {
+    Ok(service.home.panels()?.iter().map(|it| it.name()).collect())
 }
 
 /// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
@@ -52,9 +51,7 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
             view.edited = release_clone(site, ledger)?;
             ledger
         }
-        Situation::Team(ledger)
-            if SignedSettings::read(&site.home.panel(ledger).settings()).is_some() =>
-        {
+        Situation::Team(ledger) if SignedSettings::exists(&site.home.panel(ledger).settings()) => {
             site.require_owner("remove the panel")?;
             site.confirm(&["The reviewers stop. They stay in the team's charter.".to_owned()])?;
             ledger
@@ -69,7 +66,7 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     let (panel, service) = (site.home.panel(ledger), site.service());
     panel.retire()?;
     view.kept = Some(panel.0).filter(|directory| directory.exists());
-    view.panels = names(&service);
+    view.panels = names(&service)?;
     view.ended = view.panels.is_empty() && service.stop()?;
     Ok(Answer::yes(view))
 }

@@ -13,8 +13,8 @@ use crate::client::setup::join::{Join, join};
 use crate::client::{Error, Result, WriteOptions, Writer, choose_remote};
 use crate::id::EntryId;
 use crate::repo::remove_all;
-use crate::service::state::SignedSettings;
 use crate::service::state::{Label, PanelHome};
+use crate::service::state::{SignedSettings, for_repair};
 use crate::wording::with_commas;
 
 /// Sets up the panel. Also returns the proposal that the team must approve, if one is needed.
@@ -46,7 +46,7 @@ pub(super) fn update(
         ));
     }
     let panel = site.home.panel(ledger);
-    let signed = SignedSettings::read(&panel.settings());
+    let signed = for_repair(SignedSettings::read(&panel.settings()))?;
     let signed = signed.as_ref().map(SignedSettings::text);
     let mut document = read_document(&panel, signed)?;
     let mut request = request.clone();

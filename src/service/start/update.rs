@@ -16,14 +16,13 @@ use crate::client::runtime::sync::sync;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
 use crate::client::{Code, Error, NextStep, Note, Participant, Result, WriteOptions, Writer};
-use crate::http::Token;
 use crate::id::EntryId;
 use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::reader::read_text;
 use crate::service::panel::{Report, context_of_panel};
-use crate::service::state::SignedSettings;
 use crate::service::state::{Label, PanelHome};
+use crate::service::state::{SignedSettings, for_repair};
 
 /// How many times each voter syncs at most, until a charter is decided.
 const SYNCS: usize = 6;
@@ -58,8 +57,8 @@ pub(super) fn update(
     let session = site.session_of(&panel)?;
     let charter = session.charter()?.1.clone();
     let branch = protected_branch(&charter, request)?;
-    let signed =
-        SignedSettings::read(&panel.settings()).filter(|it| it.check(&session, true).is_ok());
+    let signed = for_repair(SignedSettings::read(&panel.settings()))?
+        .filter(|it| it.check(&session, true).is_ok());
     let signed = signed.as_ref().map(SignedSettings::text);
     let has_owner = site.person.is_some() || site.owner_key.is_some();
     // An agent may start the service again. Edits that it cannot sign must not keep it from that.
@@ -70,7 +69,7 @@ pub(super) fn update(
     let check = request.check.as_deref().or(check_of(&charter));
     document.apply(site, request, check.is_some())?;
     let has_failed =
-        Report::read(&panel.0).is_some_and(|it| it.failure.is_some() || !it.proof.holds());
+        Report::read(&panel.0)?.is_some_and(|it| it.failure.is_some() || !it.proof.holds());
     if has_owner && (has_failed || Some(&*document.text()) != signed) {
         document.record_environment(site)?;
     }
@@ -158,9 +157,7 @@ fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
         auto_land: true,
     };
     install(&site.open(&panel.repository())?, &gate)?;
-    if panel.token().is_none() {
-        panel.set_token(&Token::random()?)?;
-    }
+    panel.ensure_token()?;
     panel.put_in_use(&Label {
         name: site.name(),
         branch: branch.to_owned(),

@@ -4,6 +4,7 @@ use std::fs::{self, File, TryLockError};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
+use super::StateFile;
 use super::health::Health;
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
@@ -45,17 +46,16 @@ impl Directory {
             let next = "end the other process first, and name each file once";
             return Err(Error::new(Code::Locked, message).next(NextStep::Do(next.to_owned())));
         }
-        let note = path.join("temporary");
-        let old = PathBuf::from(fs::read_to_string(&note).unwrap_or_default());
-        let name = old.file_name().unwrap_or_default().to_string_lossy();
-        if name.starts_with(SCRATCH_PREFIX) {
+        if let Some(old) = StateFile::TEMPORARY.read::<PathBuf>(path)?
+            && let Some(name) = old.file_name()
+            && name.to_string_lossy().starts_with(SCRATCH_PREFIX)
+        {
             // What stays is the system's to remove.
             let _ = remove_all(&old);
         }
         let scratch = tempfile::TempDir::with_prefix_in(SCRATCH_PREFIX, temporary)
             .map_err(|error| Error::file(temporary, error))?;
-        fs::write(&note, scratch.path().as_os_str().as_encoded_bytes())
-            .map_err(|error| Error::file(&note, error))?;
+        StateFile::TEMPORARY.write(path, &scratch.path().to_string_lossy())?;
         Ok(Self {
             path: path.to_owned(),
             scratch: Scratch(scratch),

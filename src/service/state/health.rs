@@ -10,13 +10,11 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::StateFile;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::file::{load_json, save_json};
 use crate::id::{EntryId, Oid};
 use crate::quote;
-
-const FILE: &str = "health.json";
 
 /// The state of a panel. It holds no time that moves, so an idle panel never rewrites it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -90,12 +88,12 @@ pub(crate) struct MainCheck {
 
 impl Health {
     /// Reads the state of the panel in a directory. Returns `None` if it has never run.
-    pub fn read(directory: &Path) -> Option<Self> {
-        load_json(&directory.join(FILE))
+    pub fn read(directory: &Path) -> Result<Option<Self>> {
+        StateFile::HEALTH.read(directory)
     }
 
     pub(crate) fn write(&self, directory: &Path) -> Result<()> {
-        save_json(&directory.join(FILE), self)
+        StateFile::HEALTH.write(directory, self)
     }
 
     /// Returns the checks that fail on the main branch.

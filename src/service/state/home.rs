@@ -1,13 +1,14 @@
 //! Where the service and its panels keep their files (`docs/guides/service.md`).
 
 use std::fs::{self, File, TryLockError};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::{StateFile, for_repair};
 use crate::charter::MemberName;
-use crate::client::Result;
-use crate::client::file::{load_json, remove_if_present, save_json};
+use crate::client::{Error, Result};
 use crate::http::Token;
 use crate::id::EntryId;
 
@@ -26,6 +27,14 @@ pub(crate) struct Label {
     pub name: String,
     /// The full name of the protected branch.
     pub branch: String,
+}
+
+/// A panel that has a marker.
+pub(crate) struct InUse {
+    pub ledger: EntryId,
+    pub home: PanelHome,
+    /// An error if the marker cannot be read. The panel does not run then.
+    pub label: Result<Label>,
 }
 
 /// Where the service listens. It outlasts the process, because clones and bookmarks hold it.
@@ -60,12 +69,12 @@ impl Home {
         self.0.join("copies")
     }
 
-    pub fn address(&self) -> Option<Address> {
-        load_json(&self.0.join("service.json"))
+    pub fn address(&self) -> Result<Option<Address>> {
+        StateFile::ADDRESS.read(&self.0)
     }
 
     pub(crate) fn set_address(&self, address: &Address) -> Result<()> {
-        save_json(&self.0.join("service.json"), address)
+        StateFile::ADDRESS.write(&self.0, address)
     }
 
     /// Returns whether a process of the service exists.
@@ -84,19 +93,38 @@ impl Home {
     }
 
     /// Lists the panels that are in use, by the id of their ledger.
-    pub fn panels(&self) -> Vec<(EntryId, PanelHome)> {
-        let entries = fs::read_dir(self.0.join("panels")).into_iter().flatten();
+    pub fn panels(&self) -> Result<Vec<InUse>> {
+        let directory = self.0.join("panels");
+        let entries = match fs::read_dir(&directory) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+            listed => listed.map_err(|error| Error::file(&directory, error))?,
+        };
         let mut panels = Vec::new();
-        for entry in entries.flatten() {
-            let panel = PanelHome(entry.path());
+        for entry in entries {
+            let entry = entry.map_err(|error| Error::file(&directory, error))?;
+            let home = PanelHome(entry.path());
             if let Ok(ledger) = entry.file_name().to_string_lossy().parse()
-                && panel.is_in_use()
+                && let Some(label) = home.label().transpose()
             {
-                panels.push((ledger, panel));
+                panels.push(InUse {
+                    ledger,
+                    home,
+                    label,
+                });
             }
         }
-        panels.sort_by_key(|(ledger, _)| *ledger);
-        panels
+        panels.sort_by_key(|panel| panel.ledger);
+        Ok(panels)
+    }
+}
+
+impl InUse {
+    /// Returns what people call the repository. Without a label, that is the id of its ledger.
+    pub fn name(&self) -> String {
+        match &self.label {
+            Ok(label) => label.name.clone(),
+            Err(_) => self.ledger.short().to_string(),
+        }
     }
 }
 
@@ -129,34 +157,33 @@ impl PanelHome {
     }
 
     /// Returns what opens the repository over HTTP. `None` until it has its gate.
-    pub fn token(&self) -> Option<Token> {
-        load_json(&self.0.join("token.json"))
+    pub fn token(&self) -> Result<Option<Token>> {
+        StateFile::TOKEN.read(&self.0)
     }
 
-    pub fn set_token(&self, token: &Token) -> Result<()> {
-        save_json(&self.0.join("token.json"), token)
-    }
-
-    /// The file whose presence makes the service run this panel.
-    fn marker(&self) -> PathBuf {
-        self.0.join("in-use.json")
+    /// Makes a token, unless the panel has a whole one.
+    pub fn ensure_token(&self) -> Result<()> {
+        if for_repair(self.token())?.is_none() {
+            StateFile::TOKEN.write(&self.0, &Token::random()?)?;
+        }
+        Ok(())
     }
 
     pub fn is_in_use(&self) -> bool {
-        self.marker().exists()
+        StateFile::MARKER.path(&self.0).exists()
     }
 
     /// Returns what the panel guards. `None` if it is not in use.
-    pub fn label(&self) -> Option<Label> {
-        load_json(&self.marker())
+    pub fn label(&self) -> Result<Option<Label>> {
+        StateFile::MARKER.read(&self.0)
     }
 
     pub fn put_in_use(&self, label: &Label) -> Result<()> {
-        save_json(&self.marker(), label)
+        StateFile::MARKER.write(&self.0, label)
     }
 
     pub fn retire(&self) -> Result<()> {
-        remove_if_present(&self.marker())
+        StateFile::MARKER.remove(&self.0)
     }
 }
 

@@ -5,16 +5,12 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::StateFile;
 use super::health::Usage;
 use crate::charter::MemberName;
 use crate::client::Result;
-use crate::client::file::{load_json, save_json};
 use crate::id::{Digest, EntryId};
 use crate::service::reviewer::reading::Reading;
-
-const VERDICT: &str = "verdict.json";
-const REJECTIONS: &str = "rejections.json";
-const RUNS: &str = "runs.json";
 
 /// How many rejections are recent at most.
 const RECENT_COUNT: usize = 256;
@@ -44,7 +40,7 @@ struct Runs {
     by_reviewer: BTreeMap<MemberName, Usage>,
 }
 
-/// The files of a panel. One that cannot be read counts as missing.
+/// The rejections and the runs of a panel, as its files have them.
 pub(crate) struct Memory {
     directory: PathBuf,
     /// The oldest first.
@@ -60,22 +56,22 @@ impl Record {
         Self(directory.join(format!("reviews/{change}/{reviewer}")))
     }
 
-    pub fn reading(&self) -> Option<Reading> {
-        load_json(&self.0.join(VERDICT))
+    pub fn reading(&self) -> Result<Option<Reading>> {
+        StateFile::VERDICT.read(&self.0)
     }
 
     pub fn save(&self, reading: &Reading) -> Result<()> {
-        save_json(&self.0.join(VERDICT), reading)
+        StateFile::VERDICT.write(&self.0, reading)
     }
 }
 
 impl Memory {
-    pub fn open(directory: &Path) -> Self {
-        Self {
+    pub fn open(directory: &Path) -> Result<Self> {
+        Ok(Self {
             directory: directory.to_owned(),
-            rejections: load_json(&directory.join(REJECTIONS)).unwrap_or_default(),
-            runs: load_json(&directory.join(RUNS)).unwrap_or_default(),
-        }
+            rejections: StateFile::REJECTIONS.read(directory)?.unwrap_or_default(),
+            runs: StateFile::RUNS.read(directory)?.unwrap_or_default(),
+        })
     }
 
     pub fn record(&self, change: Digest, reviewer: &MemberName) -> Record {
@@ -84,15 +80,13 @@ impl Memory {
 
     /// Returns the recent rejections, the newest first.
     pub fn rejections(&self, now: i64) -> impl Iterator<Item = &Rejection> {
-        let all = self.rejections.iter().rev();
+        let all = self.rejections.iter().rev().take(RECENT_COUNT);
         all.filter(move |it| now.saturating_sub(it.time) < RECENT_MILLIS)
     }
 
     pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
         self.rejections.push(rejection);
-        let old = self.rejections.len().saturating_sub(RECENT_COUNT);
-        self.rejections.drain(..old);
-        save_json(&self.directory.join(REJECTIONS), &self.rejections)
+        StateFile::REJECTIONS.write(&self.directory, &self.rejections)
     }
 
     /// Returns how many runs the changes of an author have had today.
@@ -148,7 +142,7 @@ impl Memory {
             };
         }
         update(&mut self.runs);
-        save_json(&self.directory.join(RUNS), &self.runs)
+        StateFile::RUNS.write(&self.directory, &self.runs)
     }
 }
 
@@ -160,11 +154,11 @@ mod tests {
     fn runs_are_counted_for_each_author_and_day_and_survive_a_restart() {
         let directory = tempfile::tempdir().unwrap();
         let (ann, bob) = ("ann".parse().unwrap(), "bob".parse().unwrap());
-        let mut memory = Memory::open(directory.path());
+        let mut memory = Memory::open(directory.path()).unwrap();
         for now in [0, DAY_MILLIS, DAY_MILLIS + 1] {
             memory.count_run(&ann, &bob, now).unwrap();
         }
-        let memory = Memory::open(directory.path());
+        let memory = Memory::open(directory.path()).unwrap();
         assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS - 1), 2);
         assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS), 0);
         assert_eq!(memory.runs_today(&bob, DAY_MILLIS), 0);

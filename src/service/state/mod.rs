@@ -1,11 +1,13 @@
 //! The files of the service and of its panels.
 
 pub(crate) mod directory;
+mod file;
 pub(crate) mod health;
 pub(crate) mod home;
 pub(crate) mod memory;
 pub(crate) mod signed;
 
+pub(crate) use file::{StateFile, for_repair};
 pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};
 pub(crate) use home::{Address, Home, Label, PanelHome};
 pub(crate) use memory::Record;

@@ -8,8 +8,9 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+use super::StateFile;
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::client::file::{json_line, load_json, save_json};
+use crate::client::file::{directory_of, json_line};
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::dsse_encoding;
@@ -29,13 +30,21 @@ struct Payload {
 }
 
 /// A signed copy whose signature is not checked yet.
+#[derive(Deserialize)]
+#[serde(try_from = "Envelope")]
 pub(crate) struct SignedSettings {
     envelope: Envelope,
     payload: Payload,
 }
 
-fn copy_of(file: &Path) -> PathBuf {
-    file.with_extension("signed")
+impl TryFrom<Envelope> for SignedSettings {
+    type Error = serde_json::Error;
+
+    fn try_from(envelope: Envelope) -> serde_json::Result<Self> {
+        // A payload that is not text fails as an empty one.
+        let payload = serde_json::from_str(&envelope.text().unwrap_or_default())?;
+        Ok(Self { envelope, payload })
+    }
 }
 
 fn digest_of(file: &Path) -> Result<Digest> {
@@ -64,14 +73,17 @@ impl SignedSettings {
         let signature = signer.sign_settings(&dsse_encoding(PAYLOAD_TYPE, &body))?;
         let signatures = vec![EnvelopeSignature::new(&signer.public(), &signature)];
         let envelope = Envelope::new(PAYLOAD_TYPE, &body, signatures);
-        save_json(&copy_of(file), &envelope)
+        StateFile::SIGNED_SETTINGS.write(directory_of(file), &envelope)
     }
 
-    /// Reads the copy of a settings file. Returns `None` if it is missing or damaged.
-    pub fn read(file: &Path) -> Option<Self> {
-        let envelope: Envelope = load_json(&copy_of(file))?;
-        let payload = serde_json::from_str(&envelope.text()?).ok()?;
-        Some(Self { envelope, payload })
+    /// Reads the copy of a settings file. Returns `None` if it is missing.
+    pub fn read(file: &Path) -> Result<Option<Self>> {
+        StateFile::SIGNED_SETTINGS.read(directory_of(file))
+    }
+
+    /// Returns whether a settings file has a signed copy, whole or not.
+    pub fn exists(file: &Path) -> bool {
+        file.with_extension("signed").exists()
     }
 
     pub fn text(&self) -> &str {
