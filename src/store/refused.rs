@@ -1,7 +1,8 @@
 //! Pushes a member's lane although the host refuses a proposed commit for its content, such as a
 //! secret or a large file (`ledger-spec/duties.md`, "Refused commits").
 //!
-//! Hosts give their reasons in words of their own. So smaller pushes find the refused commit.
+//! Hosts give their reasons in words of their own. So smaller pushes find the refused commit. A
+//! `pre-push` hook of this clone refuses every commit of the push that it stops.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +17,7 @@ use crate::charter::MemberName;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
-use crate::repo::Repo;
+use crate::repo::{Repo, TransportError};
 
 /// A proposal of the member whose commit a remote refuses.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,7 +27,8 @@ pub struct RefusedProposal {
     pub id: EntryId,
     /// The remote's reason, and the output of its hooks.
     pub lines: Vec<String>,
-    /// Whether the remote accepts a push without this commit. If not, the cause may be another one.
+    /// Whether the remote accepts a push without this commit, or a hook of this clone has stopped
+    /// the push. If not, the cause may be another one.
     pub is_confirmed: bool,
 }
 
@@ -190,17 +192,27 @@ impl MemberPush<'_> {
 
     fn push(
         &mut self,
-        wanted: BTreeMap<String, Oid>,
+        mut wanted: BTreeMap<String, Oid>,
         updates: &[RefUpdate],
     ) -> Result<PushOutcome, ExchangeError> {
-        push_together(
+        let result = push_together(
             self.repo,
             self.loaded,
             self.remote,
             self.remote_refs,
-            wanted,
+            wanted.clone(),
             updates,
-        )
+        );
+        if let Err(ExchangeError::Transport(TransportError::Stopped { message, .. })) = &result {
+            for proposal in self.take_proposals(&mut wanted) {
+                self.refused.push(RefusedProposal {
+                    id: proposal.id,
+                    lines: vec![message.clone()],
+                    is_confirmed: true,
+                });
+            }
+        }
+        result
     }
 
     fn record(&mut self, proposal: &ProposalRef, outcome: &PushOutcome, is_confirmed: bool) {

@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use super::close_lane::{Closing, closing, not_closed};
 use super::identity::{Identity, not_a_member};
-use super::remote::{GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused};
+use super::remote::{
+    GitRemote, PUSH_TRIES, PushReply, Remote, lane_blocked, proposal_refused, with_withdrawal,
+};
 use super::workspace::{MemberClone, Workspace};
 use crate::charter::{Charter, Version};
 use crate::client::clock::Clock;
@@ -358,26 +360,28 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
 
     /// Pushes the member's lane, with these updates of protected refs. Withdraws proposals whose
     /// commits the home remote refuses, and pushes again.
+    ///
+    /// # Errors
+    /// Also if a hook of this clone stops the push. Its proposals are withdrawn then.
     pub fn push(&mut self, updates: &[RefUpdate]) -> Result<PushOutcome> {
         let Some(remote) = &mut self.remote else {
             return Ok(PushOutcome::Done);
         };
-        let outcome = remote.push(&mut self.workspace, updates)?;
+        let outcome = match remote.push(&mut self.workspace, updates) {
+            Ok(outcome) => outcome,
+            Err(mut error) => {
+                for refused in self.refused_proposals().to_vec() {
+                    if self.give_up(&refused)? {
+                        error = with_withdrawal(error, refused.id);
+                    }
+                }
+                return Err(error);
+            }
+        };
         let mut has_withdrawn = false;
         for refused in self.refused_proposals().to_vec() {
-            let withdrawal = Statement::Withdraw(Withdraw {
-                proposal: refused.id,
-            });
-            // An append can push, so `given_up` also ends the recursion.
-            let is_withdrawn = self.reaches_home
-                && refused.is_due_for_withdrawal(self.workspace.tally())
-                && self.given_up.iter().all(|known| known.id != refused.id)
-                && self.check_counts(withdrawal.clone()).is_ok();
-            if is_withdrawn {
-                self.given_up.push(refused.clone());
-                self.append(vec![withdrawal], None)?;
-                has_withdrawn = true;
-            }
+            let is_withdrawn = self.give_up(&refused)?;
+            has_withdrawn |= is_withdrawn;
             let remote = self.remote_name().to_owned();
             self.workspace.note(Note::ProposalRefused {
                 remote,
@@ -390,6 +394,23 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             PushOutcome::Done => self.push(&[]),
             _ => self.push(updates),
         }
+    }
+
+    /// Withdraws a proposal whose commit is refused, if that is due. Returns whether it was.
+    fn give_up(&mut self, refused: &RefusedProposal) -> Result<bool> {
+        let withdrawal = Statement::Withdraw(Withdraw {
+            proposal: refused.id,
+        });
+        // An append can push, so `given_up` also ends the recursion.
+        let is_due = self.reaches_home
+            && refused.is_due_for_withdrawal(self.workspace.tally())
+            && self.given_up.iter().all(|known| known.id != refused.id)
+            && self.check_counts(withdrawal.clone()).is_ok();
+        if is_due {
+            self.given_up.push(refused.clone());
+            self.append(vec![withdrawal], None)?;
+        }
+        Ok(is_due)
     }
 
     fn refused_proposals(&self) -> &[RefusedProposal] {
