@@ -121,7 +121,7 @@ pub const SETTINGS: &[Row] = &[
     ),
     (
         "quorum.syncTimeout",
-        "How long a remote may stay silent before the command fails with UNREACHABLE, in seconds, or as 500ms. By default 120; 0 means no limit. A slow transfer and a prompt for a passphrase do not count as silence.",
+        "How long a remote may stay silent before the command fails with UNREACHABLE, in seconds, or as 500ms. By default 120, and 10 for the first answer of the service of `start`; 0 means no limit. A slow transfer and a prompt for a passphrase do not count as silence.",
     ),
     (
         "quorum.spotChecks, quorum.spotSeed",

@@ -40,6 +40,8 @@ pub struct Repo {
     pub(super) polls: Option<PollMemory>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
     pub(super) deadline: Option<Instant>,
+    /// Whether the remote lists its refs at once if it works (`remotes/deadline.rs`).
+    pub(super) expects_quick_listing: bool,
 }
 
 impl Repo {
@@ -96,6 +98,7 @@ impl Repo {
             scratch: None,
             polls: None,
             deadline: None,
+            expects_quick_listing: false,
         }
     }
 

@@ -1,6 +1,10 @@
 //! `propose --wait`, as a hurried agent uses it. The test judges in place of a panel, so that nothing
 //! depends on time.
 
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::net::TcpListener;
+use std::time::{Duration, Instant};
+
 use serde_json::Value;
 
 use crate::world::{Run, Seat, Team, World, id};
@@ -321,4 +325,66 @@ fn a_clone_of_start_leads_to_the_one_command_and_to_its_service() {
         assert_eq!(down["next"], "git quorum start");
     }
     assert_eq!(author.git(&["for-each-ref", "refs/quorum/"]), lanes);
+}
+
+/// Returns the author of a clone of `start`, whose service has the port of `listener`.
+fn author_of_service_at(desk: &Desk, listener: &TcpListener) -> Seat {
+    let author = desk.author.clone();
+    let address = format!("http://{}/repo.git", listener.local_addr().unwrap());
+    author.git(&["remote", "set-url", "origin", &address]);
+    author.git(&["config", "quorum.remote", "origin"]);
+    author.git(&["config", "quorum.panel", "true"]);
+    author.commit("code", "");
+    author
+}
+
+#[test]
+fn another_program_at_the_port_of_the_service_leads_to_start() {
+    for (status, code) in [
+        ("404 Not Found", "SERVICE_DOWN"),
+        ("200 OK", "SERVICE_DOWN"),
+        ("500 Internal Server Error", "SERVICE_DOWN"),
+        ("403 Forbidden", "ACCESS_DENIED"),
+    ] {
+        let (desk, listener) = (Desk::new(), TcpListener::bind("127.0.0.1:0").unwrap());
+        let author = author_of_service_at(&desk, &listener);
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().flatten() {
+                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+                lines.take_while(|line| !line.is_empty()).for_each(drop);
+                let head = format!("HTTP/1.1 {status}\r\nConnection: close\r\n");
+                let _ = write!(stream, "{head}Content-Length: 7\r\n\r\n<html>\n");
+            }
+        });
+        for command in [&WAIT[..], &["sync"]] {
+            let down = author.no(1, code, command);
+            assert_eq!(down["next"], "git quorum start", "{status}");
+        }
+    }
+}
+
+/// The system accepts connections for a process that is stopped, as for a listener that never reads.
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn no_command_waits_long_for_a_frozen_service() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let commands: [&[&str]; 4] = [
+        &["propose", "--wait", "--timeout", "600"],
+        &["wait", "abcd"],
+        &["next", "--wait"],
+        &["sync"],
+    ];
+    std::thread::scope(|scope| {
+        for command in commands {
+            let listener = &listener;
+            scope.spawn(move || {
+                let desk = Desk::new();
+                let author = author_of_service_at(&desk, listener);
+                let start = Instant::now();
+                author.no(1, "SERVICE_DOWN", command);
+                // Other remotes may stay silent for 120 seconds.
+                assert!(start.elapsed() < Duration::from_secs(80), "{command:?}");
+            });
+        }
+    });
 }

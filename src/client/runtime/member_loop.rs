@@ -19,6 +19,7 @@ use crate::charter::MemberName;
 use crate::client::changes::stacking::propose_stacked;
 use crate::client::error::{Error, Result};
 use crate::client::session::participant::Participant;
+use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote};
 use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer, rfc3339};
@@ -291,8 +292,11 @@ impl<'a> Member<'a> {
         let (Some(remote), Some(shown)) = (&self.remote, &self.shown) else {
             return Ok(false);
         };
-        Ok(!self.session.has_moved()?
-            && shown_refs(&self.repo, &self.session.loaded, remote)? == *shown)
+        let repo = with_limits_for(&self.repo, remote);
+        Ok(
+            !self.session.has_moved()?
+                && shown_refs(&repo, &self.session.loaded, remote)? == *shown,
+        )
     }
 
     fn checker_and_writer(&mut self) -> Option<(&mut Checker, &mut Writer)> {

@@ -595,8 +595,9 @@ impl Session {
     /// Syncs with a remote. Tries again if another process moves the same refs of this
     /// repository, such as a `watch` of another member in a linked worktree.
     fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
+        let repo = service::with_limits_for(&self.repo, remote);
         for pause in PAUSES {
-            let error = match exchange(&self.repo, &mut self.loaded, remote) {
+            let error = match exchange(&repo, &mut self.loaded, remote) {
                 Ok(found) => return Ok(found),
                 Err(error) => Error::from(error),
             };
@@ -609,7 +610,7 @@ impl Session {
             self.repo.pause(pause);
             self.reload()?;
         }
-        Ok(exchange(&self.repo, &mut self.loaded, remote)?)
+        Ok(exchange(&repo, &mut self.loaded, remote)?)
     }
 
     /// Forgets what former remotes showed.

@@ -251,6 +251,8 @@ const REMOTE_PHRASES: &[(RemoteCause, &[&str])] = &[
         RemoteCause::NoRepository,
         &[
             "does not appear to be a git repository",
+            // A web server has answered with a page.
+            "is this a git repository?",
             "Repository not found",
             "' not found",
         ],

@@ -12,6 +12,9 @@ const SYNC_TIMEOUT: &str = "quorum.syncTimeout";
 
 const DEFAULT_SYNC_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// The default for a listing of refs that is expected to be quick.
+const QUICK_LISTING_TIMEOUT: Duration = Duration::from_secs(10);
+
 impl Repo {
     /// Returns the same repository, whose network processes and waits end at `deadline`. Replaces
     /// an earlier deadline.
@@ -21,6 +24,16 @@ impl Repo {
     pub(crate) fn with_deadline(&self, deadline: Instant) -> Repo {
         Repo {
             deadline: Some(deadline),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the same repository for a remote on this machine, which lists its refs at once if it
+    /// works. Fetches and pushes keep their limit, because they wait for packing and for hooks.
+    #[must_use]
+    pub(crate) fn expecting_quick_listing(&self) -> Repo {
+        Repo {
+            expects_quick_listing: true,
             ..self.clone()
         }
     }
@@ -40,12 +53,25 @@ impl Repo {
 
     /// Returns the limits for a git process that talks to a remote.
     pub(in crate::repo) fn time_limit(&self, remote: &str) -> Result<TimeLimit, RepoError> {
+        self.time_limit_or(remote, DEFAULT_SYNC_TIMEOUT)
+    }
+
+    /// Returns the limits for a git process that only lists the refs of a remote.
+    pub(super) fn listing_limit(&self, remote: &str) -> Result<TimeLimit, RepoError> {
+        if self.expects_quick_listing {
+            return self.time_limit_or(remote, QUICK_LISTING_TIMEOUT);
+        }
+        self.time_limit(remote)
+    }
+
+    /// `default` is the longest silence if no setting names one.
+    fn time_limit_or(&self, remote: &str, default: Duration) -> Result<TimeLimit, RepoError> {
         let silence = match self.config(SYNC_TIMEOUT)? {
             Some(text) => parse_timeout(&text).ok_or_else(|| GitError::Setting {
                 setting: BadSetting::Key(SYNC_TIMEOUT.to_owned()),
                 message: format!("{SYNC_TIMEOUT} is {text:?}, which is not a number of seconds"),
             })?,
-            None => DEFAULT_SYNC_TIMEOUT,
+            None => default,
         };
         Ok(TimeLimit {
             remote: remote_label(remote),
@@ -84,6 +110,19 @@ mod tests {
         for text in ["", "-1", "1.5", "5m", "18446744073709551615"] {
             assert_eq!(parse_timeout(text), None, "{text}");
         }
+    }
+
+    #[test]
+    fn only_a_quick_listing_has_the_short_limit_and_the_setting_replaces_it() {
+        let sandbox = Sandbox::new();
+        let usual = sandbox.with_worktree("here");
+        let quick = usual.expecting_quick_listing();
+        let seconds = |limit: Result<TimeLimit, _>| limit.unwrap().silence.unwrap().as_secs();
+        assert_eq!(seconds(usual.listing_limit("origin")), 120);
+        assert_eq!(seconds(quick.time_limit("origin")), 120);
+        assert_eq!(seconds(quick.listing_limit("origin")), 10);
+        quick.set_config(SYNC_TIMEOUT, "60").unwrap();
+        assert_eq!(seconds(quick.listing_limit("origin")), 60);
     }
 
     #[test]

@@ -84,7 +84,7 @@ impl Repo {
             .into_iter()
             .map(|prefix| format!("{prefix}*:refs/git-quorum-poll/{prefix}*"));
         let command = fetch_options(self.git("fetch"))
-            .limited(self.time_limit(remote)?)
+            .limited(self.listing_limit(remote)?)
             .env("GIT_TRACE_PACKET", "2")
             .args(["--dry-run", "--", remote])
             .args(refspecs)

@@ -25,7 +25,7 @@ impl Repo {
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
         let command = self
             .git("ls-remote")
-            .limited(self.time_limit(remote)?)
+            .limited(self.listing_limit(remote)?)
             .args(["--quiet", "--", checked(remote)?])
             .args(patterns.iter().copied());
         let output = command.output()?;
@@ -56,7 +56,7 @@ impl Repo {
     pub(crate) fn remote_head(&self, remote: &str) -> Result<Option<String>, TransportError> {
         let command = self
             .git("ls-remote")
-            .limited(self.time_limit(remote)?)
+            .limited(self.listing_limit(remote)?)
             .args(["--quiet", "--symref", "--", checked(remote)?, "HEAD"]);
         let output = command.output()?;
         if !output.status.success() {
