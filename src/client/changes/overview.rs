@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::lost::LostProposal;
 use super::next::own_name;
+use super::pause::is_pause;
 use super::proposal::{ProposalState, ProposalView};
 use super::status::Blocker;
 use crate::charter::{MemberName, RefName};
@@ -278,13 +279,17 @@ fn discounted(session: &Session, about: Option<EntryId>, limit: usize) -> Bounde
     let tally = &session.loaded.tally;
     let dag = tally.dag();
     let mut all: Vec<_> = tally.discounted().iter().collect();
-    if let Some(id) = about {
-        all.retain(|found| {
-            let entry = dag.entry(found.place.entry);
-            let statement = entry.statements.get(found.place.statement);
-            statement.is_some_and(|statement| statement.proposal_in(entry.id) == Some(id))
-        });
-    }
+    all.retain(|found| {
+        let entry = dag.entry(found.place.entry);
+        let Some(statement) = entry.statements.get(found.place.statement) else {
+            return false;
+        };
+        match about {
+            Some(id) => statement.proposal_in(entry.id) == Some(id),
+            // A pause before the first proposal has its effect, although no rule counts it.
+            None => !is_pause(statement),
+        }
+    });
     // The result must not depend on the order in which entries arrived.
     all.sort_by_cached_key(|found| {
         let entry = dag.entry(found.place.entry);

@@ -39,29 +39,33 @@ pub(crate) fn set_paused(
     }
     if session.paused_reviewers().contains(reviewer) != is_paused {
         let start = if is_paused { PAUSE } else { RESUME };
-        let comment = Comment {
-            proposal: proposal_to_comment_on(session)?,
-            text: format!("{start}{reviewer}"),
-        };
-        writer.append(vec![Statement::Comment(comment)], None)?;
+        let text = format!("{start}{reviewer}");
+        let comment_on = |proposal| Statement::Comment(Comment { proposal, text });
+        match proposal_to_comment_on(session) {
+            Some(proposal) => {
+                writer.append(vec![comment_on(proposal)], None)?;
+            }
+            None => writer.append_uncounted(comment_on(session.ledger()))?,
+        }
     }
     writer.finish(&[])?;
     let paused = writer.session().paused_reviewers();
     Ok(Answer::yes(Pauses { paused }))
 }
 
-/// A comment must name a proposal. Nobody is asked to read one on a decided proposal.
-fn proposal_to_comment_on(session: &Session) -> Result<EntryId> {
+/// Returns `None` if the ledger has no proposal. Nobody is asked to read a comment on a decided one.
+fn proposal_to_comment_on(session: &Session) -> Option<EntryId> {
     let tally = &session.loaded.tally;
     let decided = tally
         .next_ref_slots()
         .filter_map(|slot| tally.proposal(slot.base));
-    let Some(proposal) = decided.chain(tally.proposals()).next() else {
-        let message = "A pause is a comment on a proposal, and this ledger has none yet.";
-        let next = NextStep::Do("run this again after the first proposal".to_owned());
-        return Err(Error::new(Code::NotFound, message).next(next));
-    };
-    Ok(proposal.id)
+    Some(decided.chain(tally.proposals()).next()?.id)
+}
+
+/// Returns whether a statement pauses or resumes a reviewer, if a holder of `override` makes it.
+pub(super) fn is_pause(statement: &Statement) -> bool {
+    matches!(statement, Statement::Comment(Comment { text, .. })
+        if text.starts_with(PAUSE) || text.starts_with(RESUME))
 }
 
 impl Session {

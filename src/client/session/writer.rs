@@ -27,7 +27,7 @@ use crate::consensus::{
     parents_for,
 };
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Prevote, Round, Statement, Withdraw, limits};
+use crate::ledger::{EntryIndex, Prevote, Round, Statement, Withdraw, limits};
 use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end};
 use crate::wording::{discount_detail, discount_reason};
 
@@ -494,6 +494,37 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
         Ok(Some(id))
     }
 
+    /// Appends an entry with a statement that no rule counts, and that tools read all the same.
+    pub(crate) fn append_uncounted(&mut self, statement: Statement) -> Result<()> {
+        if self.is_withheld {
+            return Err(votes_withheld());
+        }
+        if !self.close_old_lanes()? {
+            return Err(not_closed());
+        }
+        let tally = self.workspace.tally();
+        let parents = parents_for(tally, self.member());
+        self.append_without_votes(tally.charter_in_force(), &parents, vec![statement])
+    }
+
+    fn append_without_votes(
+        &mut self,
+        charter: EntryId,
+        parents: &[EntryIndex],
+        statements: Vec<Statement>,
+    ) -> Result<()> {
+        let id = self.workspace.append(NewEntry {
+            charter,
+            parents,
+            is_shown: !self.workspace.has_unshown(),
+            statements,
+            time: self.clock.entry_time(),
+            keep: None,
+        })?;
+        self.appended.push(id);
+        Ok(())
+    }
+
     /// Closes the lanes of earlier versions on the home remote, in order. Returns whether the
     /// member may sign under the charter in force.
     fn close_old_lanes(&mut self) -> Result<bool> {
@@ -517,15 +548,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                     return Ok(false);
                 }
                 Closing::Sign { charter, parents } => {
-                    let id = self.workspace.append(NewEntry {
-                        charter,
-                        parents: &parents,
-                        is_shown: !self.workspace.has_unshown(),
-                        statements: Vec::new(),
-                        time: self.clock.entry_time(),
-                        keep: None,
-                    })?;
-                    self.appended.push(id);
+                    self.append_without_votes(charter, &parents, Vec::new())?;
                 }
             }
             match self.push(&[])? {

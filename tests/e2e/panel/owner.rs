@@ -194,6 +194,25 @@ fn only_a_terminal_opens_the_owners_key_and_the_author_signs_for_nobody_else() {
 }
 
 #[test]
+fn a_reviewer_can_be_paused_and_resumed_before_the_first_proposal() {
+    let panel = Panel::with_owner(1);
+    let (ann, server) = (&panel.ann, panel.world.path("server.git"));
+    ann.at(server).ok(&["install", "--server"]);
+    assert_eq!(ann.ok(&["pause", "r1"])["paused"], json!(["r1"]));
+    assert_eq!(ann.ok(&["pause", "r1", "--resume"])["paused"], json!([]));
+    ann.ok(&["pause", "r1"]);
+    assert_eq!(ann.ok(&["status"])["discounted"]["shown"], json!([]));
+    ann.verify();
+
+    let _serve = panel.serve();
+    let change = panel.propose("code", "fine");
+    let reason = panel.need("override")["reason"].to_string();
+    assert!(reason.contains("r1 (paused by the owner)"), "{reason}");
+    panel.run_command(&panel.need("paused"), 0);
+    panel.lands(&change);
+}
+
+#[test]
 fn a_change_of_the_reviewers_instructions_waits_for_the_owner() {
     let panel = Panel::with_owner(1);
     let _serve = panel.serve();
