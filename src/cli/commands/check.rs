@@ -18,7 +18,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, Failure, confining, texts};
-use crate::client::changes::by_hand::mark_if_by_hand;
+use crate::client::changes::by_hand::{is_waiver, mark_if_by_hand};
 use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
     prepare_check, run_prepared,
@@ -158,13 +158,13 @@ pub fn run(args: CheckArgs) -> CommandResult {
     };
     let name = report.name.clone();
     if args.pass || args.fail {
-        check_is_tested(
-            writer.session(),
-            writer.session().proposal(&args.id)?,
-            &report,
-        )?;
+        let session = writer.session();
+        let (_, charter) = session.charter()?;
         report.log = args.log.as_deref().map(digest_of).transpose()?;
-        mark_if_by_hand(writer.session().charter()?.1, &mut report, &[]);
+        mark_if_by_hand(charter, &mut report, &[]);
+        if !is_waiver(charter, writer.member(), &report) {
+            check_is_tested(session, session.proposal(&args.id)?, &report)?;
+        }
         let answer = add_report(&mut writer, report, args.anyway)?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);
     }

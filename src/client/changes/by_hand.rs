@@ -54,3 +54,8 @@ pub(crate) fn is_by_hand(charter: &Charter, report: &CheckReport) -> bool {
         && command_of(charter, &report.name).is_some()
         && (is_marked || report.log.is_none())
 }
+
+/// Returns whether a member's report waives a check: it is an owner's pass by hand.
+pub(crate) fn is_waiver(charter: &Charter, member: &MemberName, report: &CheckReport) -> bool {
+    charter.is_owner(member) && is_by_hand(charter, report)
+}

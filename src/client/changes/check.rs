@@ -4,6 +4,7 @@ use std::path::Path;
 
 use serde_json::json;
 
+use super::by_hand::is_waiver;
 use super::last_word::check_may_still_count;
 use super::response::ProposalAnswer;
 use super::review::{check_not_superseded, check_objects};
@@ -42,13 +43,22 @@ pub fn check(writer: &mut Writer, report: CheckReport) -> Result<Answer<Proposal
 /// The same as [`check()`], also for a proposal that its author has withdrawn.
 pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<ProposalAnswer>> {
     let id = report.proposal;
-    check_not_superseded(writer, id)?;
+    let session = writer.session();
+    let waives = is_waiver(session.charter()?.1, writer.member(), &report);
+    if !waives || !session.view(id)?.state.is_open() {
+        check_not_superseded(writer, id)?;
+    }
     if report.passed {
         check_may_still_count(writer, id, Some(&report.name))?;
         check_objects(writer, id)?;
     }
     let passed = report.passed;
-    writer.append(vec![Statement::Check(report)], None)?;
+    let mut statements = Vec::new();
+    if waives {
+        statements = waivers_of_other_versions(writer, &report);
+    }
+    statements.push(Statement::Check(report));
+    writer.append(statements, None)?;
     writer.finish(&[])?;
     let mut answer = ProposalAnswer::of(writer, id)?;
     // Whoever reports a failure must not read that a review is the next step.
@@ -63,6 +73,27 @@ pub fn check_anyway(writer: &mut Writer, report: CheckReport) -> Result<Answer<P
         });
     }
     Ok(answer)
+}
+
+/// Repeats a waiver for the other versions of its change on which the check has failed.
+fn waivers_of_other_versions(writer: &Writer, waiver: &CheckReport) -> Vec<Statement> {
+    let tally = &writer.session().loaded.tally;
+    let mut statements = Vec::new();
+    for version in tally.versions(waiver.proposal) {
+        let mut results = tally.check_results(version);
+        results.retain(|result| result.check == waiver.name);
+        let has_failed = results.iter().any(|it| !it.passed);
+        let is_waived = results
+            .iter()
+            .any(|it| it.passed && it.member == *writer.member());
+        if version != waiver.proposal && has_failed && !is_waived {
+            statements.push(Statement::Check(CheckReport {
+                proposal: version,
+                ..waiver.clone()
+            }));
+        }
+    }
+    statements
 }
 
 /// Fails if a report is about another version than the one that was `tested`.

@@ -298,6 +298,48 @@ fn each_command_of_the_owner_works_with_four_reviewers() {
     each_command_of_the_owner_lands_its_change(4);
 }
 
+impl Panel {
+    /// Lets the test of Ann's change fail and has her dispute that. Then lands a change of another
+    /// author, while Ann does not sync. Returns her change.
+    fn dispute_and_move_main(&self) -> String {
+        let change = self.propose("broken", "yes");
+        self.dispute(&change, "failed-check");
+        let server = self.world.path("server.git");
+        let other = self.world.seat("forge", server.to_str().unwrap());
+        other.join("forge");
+        let commit = other.commit("code", "fine");
+        other.ok(&["propose", "-m", "Other"]);
+        self.wait(|| self.world.git(&server, &["rev-parse", "main"]) == commit);
+        change
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn one_waiver_lands_a_change_that_was_renewed_after_its_failure() {
+    let panel = Panel::with_owner(1);
+    let _serve = panel.serve();
+    let change = panel.dispute_and_move_main();
+    let printed_before = panel.need("waive");
+    panel.until(&change, |proposal| proposal["id"] != change.as_str());
+    assert_ne!(panel.need("waive")["commands"], printed_before["commands"]);
+    panel.run_command(&printed_before, 0);
+    panel.lands(&change);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_version_that_has_lost_its_slot_can_be_waived_and_one_dispute_covers_its_renewal() {
+    let panel = Panel::with_owner(1);
+    let _serve = panel.serve();
+    let change = panel.dispute_and_move_main();
+    // The owner's own runs fetch, and renew nothing.
+    panel.ann.ok(&["pause", "r1", "--resume"]);
+    panel.run_command(&panel.need("waive"), 0);
+    panel.until(&change, |proposal| proposal["blocker"] == "failed-check");
+    panel.settle("waive", "disputes");
+}
+
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_red_main_is_shown_with_its_log_blames_no_change_and_ends_with_a_repair() {

@@ -67,21 +67,35 @@ impl Change<'_> {
         let (session, view) = (self.session, self.view);
         // A report must name the version that would land.
         let tested = session.report(view.status.open_batch.unwrap_or(view.id))?;
-        let mut checks = tested.conditions.iter().filter(|it| {
+        let tally = &session.loaded.tally;
+        let results = tally
+            .versions(view.id)
+            .flat_map(|it| tally.check_results(it));
+        let mut failures: Vec<_> = results.filter(|it| !it.passed).collect();
+        let waivable = tested.conditions.iter().filter(|it| {
             it.kind == ConditionKind::Check && !it.satisfied && it.missing.contains(self.owner)
         });
-        let (Some(check), State::Open) = (checks.find_map(|it| it.name.clone()), tested.state)
-        else {
+        // A check that has failed comes first.
+        let first = waivable
+            .filter_map(|it| it.name.clone())
+            .min_by_key(|name| failures.iter().all(|failure| failure.check != *name));
+        let has_failed = view.status.blocker == Some(Blocker::FailedCheck);
+        // A version that has lost its slot goes on as a renewal, once its failure is waived.
+        let can_go_on = tested.state == State::Open || (has_failed && view.state.is_open());
+        let (Some(check), true) = (first, can_go_on) else {
             return Ok(None);
         };
-        let mut failures = tested.checks.iter().filter(|it| !it.passed);
+        failures.retain(|failure| failure.check == check);
         let reason = if let Some(notice) = session.no_result(view.id, &tested) {
             notice
-        } else if view.status.blocker != Some(Blocker::FailedCheck) {
+        } else if !has_failed {
             return Ok(None);
         } else if self.is_merge() {
             format!("{check} fails on commits that the forge has already")
-        } else if failures.any(|failure| is_disputed(session, view.change_id, failure.entry)) {
+        } else if failures
+            .iter()
+            .any(|it| is_disputed(session, view.change_id, it.entry))
+        {
             format!("{check} fails, and the author disputes that")
         } else {
             return Ok(None);
