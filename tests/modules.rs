@@ -1,5 +1,5 @@
 //! What the top-level modules of the program may know of each other, and that files import each
-//! other in no circle.
+//! other in no circle. Nor do the directories inside `client` and `service`.
 //!
 //! The rules are the table "What each module may know" in `ARCHITECTURE.md`. This test reads the
 //! paths in every file of the modules and compares them with that table. Test code is left out.
@@ -14,6 +14,9 @@ const HEADING: &str = "## What each module may know";
 
 /// The directories that hold the top-level modules. The program re-exports the modules of the core.
 const SOURCES: [&str; 2] = ["src", "crates/core/src"];
+
+/// The file that keeps released paths. It may re-export from any module.
+const RELEASED_PATHS: [&str; 2] = ["client", "released_paths"];
 
 /// Where a source file stands in the module tree, such as `["consensus", "tally"]`.
 type ModulePath = Vec<String>;
@@ -220,7 +223,10 @@ impl Crate {
                 continue;
             };
             let of_top_module = uses.entry(top_module.clone()).or_default();
-            let exports = file.exports.values();
+            let mut exports: Vec<_> = file.exports.values().collect();
+            if *module == RELEASED_PATHS {
+                exports.clear();
+            }
             for used in file
                 .paths
                 .iter()
@@ -246,32 +252,72 @@ impl Crate {
                 targets.filter(|target| *target != module && target.first() == module.first());
             reached.insert(module, in_top_module.collect());
         }
-        loop {
-            let before: usize = reached.values().map(BTreeSet::len).sum();
-            for module in self.files.keys() {
-                let further: Vec<_> = reached[module]
-                    .iter()
-                    .flat_map(|next| reached[next].clone())
-                    .collect();
-                reached.get_mut(module).unwrap().extend(further);
-            }
-            if before == reached.values().map(BTreeSet::len).sum::<usize>() {
-                break;
+        circles_in(reached)
+    }
+
+    /// Returns the imports by which the directories of a top-level module are in a circle, a line
+    /// each. A file beside the directories counts as one of them, so that it hides no circle.
+    fn imports_in_circles_of(&self, top_module: &str) -> Vec<String> {
+        let directory_of = |module: &ModulePath| match module.as_slice() {
+            [top, directory, ..] if top == top_module => Some(vec![top.clone(), directory.clone()]),
+            _ => None,
+        };
+        let mut imports = BTreeSet::new();
+        for (module, file) in &self.files {
+            for target in file.paths.iter().filter_map(|path| self.file_of(path)) {
+                if let (Some(from), Some(to)) = (directory_of(module), directory_of(target))
+                    && from != to
+                {
+                    imports.insert((from, to, module, target));
+                }
             }
         }
-        let on_circle = self
-            .files
-            .keys()
-            .filter(|module| reached[module].contains(module));
-        on_circle
-            .map(|module| {
-                let together = reached[module]
-                    .iter()
-                    .filter(|other| reached[*other].contains(module));
-                together.map(|other| other.join("/")).collect()
-            })
-            .collect()
+        let mut uses: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
+        for (from, to, ..) in &imports {
+            uses.entry(from).or_default().insert(to);
+            uses.entry(to).or_default();
+        }
+        let circles = circles_in(uses);
+        let mut lines = Vec::new();
+        for (from, to, module, target) in &imports {
+            let has_both = |circle: &Vec<String>| {
+                circle.contains(&from.join("/")) && circle.contains(&to.join("/"))
+            };
+            if circles.iter().any(has_both) {
+                lines.push(format!("{} uses {}", module.join("/"), target.join("/")));
+            }
+        }
+        lines
     }
+}
+
+/// Returns the sets of modules that reach each other. `reached` has what each module uses.
+fn circles_in(mut reached: BTreeMap<&ModulePath, BTreeSet<&ModulePath>>) -> BTreeSet<Vec<String>> {
+    let modules: Vec<_> = reached.keys().copied().collect();
+    loop {
+        let before: usize = reached.values().map(BTreeSet::len).sum();
+        for module in &modules {
+            let further: Vec<_> = reached[module]
+                .iter()
+                .flat_map(|next| reached[next].clone())
+                .collect();
+            reached.get_mut(module).unwrap().extend(further);
+        }
+        if before == reached.values().map(BTreeSet::len).sum::<usize>() {
+            break;
+        }
+    }
+    let on_circle = modules
+        .iter()
+        .filter(|module| reached[*module].contains(*module));
+    on_circle
+        .map(|module| {
+            let together = reached[module]
+                .iter()
+                .filter(|other| reached[*other].contains(module));
+            together.map(|other| other.join("/")).collect()
+        })
+        .collect()
 }
 
 fn list(directory: &Path, found: &mut Vec<PathBuf>) {
@@ -440,6 +486,14 @@ fn files_of_a_module_import_each_other_in_no_circle() {
     assert_eq!(Crate::read().circles(), BTreeSet::new());
 }
 
+#[test]
+fn directories_of_the_client_and_of_the_service_import_each_other_in_no_circle() {
+    let program = Crate::read();
+    let imports = ["client", "service"].map(|module| program.imports_in_circles_of(module));
+    let lines = imports.concat();
+    assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
+}
+
 #[cfg(test)]
 mod proofs_that_the_test_can_fail {
     use super::*;
@@ -527,6 +581,39 @@ mod proofs_that_the_test_can_fail {
     fn a_parent_that_uses_a_child_which_uses_it_is_a_circle() {
         let both = program(&[("a", "mod x; fn f() { x::g() }"), ("a/x", "use super::f;")]);
         assert_eq!(both.circles().len(), 1);
+    }
+
+    #[test]
+    fn a_circle_of_directories_is_found_although_their_files_are_in_none() {
+        let with_last_import = |text| {
+            program(&[
+                ("a", "mod x; mod y; mod z; pub use x::two::Two;"),
+                ("a/x", "mod one; mod two;"),
+                ("a/x/one", "use crate::a::y::Y;"),
+                ("a/x/two", ""),
+                ("a/y", "use super::z::Z;"),
+                ("a/z", text),
+            ])
+        };
+        let circle = with_last_import("use super::Two;");
+        assert!(circle.circles().is_empty());
+        let expected = ["a/x/one uses a/y", "a/y uses a/z", "a/z uses a/x/two"];
+        assert_eq!(circle.imports_in_circles_of("a"), expected);
+        assert!(with_last_import("").imports_in_circles_of("a").is_empty());
+    }
+
+    #[test]
+    fn only_released_paths_may_name_a_forbidden_module_and_only_to_re_export() {
+        let rules = rules(&[("client", &[], &[]), ("service", &[], &[])]);
+        for (file, text, count) in [
+            ("client/released_paths", "pub use crate::service::X;", 0),
+            ("client/released_paths", "use crate::service::X;", 1),
+            ("client/other", "pub use crate::service::X;", 1),
+        ] {
+            let parent = ("client", "mod released_paths; mod other;");
+            let found = broken_rules(&program(&[parent, (file, text), ("service", "")]), &rules);
+            assert_eq!(found.len(), count, "{file}: {text}");
+        }
     }
 
     #[test]

@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
-use super::Code;
 use super::error::{Error, Result};
+use super::{Code, NextStep};
 use crate::charter::{KeyError, MemberName, NameError, PublicKey};
+use crate::ledger::Dag;
 use crate::signer::read_public;
 
 /// Parses the name of a member.
@@ -27,4 +28,22 @@ pub fn parse_key(text: &str) -> Result<PublicKey> {
 pub fn public_key(path: &Path) -> Result<PublicKey> {
     let bytes = read_public(path)?;
     PublicKey::admit(bytes).map_err(|e| Error::new(Code::Key, format!("{}: {e}.", path.display())))
+}
+
+/// Parses a name, which must have entries here or be in a charter. Otherwise a misspelled name
+/// would look like a member without entries.
+pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
+    let name = parse_name(typed)?;
+    for (_, entry) in dag.entries() {
+        if entry.member == name {
+            return Ok(name);
+        }
+        if let Some(node) = dag.charter(entry.charter)
+            && node.charter.member(&name).is_some()
+        {
+            return Ok(name);
+        }
+    }
+    let message = format!("No member {name} is known here.");
+    Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))
 }

@@ -50,7 +50,6 @@ pub mod views {
     pub use crate::client::changes::next;
     pub use crate::client::changes::objection;
     pub use crate::client::changes::open_steps;
-    pub use crate::client::changes::overview as status;
     pub use crate::client::changes::proposal;
     pub use crate::client::changes::queue;
     pub use crate::client::changes::show;
@@ -59,12 +58,12 @@ pub mod views {
     pub use crate::client::charter::import as charter_import;
     pub use crate::client::charter::incentives;
     pub use crate::client::charter::show as charter;
+    pub use crate::client::entry;
     pub use crate::client::evidence::attest;
     pub use crate::client::evidence::audit;
     pub use crate::client::evidence::certificate;
     pub use crate::client::evidence::compare;
     pub use crate::client::evidence::decision_record as dossier;
-    pub use crate::client::evidence::entry;
     pub use crate::client::evidence::export;
     pub use crate::client::evidence::fault;
     pub use crate::client::evidence::faults;
@@ -73,5 +72,6 @@ pub mod views {
     pub use crate::client::evidence::spot_checks;
     pub use crate::client::evidence::verify;
     pub use crate::client::evidence::why;
+    pub use crate::client::overview as status;
     pub use crate::client::questions::list as question;
 }

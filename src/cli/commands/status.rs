@@ -7,10 +7,8 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::changes::overview::{
-    Overview, ProposalStatus, SubjectView, change_status, overview,
-};
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
+use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, SHOWN};
 
 /// Show protected refs and open proposals, or the progress of one proposal.

@@ -1,6 +1,6 @@
 //! Entries and their statements for people.
 
-use crate::client::evidence::entry::EntryView;
+use crate::client::entry::EntryView;
 use crate::ledger::{Statement, Verdict};
 pub use crate::quote::indented;
 

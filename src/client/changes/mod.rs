@@ -8,6 +8,7 @@ pub(crate) mod branch_change;
 pub(crate) mod by_hand;
 pub(crate) mod bypass;
 pub mod check;
+pub(crate) mod cited_answers;
 pub mod comment;
 pub(crate) mod comments;
 pub mod diff;
@@ -23,7 +24,6 @@ pub(crate) mod notices;
 pub mod objection;
 pub mod open_steps;
 pub(crate) mod overruling;
-pub mod overview;
 mod own_merge;
 pub(crate) mod owners_override;
 pub(crate) mod pause;
@@ -36,6 +36,7 @@ mod propose_request;
 mod proposed_value;
 pub mod queue;
 pub(crate) mod ref_standing;
+pub(crate) mod renew;
 pub(crate) mod renewable;
 pub(crate) mod response;
 pub mod review;
@@ -50,3 +51,7 @@ pub(crate) mod stacking;
 pub mod status;
 pub(crate) mod successor;
 pub(crate) mod withdrawn;
+
+// A released path.
+#[doc(hidden)]
+pub use super::overview;

@@ -63,7 +63,7 @@ fn proposal_to_comment_on(session: &Session) -> Option<EntryId> {
 }
 
 /// Returns whether a statement pauses or resumes a reviewer, if a holder of `override` makes it.
-pub(super) fn is_pause(statement: &Statement) -> bool {
+pub(crate) fn is_pause(statement: &Statement) -> bool {
     matches!(statement, Statement::Comment(Comment { text, .. })
         if text.starts_with(PAUSE) || text.starts_with(RESUME))
 }

@@ -105,7 +105,7 @@ impl Session {
 
     /// Returns how far a ref follows its decisions. A value that nobody decided still holds the
     /// decisions that it was built on. `None` if the charter in force does not protect the ref.
-    pub(super) fn progress_of(&self, name: &RefName, value: Option<Oid>) -> Option<RefProgress> {
+    pub(crate) fn progress_of(&self, name: &RefName, value: Option<Oid>) -> Option<RefProgress> {
         let mut progress = self.loaded.tally.ref_progress(name, value)?;
         if progress.landed == 0
             && let Some(value) = value

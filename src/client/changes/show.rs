@@ -6,15 +6,15 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::{Background, review_base};
+use super::cited_answers::CitedAnswer;
 use super::proposal::ProposalView;
 use crate::audit::judgements::said_about;
 use crate::charter::{MemberName, ProposedCharter};
 use crate::client::answer::Answer;
+use crate::client::entry::EntryView;
 use crate::client::error::Result;
-use crate::client::evidence::entry::EntryView;
 use crate::client::list::Bounded;
 use crate::client::note::Note;
-use crate::client::questions::list::CitedAnswer;
 use crate::client::session::{Session, find_id};
 use crate::client::{NextStep, SHOWN};
 use crate::consensus::{Opinion, RoundReport, Tally};

@@ -6,10 +6,10 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::fault::{FaultView, convicted, first_faults};
-use super::log::known_author;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
+use crate::client::input::known_author;
 use crate::client::list::Bounded;
 use crate::client::note::describe_lane_event;
 use crate::client::session::{Session, check_whole};

@@ -3,16 +3,13 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::entry::{EntryView, view_entries};
-use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::error::{Error, Result};
-use crate::client::input::parse_name;
+use crate::client::entry::{EntryView, view_entries};
+use crate::client::error::Result;
+use crate::client::input::known_author;
 use crate::client::session::Session;
-use crate::client::{Code, NextStep};
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::Dag;
 
 /// Which entries to list.
 #[derive(Debug, Clone)]
@@ -76,22 +73,4 @@ pub fn log(session: &Session, request: &Log) -> Result<Answer<LogView>> {
 fn was_decided(tally: &Tally, id: EntryId) -> bool {
     let is_part = tally.first_version(id) == id && tally.deciding_batch(id).is_some();
     tally.is_decided(id) || is_part
-}
-
-/// Parses a name, which must have entries here or be in a charter. Otherwise a misspelled name
-/// would look like a member without entries.
-pub(crate) fn known_author(dag: &Dag, typed: &str) -> Result<MemberName> {
-    let name = parse_name(typed)?;
-    for (_, entry) in dag.entries() {
-        if entry.member == name {
-            return Ok(name);
-        }
-        if let Some(node) = dag.charter(entry.charter)
-            && node.charter.member(&name).is_some()
-        {
-            return Ok(name);
-        }
-    }
-    let message = format!("No member {name} is known here.");
-    Err(Error::new(Code::NoSuchMember, message).next(NextStep::ShowCharter))
 }

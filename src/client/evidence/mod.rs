@@ -7,7 +7,6 @@ pub mod certificate;
 pub mod checkpoint;
 pub mod compare;
 pub mod decision_record;
-pub mod entry;
 pub mod export;
 pub mod fault;
 pub mod faults;
@@ -17,3 +16,7 @@ pub mod spot_checks;
 pub mod unexplained;
 pub mod verify;
 pub mod why;
+
+// A released path.
+#[doc(hidden)]
+pub use super::entry;

@@ -8,13 +8,13 @@ use serde::Serialize;
 use crate::audit::grounds::grounds;
 use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
+pub use crate::client::changes::cited_answers::CitedAnswer;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, NextStep};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
-use crate::ledger::RefProposal;
 use crate::time::rfc3339;
 
 /// Questions of the ledger.
@@ -78,19 +78,6 @@ pub struct AnswerView {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[schemars(default)]
     pub overridden_by: BTreeSet<MemberName>,
-}
-
-/// An answer that a proposal rests on.
-#[derive(Debug, Clone, Serialize, JsonSchema)]
-pub struct CitedAnswer {
-    /// The short name of the question.
-    pub slug: MemberName,
-    /// The answer.
-    pub id: EntryId,
-    /// The answer in one line.
-    pub answer: String,
-    /// The answer that was decided later. `None` if this one stands.
-    pub superseded_by: Option<EntryId>,
 }
 
 /// Lists questions with their answers. `typed` is the short name or the first digits of the id of
@@ -214,26 +201,6 @@ impl Session {
             proposer: tally.proposal(id)?.proposer.clone(),
             approvals: grounds.approvers,
             overridden_by: grounds.overriders,
-        })
-    }
-
-    /// The answers that a proposal rests on.
-    pub(crate) fn cited_answers(&self, change: &RefProposal) -> Vec<CitedAnswer> {
-        change
-            .because
-            .iter()
-            .filter_map(|id| self.cited_answer(*id))
-            .collect()
-    }
-
-    fn cited_answer(&self, id: EntryId) -> Option<CitedAnswer> {
-        let tally = &self.loaded.tally;
-        let answer = tally.content_of(id)?.as_answer()?;
-        Some(CitedAnswer {
-            slug: tally.question(answer.question)?.slug.clone(),
-            id,
-            answer: answer.title.clone(),
-            superseded_by: tally.superseding_answer(id),
         })
     }
 

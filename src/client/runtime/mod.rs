@@ -11,7 +11,6 @@ pub(crate) mod landing;
 pub(crate) mod member_loop;
 pub(crate) mod outbox;
 pub(crate) mod propose_wait;
-pub(crate) mod renew;
 pub(crate) mod seen_tasks;
 pub mod sync;
 pub mod tick;

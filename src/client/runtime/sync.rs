@@ -3,11 +3,11 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::renew::vote_and_renew;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::renew::vote_and_renew;
 use crate::client::changes::stacking::propose_stacked;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::events::{Event, EventKind};
-pub use super::renew::Merges;
-use super::renew::vote_and_renew;
 use crate::backoff::{Backoff, time_between};
+pub use crate::client::changes::renew::Merges;
+use crate::client::changes::renew::vote_and_renew;
 use crate::client::error::{Error, Result};
 use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;

@@ -9,7 +9,7 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
-use crate::client::evidence::entry::EntryView;
+use crate::client::entry::EntryView;
 use crate::client::evidence::log::{Log, LogView, log};
 use graph::Node;
 

@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::lost::LostProposal;
-use super::next::own_name;
-use super::pause::is_pause;
-use super::proposal::{ProposalState, ProposalView};
-use super::status::Blocker;
 use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
+use crate::client::changes::lost::LostProposal;
+use crate::client::changes::next::own_name;
+use crate::client::changes::pause::is_pause;
+use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::status::Blocker;
 use crate::client::charter::warnings::charter_warnings;
 use crate::client::error::Result;
 use crate::client::evidence::fault::{FaultView, evidence_of, first_faults};

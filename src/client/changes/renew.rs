@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::client::changes::draft::{Wanted, append_proposal, bind};
+use super::draft::{Wanted, append_proposal, bind};
 use crate::client::error::Result;
 use crate::client::session::remote::Remote;
 use crate::client::session::workspace::{MemberClone, Workspace};

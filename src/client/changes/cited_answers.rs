@@ -1,0 +1,44 @@
+//! The decided answers that a proposal cites.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::charter::MemberName;
+use crate::client::session::Session;
+use crate::id::EntryId;
+use crate::ledger::RefProposal;
+
+/// An answer that a proposal rests on.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CitedAnswer {
+    /// The short name of the question.
+    pub slug: MemberName,
+    /// The answer.
+    pub id: EntryId,
+    /// The answer in one line.
+    pub answer: String,
+    /// The answer that was decided later. `None` if this one stands.
+    pub superseded_by: Option<EntryId>,
+}
+
+impl Session {
+    /// The answers that a proposal rests on.
+    pub(crate) fn cited_answers(&self, change: &RefProposal) -> Vec<CitedAnswer> {
+        change
+            .because
+            .iter()
+            .filter_map(|id| self.cited_answer(*id))
+            .collect()
+    }
+
+    fn cited_answer(&self, id: EntryId) -> Option<CitedAnswer> {
+        let tally = &self.loaded.tally;
+        let answer = tally.content_of(id)?.as_answer()?;
+        Some(CitedAnswer {
+            slug: tally.question(answer.question)?.slug.clone(),
+            id,
+            answer: answer.title.clone(),
+            superseded_by: tally.superseding_answer(id),
+        })
+    }
+}
