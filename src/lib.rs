@@ -115,6 +115,7 @@ mod http;
 pub mod install;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod interrupt;
+mod private_directory;
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod quote;
 mod reader;

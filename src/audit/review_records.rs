@@ -190,7 +190,7 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
         let (mut by_inverse, mut by_commit) = (HashMap::new(), HashMap::new());
         for decision in decisions_about(tally, subject) {
             let picks = cherry_picks(tally, objects, decision);
-            for id in changes_of(tally, decision) {
+            for id in tally.parts_or_itself(decision) {
                 let change_id = tally.first_version(id);
                 let (Some(change), Some(first)) =
                     (tally.ref_change(id), tally.ref_change(change_id))
@@ -220,12 +220,4 @@ fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
         }
     }
     reverted
-}
-
-/// Returns the changes that a decision lets in: the parts of a batch, or else the decision itself.
-pub(crate) fn changes_of(tally: &Tally, decision: EntryId) -> Vec<EntryId> {
-    match tally.parts(decision) {
-        [] => vec![decision],
-        parts => parts.to_vec(),
-    }
 }

@@ -90,11 +90,7 @@ pub(crate) fn remove_if_present(path: &Path) -> Result<()> {
 
 /// Creates a directory that only the user may enter, unless it exists.
 pub(crate) fn create_private_directory(path: &Path) -> Result<()> {
-    let mut builder = std::fs::DirBuilder::new();
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    let created = builder.recursive(true).create(path);
-    created.map_err(|error| Error::file(path, error))
+    crate::private_directory::create(path).map_err(|error| Error::file(path, error))
 }
 
 /// Returns the directory that holds `path`, or `.` for a bare name.

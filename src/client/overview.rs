@@ -171,7 +171,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         others = session.waiting_for_authors(None, usize::MAX)?.shown;
         others.retain(|proposal| Some(&proposal.proposer) != author.as_ref());
     }
-    let stacked = session.stacked_changes(author.as_ref().filter(|_| mine))?;
+    let stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
     let can_land = proposals
         .shown
         .iter()

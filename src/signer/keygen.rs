@@ -49,7 +49,8 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
         public,
         openssh_public,
     };
-    private_fs::create_dir(dir).map_err(SignerError::file("create the directory", dir))?;
+    crate::private_directory::create(dir)
+        .map_err(SignerError::file("create the directory", dir))?;
     write_pair(&pair, pem.as_bytes())?;
     private_fs::sync_dir(dir).map_err(SignerError::file("sync the directory", dir))?;
     Ok(pair)

@@ -2,7 +2,7 @@
 //!
 //! On a system without Unix permissions, the system's defaults for the user's directories apply.
 
-use std::fs::{DirBuilder, File, Metadata, OpenOptions};
+use std::fs::{File, Metadata, OpenOptions};
 use std::io;
 use std::path::Path;
 
@@ -43,15 +43,6 @@ fn mode_of(metadata: &Metadata) -> Option<u32> {
 #[cfg(not(unix))]
 fn mode_of(_: &Metadata) -> Option<u32> {
     None
-}
-
-/// Creates `dir` and its missing parents for the owner only.
-pub(super) fn create_dir(dir: &Path) -> io::Result<()> {
-    let mut builder = DirBuilder::new();
-    builder.recursive(true);
-    #[cfg(unix)]
-    std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-    builder.create(dir)
 }
 
 /// Removes the permissions of other users on `dir`.

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use crate::charter::RefName;
 use crate::cli::clean;
 use crate::cli::hints::Hint;
 use crate::client::{parse_date, rfc3339};
@@ -72,7 +73,7 @@ pub fn sentence(text: &str) -> Markup {
 
 /// Shows the name of a ref, and that of a branch in short.
 pub fn branch(name: &str) -> Markup {
-    line(name.strip_prefix("refs/heads/").unwrap_or(name))
+    line(RefName::shorten(name))
 }
 
 /// Shows untrusted text with its line breaks.

@@ -1,5 +1,6 @@
 //! What `propose --wait` prints. Agents pay for each word, so a landing takes one line.
 
+use crate::charter::RefName;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
@@ -77,7 +78,7 @@ pub fn summary(progress: &Progress) -> String {
 fn landed(progress: &Progress) -> String {
     let view = &progress.proposal;
     let name = view.subject.to_string();
-    let branch = quote::line(name.trim_start_matches("refs/heads/"));
+    let branch = quote::line(RefName::shorten(&name));
     let mut parts = vec![match progress.commit {
         Some(commit) => format!("landed as {:.7} on {branch}", commit.to_string()),
         None if view.to.is_none() => format!("deleted {branch}"),

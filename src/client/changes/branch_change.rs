@@ -9,7 +9,7 @@ use super::proposal::{ProposalState, ProposalView};
 use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
 use super::proposed_value::override_own;
 use super::stack_files::{BranchRecord, StackFiles};
-use crate::charter::MemberName;
+use crate::charter::{MemberName, RefName};
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
@@ -36,7 +36,7 @@ impl Head {
         let Some(tip) = repo.resolve(revision)? else {
             return Ok(None);
         };
-        let named = format!("{BRANCHES}{}", revision.trim_start_matches(BRANCHES));
+        let named = format!("{BRANCHES}{}", RefName::shorten(revision));
         let name = if matches!(revision, "HEAD" | "@") {
             let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
             repo.head()?
@@ -293,7 +293,9 @@ impl Session {
     pub(crate) fn decided_value(&self, id: EntryId) -> Option<Oid> {
         let tally = &self.loaded.tally;
         let decision = tally.current_version(id);
-        let change = tally.ref_change(decision)?;
-        change.to.filter(|_| tally.is_decided(decision))
+        if !tally.is_decided(decision) {
+            return None;
+        }
+        tally.ref_change(decision)?.to
     }
 }

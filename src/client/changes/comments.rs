@@ -8,7 +8,7 @@ use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
-use crate::ledger::{Entry, Statement};
+use crate::ledger::Entry;
 
 /// A comment in short.
 pub(crate) struct ShortComment<'a> {
@@ -75,19 +75,9 @@ impl Session {
 
     /// Returns the start of the text of a member's last review of a change.
     pub(crate) fn review_reason(&self, id: EntryId, member: &MemberName) -> Option<String> {
-        let dag = self.loaded.tally.dag();
-        let entry = dag.entry(dag.find(self.last_review(id, member)?)?);
-        entry
-            .statements
-            .iter()
-            .find_map(|statement| match statement {
-                Statement::Review(review)
-                    if self.change_id(review.proposal) == self.change_id(id) =>
-                {
-                    Some(start_of(&review.text, REASON))
-                }
-                _ => None,
-            })
+        let reviews = self.latest_reviews(id);
+        let (_, review) = reviews.iter().find(|(by, _)| by == member)?;
+        Some(start_of(&review.text, REASON))
     }
 
     /// Returns each member's oldest question for which no answer is decided or under way.

@@ -47,7 +47,7 @@ pub(crate) fn no_result_notices(
         return Vec::new();
     };
     // The message of the error may name paths of this machine, and the ledger keeps a text for ever.
-    let branch = change.name.as_str().trim_start_matches("refs/heads/");
+    let branch = change.name.short();
     let cause = match error.code {
         Code::CommandFailed if change.from.is_some() => format!(
             "it fails on {branch} too. Either {branch} is red, or this machine lacks a tool."
@@ -56,14 +56,10 @@ pub(crate) fn no_result_notices(
     };
     let text = format!("{START}{check}: {cause}{}", end(tested));
     let mut notices = Vec::new();
-    let changes = match tally.parts(tested) {
-        [] => std::slice::from_ref(&tested),
-        parts => parts,
-    };
-    for proposal in changes {
-        let mut earlier = tally.comments(*proposal).into_iter();
+    for proposal in tally.parts_or_itself(tested) {
+        let mut earlier = tally.comments(proposal).into_iter();
         if !earlier.any(|(entry, old)| entry.member == *member && old.text == text) {
-            let (proposal, text) = (*proposal, text.clone());
+            let text = text.clone();
             notices.push(Statement::Comment(Comment { proposal, text }));
         }
     }

@@ -160,27 +160,17 @@ impl Session {
     /// Who rejects a proposal, and the start of the latest reason that was given. Empty if nobody
     /// does.
     fn why_rejected(&self, id: EntryId) -> String {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let first = tally.first_version(id);
-        let opinions = tally.opinions(id).into_iter();
-        let against = opinions.filter(|opinion| opinion.verdict == Verdict::Reject);
-        let words = against.filter_map(|opinion| {
-            let entry = dag.entry(dag.find(opinion.entry)?);
-            let mut statements = entry.statements.iter();
-            let text = statements.find_map(|statement| match statement {
-                // A rejection of one version counts for all.
-                Statement::Review(review) if tally.first_version(review.proposal) == first => {
-                    Some(&review.text)
-                }
-                _ => None,
-            })?;
-            Some((!text.is_empty(), entry.time, opinion.member, text))
-        });
-        let Some((_, _, by, text)) = words.max_by_key(|(has_text, time, ..)| (*has_text, *time))
-        else {
-            return String::new();
-        };
-        rejection_in_words(&by, text)
+        let dag = self.loaded.tally.dag();
+        let time_of = |member| Some(dag.entry(dag.find(self.last_review(id, member)?)?).time);
+        let reviews = self.latest_reviews(id);
+        let latest = reviews
+            .iter()
+            .filter(|(_, review)| review.verdict == Verdict::Reject)
+            .max_by_key(|(member, review)| (!review.text.is_empty(), time_of(member)));
+        match latest {
+            Some((member, review)) => rejection_in_words(member, &review.text),
+            None => String::new(),
+        }
     }
 }
 

@@ -344,10 +344,7 @@ impl Replaced {
     /// Whether its text came from the messages of its commits. Then so does that of a revision.
     fn has_text_of_commits(&self, session: &Session) -> Result<bool> {
         let first = session.loaded.tally.ref_change(session.change_id(self.id));
-        let Some(from) = first
-            .and_then(|it| it.from)
-            .filter(|_| self.is_linear(session))
-        else {
+        let (Some(from), true) = (first.and_then(|it| it.from), self.is_linear(session)) else {
             return Ok(false);
         };
         let Some(&tip) = session.commits_of(self.id)?.first() else {

@@ -169,10 +169,13 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
                 return Err(error);
             }
             Err(error) => {
-                let from = next.and_then(|(_, from)| from);
+                let conflicts_with = match next {
+                    Some((_, from)) if error.code == Code::MergeConflict => from,
+                    _ => None,
+                };
                 record.stage = Stage::Failed(Failure {
                     situation,
-                    conflicts_with: from.filter(|_| error.code == Code::MergeConflict),
+                    conflicts_with,
                     message: error.message,
                 });
             }

@@ -7,7 +7,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::audit::review_records::changes_of;
 use crate::audit::sample::is_drawn;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -81,7 +80,7 @@ impl Session {
             let decisions = tally.decisions_back(&slot.subject).into_iter().flatten();
             for id in decisions
                 .take(LAST_DECISIONS)
-                .flat_map(|decision| changes_of(tally, decision.id))
+                .flat_map(|decision| tally.parts_or_itself(decision.id))
             {
                 if is_drawn(id, percent, &seed)
                     && let Some(proposal) = tally.proposal(id)

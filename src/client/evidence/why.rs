@@ -9,7 +9,6 @@ use serde::Serialize;
 
 use super::decision_record::{Dossier, dossier};
 use crate::audit::cherry_picks::cherry_picks;
-use crate::audit::review_records::changes_of;
 use crate::audit::{Arrival, History, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
 use crate::client::answer::Answer;
@@ -299,7 +298,7 @@ fn decided_cherry_pick(
 ) -> Option<(EntryId, Oid)> {
     let decisions = decisions_about(tally, &Subject::Ref(name.clone()));
     for decided in decisions.into_iter().rev() {
-        for id in changes_of(tally, decided) {
+        for id in tally.parts_or_itself(decided) {
             let first = tally.first_version(id);
             if tally
                 .ref_change(first)

@@ -156,7 +156,10 @@ fn step_of_stopped_stack(
         if is_stuck {
             let own = session.next_step(stacked, member);
             let is_due = !stacked.status.turns.is_empty();
-            return Ok(Some(own.filter(|_| is_due).unwrap_or(NextStep::Status(id))));
+            return Ok(Some(match own {
+                Some(step) if is_due => step,
+                _ => NextStep::Status(id),
+            }));
         }
     }
     Ok(None)

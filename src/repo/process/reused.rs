@@ -5,7 +5,7 @@
 //! `.git` is made anew before git reads it.
 
 use std::collections::BTreeSet;
-use std::fs::{self, DirBuilder, File, TryLockError};
+use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
@@ -62,13 +62,7 @@ impl Repo {
             Some(root) => root.join(name),
             None => own.join("quorum-cache"),
         };
-        let mut builder = DirBuilder::new();
-        #[cfg(unix)]
-        std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
-        builder
-            .recursive(true)
-            .create(&folder)
-            .map_err(RepoError::io(&folder))?;
+        crate::private_directory::create(&folder).map_err(RepoError::io(&folder))?;
         Ok(folder)
     }
 

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use super::Reader;
-use crate::audit::review_records::changes_of;
 use crate::client::Result;
 use crate::client::changes::status::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, dossier};
@@ -40,7 +39,7 @@ impl Reader {
                     state != ProposalState::Landed && !subject.is_charter()
                 })
                 .flat_map(|it| {
-                    let newest_first = changes_of(tally, it.id).into_iter().rev();
+                    let newest_first = tally.parts_or_itself(it.id).into_iter().rev();
                     newest_first.map(|change| (self.time_of(it.id), change))
                 });
             // Times only interleave the chains. A wrong clock must not reorder one.

@@ -52,7 +52,8 @@ impl SignState {
         wait: Duration,
     ) -> Result<Self, StateError> {
         let dir = root.join(dir_name(ledger, public));
-        private_fs::create_dir(&dir).map_err(StateError::io("create the directory", &dir))?;
+        crate::private_directory::create(&dir)
+            .map_err(StateError::io("create the directory", &dir))?;
         private_fs::close_dir(&dir).map_err(StateError::io("close to others", &dir))?;
         fault::point("state.made");
         let lock = lock(&dir.join("lock"), wait)?;

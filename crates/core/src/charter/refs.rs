@@ -81,6 +81,16 @@ impl RefName {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// Returns the name of a branch without `refs/heads/`, and the full name of any other ref.
+    pub fn short(&self) -> &str {
+        Self::shorten(&self.0)
+    }
+
+    /// The same as [`RefName::short`] for a name that is only a text.
+    pub fn shorten(name: &str) -> &str {
+        name.strip_prefix("refs/heads/").unwrap_or(name)
+    }
 }
 
 impl RefPattern {

@@ -26,11 +26,7 @@ impl Tally {
     /// Returns whether a fault domain wrote a change: it proposed the change, now or earlier. The
     /// authors of a batch are those of its parts.
     pub fn is_written_by(&self, id: EntryId, domain: &DomainName) -> bool {
-        let changes = match self.parts(id) {
-            [] => std::slice::from_ref(&id),
-            parts => parts,
-        };
-        changes
+        self.parts_or_itself(id)
             .iter()
             .filter_map(|id| self.proposal(*id))
             .any(|change| {

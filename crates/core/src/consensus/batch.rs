@@ -20,6 +20,14 @@ impl Tally {
         change.map_or(&[], |change| change.carries.as_slice())
     }
 
+    /// Returns the parts of a batch, or else the proposal itself.
+    pub fn parts_or_itself(&self, id: EntryId) -> Vec<EntryId> {
+        match self.parts(id) {
+            [] => vec![id],
+            parts => parts.to_vec(),
+        }
+    }
+
     /// Returns the decided batch that carries a proposal. Returns `None` if there is none.
     pub fn deciding_batch(&self, id: EntryId) -> Option<EntryId> {
         let batches = self.batches.get(&self.first_version(id))?;

@@ -71,11 +71,7 @@ impl Tally {
 
     /// The same as [`Tally::objections`] under another charter, such as the one of a decision.
     pub fn objections_under(&self, charter: EntryId, id: EntryId) -> Vec<Objection> {
-        let changes = match self.parts(id) {
-            [] => std::slice::from_ref(&id),
-            parts => parts,
-        };
-        changes
+        self.parts_or_itself(id)
             .iter()
             .filter_map(|id| self.conditions(charter, self.proposal(*id)?))
             .flat_map(|conditions| conditions.that_stand().objections())
@@ -117,10 +113,7 @@ impl Tally {
 
     /// Returns the parts of a batch, or the first version of another proposal.
     fn changes_in(&self, id: EntryId) -> Vec<EntryId> {
-        match self.parts(id) {
-            [] => vec![self.first_version(id)],
-            parts => parts.to_vec(),
-        }
+        self.parts_or_itself(self.first_version(id))
     }
 
     /// Returns what proposals of the same change have in common. Returns `None` for a batch, and

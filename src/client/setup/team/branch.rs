@@ -1,6 +1,6 @@
 //! The branch that a new team protects, and the commit that its members start from.
 
-use crate::charter::RefPattern;
+use crate::charter::{RefName, RefPattern};
 use crate::client::charter::file::parse_pattern;
 use crate::client::{Code, Error, Result};
 use crate::id::{ObjectFormat, Oid};
@@ -57,7 +57,7 @@ pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Re
             quote::shell_word(name)
         )
     } else if tracking_refs.is_empty() {
-        let short = quote::shell_word(name.strip_prefix("refs/heads/").unwrap_or(name));
+        let short = quote::shell_word(RefName::shorten(name));
         format!("fetch it: git remote set-branches --add {remote} {short} && git fetch {remote}")
     } else {
         format!("fetch it: git fetch {remote}")
