@@ -14,7 +14,10 @@ impl Session {
     pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {
         let mut notes = self.notes.clone();
         // The command has done its work, so a note that cannot be made must not fail it.
-        let bypasses = self.bypasses().unwrap_or_default();
+        let bypasses = self.bypasses().unwrap_or_else(|error| {
+            tracing::warn!(code = %error.code, "protected refs not compared with decisions");
+            Vec::new()
+        });
         notes.extend(bypasses.into_iter().map(Note::Bypassed));
         let configured = self.member().unwrap_or_default();
         if let Some(member) = member.or(configured.as_ref()) {

@@ -130,6 +130,7 @@ fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
     let latest = tally.current_version(id);
     let to = tally.ref_change(latest).and_then(|change| change.to);
+    // `from` is here with its history, so a commit that cannot be read is not part of it.
     tally.is_decided(latest) && to.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
 }
 
@@ -205,6 +206,7 @@ fn add_marks_by_files(
         return Ok(());
     };
     for commit in line.into_iter().rev().take(COMPARED) {
+        // A commit without a digest counts as new. Proposing it reports the cause.
         let digest = objects.change_digest(Some(start), Some(commit)).ok();
         let mut same = digest
             .and_then(|digest| by_digest.get(&digest).cloned())

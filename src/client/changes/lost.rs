@@ -208,6 +208,7 @@ impl Session {
             let versions = [slot.base, tally.first_version(slot.base)];
             let mut commits = versions.iter().filter_map(|id| tally.ref_change(*id)?.to);
             let objects = self.loaded.objects();
+            // This only chooses the advice, which must not fail for missing commits.
             return commits.any(|it| objects.is_ancestor(it, proposed).unwrap_or(false));
         }
         false
@@ -245,6 +246,7 @@ impl Session {
         let Some(name) = lost.subject.ref_name() else {
             return;
         };
+        // If Git fails here, the advice stays as it is. Following it reports the cause.
         let value = self.ref_value(name.as_str()).unwrap_or_default();
         let Some(onto) = next_move(tally, name, value).and_then(|next| next.from) else {
             return;

@@ -65,6 +65,7 @@ fn merge_of(
         .dag()
         .charter(tally.proposal(result)?.charter)?
         .charter;
+    // Without the commits there is no fact to show. `verify` reports missing objects.
     let (mut paths, mut left_out) = (Vec::new(), Vec::new());
     if !charter.workflow().lines.is_empty() {
         paths = merged_paths(tally, objects, tally.ref_change(result)?, change_id).ok()?;

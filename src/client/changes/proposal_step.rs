@@ -85,6 +85,7 @@ impl Session {
     /// Returns what helps a decision about this ref that cannot land. `None` if the ref is no longer
     /// protected.
     pub(super) fn step_when_stuck(&self, name: &RefName) -> Option<NextStep> {
+        // Advice is optional, so it is left out if the ref cannot be read.
         let value = self.ref_value(name.as_str()).ok()?;
         if !self
             .loaded
@@ -152,6 +153,7 @@ impl Session {
     /// Whether the user of this clone may land. Where a landing account lands, the host refuses
     /// everybody else.
     pub(crate) fn may_land(&self) -> bool {
+        // If the setting cannot be read, a landing is tried, and the host has the last word.
         !self.repo.is_on(LANDING_ACCOUNT_KEY).unwrap_or(false)
     }
 

@@ -312,6 +312,7 @@ impl Replaced {
     fn intent(&self, session: &Session) -> Result<Intent> {
         // An objection passes to the proposal whose entry withdraws the objected one.
         let withdraws = !self.is_withdrawn || session.charter()?.1.policy().objections;
+        // If the old commits are gone, the old text stays.
         let is_described = !self.has_text_of_commits(session).unwrap_or(false);
         Ok(Intent {
             name: self.change.name.clone(),

@@ -173,6 +173,7 @@ impl Session {
             return None;
         }
         let objects = self.loaded.objects();
+        // Without the commits this is unknown. The tally still refuses such a renewal.
         let touched = charter
             .touched(&change.name, || {
                 objects.changed_paths(change.from, change.to)

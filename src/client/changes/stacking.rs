@@ -151,6 +151,7 @@ fn propose_one(writer: &mut Writer) -> Result<bool> {
         {
             continue;
         }
+        // If this fails, so does `sign` below, which reports why.
         let next = expected_value(writer, &record.intent.name).ok();
         let charter = writer.session().charter()?.0;
         let situation = Digest::of(format!("{charter} {next:?}").as_bytes());

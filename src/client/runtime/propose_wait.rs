@@ -126,6 +126,7 @@ fn propose(
 
 /// Makes the advice after an error fit an author who stays on one branch and repeats one command.
 fn advise(repo: &Repo, mut error: Error) -> Error {
+    // A failure to list the files must not replace the error that is reported.
     let files = repo.uncommitted().unwrap_or_default();
     let paths = [files.changed, files.untracked].concat();
     if error.code == Code::NothingToPropose && !paths.is_empty() {

@@ -33,6 +33,7 @@ pub(crate) fn mark_watching(repo: &Repo, options: &WriteOptions, mark: Mark) -> 
     if options.local || options.remote.is_some() {
         return None;
     }
+    // Without the mark, other commands only sync by themselves.
     let member = Identity::resolve(repo, options).ok()?.member;
     let file = repo.sharing().ok()?.open(&path(repo, &member, mark)).ok()?;
     file.lock_shared().ok()?;
@@ -70,6 +71,7 @@ pub(crate) fn mark_given_up<'a>(
 
 /// Returns the checks that the member's `watch` could not run.
 pub(crate) fn given_up(repo: &Repo, member: &MemberName) -> Vec<CheckOf> {
+    // The file is a cache, which the watch writes again.
     let bytes = std::fs::read(given_up_path(repo, member)).unwrap_or_default();
     serde_json::from_slice(&bytes).unwrap_or_default()
 }

@@ -93,7 +93,7 @@ impl CheckRun {
 }
 
 fn create_log(repo: &Repo, logs: &Logs, name: &str, command: &CheckCommand) -> Result<RunLog> {
-    let secrets = secrets_beside(command.files.values(), &command.request.environment);
+    let secrets = secrets_beside(command.files.values()?, &command.request.environment);
     RunLog::create_in(logs.clone(), repo, name, secrets)
 }
 

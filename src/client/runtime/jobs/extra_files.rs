@@ -47,15 +47,17 @@ impl ExtraFiles {
     }
 
     /// Returns what may be secret in the files: the value of each `NAME=VALUE`, and all other lines.
-    pub(super) fn values(&self) -> Vec<String> {
+    pub(super) fn values(&self) -> Result<Vec<String>> {
         let mut values = Vec::new();
         for source in self.0.values() {
-            for line in fs::read_to_string(source).unwrap_or_default().lines() {
+            let bytes = fs::read(source).map_err(|error| Error::file(source, error))?;
+            // The output is decoded in the same way before these values are masked in it.
+            for line in String::from_utf8_lossy(&bytes).lines() {
                 let value = line.split_once('=').map_or(line, |(_, value)| value);
                 values.push(value.trim().trim_matches(['"', '\'']).to_owned());
             }
         }
-        values
+        Ok(values)
     }
 }
 
@@ -93,6 +95,16 @@ mod tests {
             assert!(parse(name).is_err(), "{name}");
         }
         assert!(parse("config/.env.test").is_ok());
+    }
+
+    #[test]
+    fn a_file_that_is_not_utf_8_has_secrets_and_a_missing_one_is_an_error() {
+        let directory = tempfile::tempdir().unwrap();
+        let source = directory.path().join("env");
+        let files = ExtraFiles(BTreeMap::from([(".env".into(), source.clone())]));
+        assert_eq!(files.values().unwrap_err().code, crate::client::Code::Io);
+        fs::write(source, b"# caf\xe9\nTOKEN=hunter22\n").unwrap();
+        assert!(files.values().unwrap().contains(&"hunter22".to_owned()));
     }
 
     #[cfg(unix)]

@@ -133,8 +133,12 @@ impl RunLog {
                 Error::new(Code::BadInput, message).next(NextStep::Do(next))
             })?,
         };
+        // A check runs without its file too. The report takes the end of the output from memory.
+        let file = logs.create_file(name).inspect_err(|error| {
+            tracing::warn!(cause = %error.kind(), "no file for the log of a check");
+        });
         Ok(Self {
-            file: logs.create_file(name).ok(),
+            file: file.ok(),
             logs,
             length: 0,
             end: Vec::new(),

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
+use crate::client::file::json_line;
 use crate::id::EntryId;
 
 /// How many round timeouts a turn lasts beyond the time for the command.
@@ -33,8 +34,7 @@ impl Turns {
     }
 
     pub fn save(&self, path: &Path) -> Result<()> {
-        std::fs::write(path, serde_json::to_vec(self).unwrap_or_default())
-            .map_err(|error| Error::file(path, error))
+        std::fs::write(path, json_line(self)?).map_err(|error| Error::file(path, error))
     }
 
     pub fn begin_look(&mut self) {
