@@ -8,6 +8,7 @@ use super::lost::MERGES_TRIED;
 use super::proposal::ProposalView;
 use super::proposal_step::ask_person;
 use super::status::{Blocker, Duty, ProposalState};
+use super::successor::{replaced_by, replaced_changes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -223,12 +224,7 @@ impl Session {
     /// The last proposal that this one revises and that the member has reviewed.
     fn reviewed_before(&self, proposal: &ProposalView, member: &MemberName) -> Option<EntryId> {
         let tally = &self.loaded.tally;
-        let revised = std::iter::successors(Some(proposal.change_id), |id| {
-            let old = self.replaced_by(tally.proposal(*id)?)?;
-            Some(self.change_id(old))
-        });
-        revised
-            .skip(1)
+        replaced_changes(tally, proposal.change_id)
             .take(REVISIONS)
             .find(|old| tally.ref_change(*old).is_some() && tally.opinion(member, *old).is_some())
     }
@@ -287,7 +283,7 @@ impl Session {
             }
         }
         if let Some(first) = self.loaded.tally.proposal(proposal.change_id)
-            && let Some(old) = self.replaced_by(first)
+            && let Some(old) = replaced_by(&self.loaded.tally, first)
         {
             reasons.push(format!("revises {}", self.change_id(old).short()));
         }

@@ -1,18 +1,16 @@
 //! Tells authors that a check had no result (`ledger-spec/steps.md`, "Running checks"). The
 //! notice is a comment, which no rule reads.
 
+use super::notices::Notice;
 use crate::charter::MemberName;
 use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::consensus::ProposalReport;
+use crate::consensus::{ProposalReport, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
-
-/// How a notice begins.
-const START: &str = "could not check ";
 
 /// How a notice about this version or batch ends.
 fn end(tested: EntryId) -> String {
@@ -27,7 +25,13 @@ pub fn announce_no_result(
     check: &MemberName,
     error: &Error,
 ) -> Result<()> {
-    let notices = no_result_notices(writer.session(), writer.member(), tested, check, error);
+    let notices = no_result_notices(
+        &writer.session().loaded.tally,
+        writer.member(),
+        tested,
+        check,
+        error,
+    );
     if !notices.is_empty() {
         writer.append(notices, None)?;
     }
@@ -36,13 +40,12 @@ pub fn announce_no_result(
 
 /// Returns the comments of [`announce_no_result`] that the member has not signed yet.
 pub(crate) fn no_result_notices(
-    session: &Session,
+    tally: &Tally,
     member: &MemberName,
     tested: EntryId,
     check: &MemberName,
     error: &Error,
 ) -> Vec<Statement> {
-    let tally = &session.loaded.tally;
     let Some(change) = tally.ref_change(tested) else {
         return Vec::new();
     };
@@ -54,7 +57,7 @@ pub(crate) fn no_result_notices(
         ),
         code => code.meaning().to_owned(),
     };
-    let text = format!("{START}{check}: {cause}{}", end(tested));
+    let text = Notice::CouldNotCheck(&format!("{check}: {cause}{}", end(tested))).text();
     let mut notices = Vec::new();
     for proposal in tally.parts_or_itself(tested) {
         let mut earlier = tally.comments(proposal).into_iter();
@@ -73,7 +76,7 @@ impl Session {
         let tally = &self.loaded.tally;
         let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
         let (entry, notice) = comments.find(|(entry, comment)| {
-            comment.text.starts_with(START)
+            matches!(Notice::parse(&comment.text), Some(Notice::CouldNotCheck(_)))
                 && comment.text.ends_with(&end(tested.id))
                 && tally
                     .due_checks(tested)

@@ -6,14 +6,62 @@ use super::status::Blocker;
 use crate::audit::provenance::Provenance;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
+use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::Verdict;
+use crate::ledger::{Comment, Statement, Verdict};
 
-/// How a notice begins that says that no program takes a change further.
-pub(crate) const NEEDS_PERSON: &str = "needs the person: ";
+/// A comment that tools read. A ledger holds it as a line of English.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Notice<'a> {
+    /// No program takes the change further, for this reason.
+    NeedsPerson(&'a str),
+    /// A reviewer program had no result, for this reason.
+    CouldNotReview(&'a str),
+    /// A check had no result. The text has its name, the reason, and what was tested.
+    CouldNotCheck(&'a str),
+    /// The program of this reviewer does not run.
+    Pause(&'a str),
+    /// It runs again.
+    Resume(&'a str),
+}
 
-/// How a notice begins that says that a reviewer program had no result.
-pub(crate) const COULD_NOT_REVIEW: &str = "could not review: ";
+impl<'a> Notice<'a> {
+    /// Returns the words with which the comment begins, and the rest.
+    fn parts(self) -> (&'static str, &'a str) {
+        match self {
+            Self::NeedsPerson(rest) => ("needs the person: ", rest),
+            Self::CouldNotReview(rest) => ("could not review: ", rest),
+            Self::CouldNotCheck(rest) => ("could not check ", rest),
+            Self::Pause(rest) => ("pause reviewer: ", rest),
+            Self::Resume(rest) => ("resume reviewer: ", rest),
+        }
+    }
+
+    /// Reads the text of a comment. Returns `None` if it is no notice.
+    pub fn parse(text: &'a str) -> Option<Self> {
+        let kinds = [
+            Self::NeedsPerson,
+            Self::CouldNotReview,
+            Self::CouldNotCheck,
+            Self::Pause,
+            Self::Resume,
+        ];
+        kinds
+            .into_iter()
+            .find_map(|kind| text.strip_prefix(kind("").parts().0).map(kind))
+    }
+
+    pub fn text(self) -> String {
+        let (start, rest) = self.parts();
+        format!("{start}{rest}")
+    }
+
+    /// Returns the notice as a comment on a proposal.
+    pub fn on(self, proposal: EntryId) -> Statement {
+        let text = self.text();
+        Statement::Comment(Comment { proposal, text })
+    }
+}
 
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;
@@ -36,42 +84,41 @@ pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<
 }
 
 /// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
-pub(crate) fn is_disputed(session: &Session, change: EntryId, rejection: EntryId) -> bool {
-    let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
+    let dag = tally.dag();
     let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
         return false;
     };
-    session
-        .comments_on(change)
-        .iter()
-        .filter(|comment| comment.entry.member == proposal.author)
-        .filter_map(|comment| dag.find(comment.entry.id))
+    tally
+        .versions(change)
+        .flat_map(|version| tally.comments(version))
+        .filter(|(entry, _)| entry.member == proposal.author)
+        .filter_map(|(entry, _)| dag.find(entry.id))
         .any(|comment| dag.reaches(rejection, comment))
 }
 
-impl Session {
-    /// Returns why a change waits for the person, and who says so. A later review ends that.
-    pub(crate) fn needs_person(&self, id: EntryId) -> Option<String> {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let author = &tally.proposal(id)?.author;
-        let mut latest = None;
-        for (entry, comment) in tally.versions(id).flat_map(|it| tally.comments(it)) {
-            if let Some(why) = comment.text.strip_prefix(NEEDS_PERSON)
-                && entry.member != *author
-                && let Some(notice) = dag.find(entry.id)
-                && !tally
-                    .opinions(id)
-                    .iter()
-                    .filter_map(|opinion| dag.find(opinion.entry))
-                    .any(|review| review != notice && dag.reaches(notice, review))
-            {
-                latest = latest.max(Some((entry.seq, &entry.member, why)));
-            }
+/// Returns why a change waits for the owner, and who says so. A later review ends that.
+pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
+    let (dag, author) = (tally.dag(), &tally.proposal(id)?.author);
+    let mut latest = None;
+    for (entry, comment) in tally.versions(id).flat_map(|it| tally.comments(it)) {
+        if let Some(Notice::NeedsPerson(why)) = Notice::parse(&comment.text)
+            && entry.member != *author
+            && let Some(notice) = dag.find(entry.id)
+            && !tally
+                .opinions(id)
+                .iter()
+                .filter_map(|opinion| dag.find(opinion.entry))
+                .any(|review| review != notice && dag.reaches(notice, review))
+        {
+            latest = latest.max(Some((entry.seq, &entry.member, why)));
         }
-        let (_, member, why) = latest?;
-        Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
     }
+    let (_, member, why) = latest?;
+    Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
+}
 
+impl Session {
     /// Returns whether an open change goes no further without its author.
     pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
         let mut objections = proposal.status.objections.iter();
@@ -96,7 +143,12 @@ impl Session {
         let (entry, notice) = tally
             .versions(id)
             .flat_map(|it| tally.comments(it))
-            .filter(|(_, comment)| comment.text.starts_with(COULD_NOT_REVIEW))
+            .filter(|(_, comment)| {
+                matches!(
+                    Notice::parse(&comment.text),
+                    Some(Notice::CouldNotReview(_))
+                )
+            })
             .filter(|(entry, _)| tally.opinion(&entry.member, id).is_none())
             .max_by_key(|(entry, _)| (&entry.member, entry.seq))?;
         let text = start_of(&notice.text, SHOWN_CHARS);

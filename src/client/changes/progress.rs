@@ -214,7 +214,7 @@ fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
         && !opinions.iter().any(|it| is_of_person(&it.member))
         && opinions
             .iter()
-            .any(|it| is_disputed(session, view.change_id, it.entry))
+            .any(|it| is_disputed(&session.loaded.tally, view.change_id, it.entry))
 }
 
 fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::notices::needs_person;
 use super::objection::ObjectionView;
 use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
@@ -327,7 +328,7 @@ impl Session {
             }
         }
         if let Some(Blocker::Reviews | Blocker::Objection) = status.blocker {
-            status.needs_person = self.needs_person(id);
+            status.needs_person = needs_person(tally, id);
             if status.needs_person.is_some() {
                 status.blocker = Some(Blocker::Person);
             } else if status.blocker == Some(Blocker::Reviews) && status.no_result.is_none() {

@@ -1,55 +1,71 @@
 //! Finds the proposal that an author made in place of another one.
 
 use crate::client::session::Session;
-use crate::consensus::Proposal;
+use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
 use crate::store::ChangedPaths;
 
+/// How many replacements back earlier versions are looked for.
+const REPLACEMENTS: usize = 32;
+
 /// Among how many of its author's next proposals a repetition is looked for.
 const REPETITIONS_WITHIN: usize = 256;
 
-impl Session {
-    /// Returns the proposal that `git quorum propose --replaces` made in place of this one, in its
-    /// latest version. Returns `None` if the ledger does not say which one that is.
-    ///
-    /// An entry that withdraws one proposal and makes another one replaces the first by the second.
-    /// A replacement can be replaced too.
-    pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {
-        let tally = &self.loaded.tally;
-        if !tally.is_withdrawn(id) {
-            return None;
-        }
-        let mut latest = None;
-        let mut old = tally.proposal(tally.first_version(id))?;
-        loop {
-            let first = old.id;
-            let seq = tally.dag().entry(old.place.entry).seq;
-            let mut later = tally.proposals_by(&old.proposer, seq + 1);
-            let replaces = later.find(|new| {
-                let replaced = self.replaced_by(new);
-                tally.first_version(new.id) == new.id
-                    && replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
-            });
-            // A renewal replaces nothing. So each step leads to a later entry, and this ends.
-            let Some(new) = replaces else {
-                return latest;
-            };
-            latest = Some(tally.current_version(new.id));
-            old = new;
-        }
+/// Returns the proposal that `git quorum propose --replaces` made in place of this one, in its
+/// latest version. Returns `None` if the ledger does not say which one that is.
+///
+/// An entry that withdraws one proposal and makes another one replaces the first by the second.
+/// A replacement can be replaced too.
+pub(crate) fn successor(tally: &Tally, id: EntryId) -> Option<EntryId> {
+    if !tally.is_withdrawn(id) {
+        return None;
     }
+    let mut latest = None;
+    let mut old = tally.proposal(tally.first_version(id))?;
+    loop {
+        let first = old.id;
+        let seq = tally.dag().entry(old.place.entry).seq;
+        let mut later = tally.proposals_by(&old.proposer, seq + 1);
+        let replaces = later.find(|new| {
+            let replaced = replaced_by(tally, new);
+            tally.first_version(new.id) == new.id
+                && replaced.is_some_and(|replaced| tally.first_version(replaced) == first)
+        });
+        // A renewal replaces nothing. So each step leads to a later entry, and this ends.
+        let Some(new) = replaces else {
+            return latest;
+        };
+        latest = Some(tally.current_version(new.id));
+        old = new;
+    }
+}
 
-    /// The proposal that the entry of another one withdraws, and so replaces.
-    pub(crate) fn replaced_by(&self, proposal: &Proposal) -> Option<EntryId> {
-        let entry = self.loaded.tally.dag().entry(proposal.place.entry);
-        entry
-            .statements
-            .iter()
-            .find_map(|statement| match statement {
-                Statement::Withdraw(withdraw) => Some(withdraw.proposal),
-                _ => None,
-            })
+/// The proposal that the entry of another one withdraws, and so replaces.
+pub(crate) fn replaced_by(tally: &Tally, proposal: &Proposal) -> Option<EntryId> {
+    let entry = tally.dag().entry(proposal.place.entry);
+    entry
+        .statements
+        .iter()
+        .find_map(|statement| match statement {
+            Statement::Withdraw(withdraw) => Some(withdraw.proposal),
+            _ => None,
+        })
+}
+
+/// Returns the changes that a change replaces, directly or through others, the newest first.
+pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+    let chain = std::iter::successors(Some(change), |id| {
+        let old = replaced_by(tally, tally.proposal(*id)?)?;
+        Some(tally.first_version(old))
+    });
+    chain.skip(1).take(REPLACEMENTS)
+}
+
+impl Session {
+    /// See [`successor`].
+    pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {
+        successor(&self.loaded.tally, id)
     }
 
     /// Returns a later proposal by the same author that asks for the same work, without
@@ -61,7 +77,7 @@ impl Session {
         let later = tally.proposals_by(&first.proposer, seq + 1);
         let repeated = later.take(REPETITIONS_WITHIN).find(|new| {
             new.slot.subject == first.slot.subject
-                && self.replaced_by(new).is_none()
+                && replaced_by(tally, new).is_none()
                 && self.is_same_work(first, new)
         });
         repeated.map(|new| new.id)

@@ -7,11 +7,12 @@ use serde::Serialize;
 
 use super::jobs::{CheckNews, CheckStage};
 use crate::charter::MemberName;
-use crate::client::changes::notices::NEEDS_PERSON;
+use crate::client::changes::notices::Notice;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::error::Result;
 use crate::client::session::Session;
+use crate::consensus::Tally;
 use crate::id::EntryId;
 
 /// Something that happened.
@@ -114,10 +115,19 @@ impl Event {
         kind: EventKind,
         reason: String,
     ) -> Self {
-        let content = session.loaded.tally.content_of(id);
+        Self::of_proposal_in(&session.loaded.tally, id, kind, reason)
+    }
+
+    pub(crate) fn of_proposal_in(
+        tally: &Tally,
+        id: EntryId,
+        kind: EventKind,
+        reason: String,
+    ) -> Self {
+        let content = tally.content_of(id);
         Self {
             proposal: Some(id),
-            change_id: Some(session.change_id(id)),
+            change_id: Some(tally.first_version(id)),
             title: content.map_or("", |content| content.title()).to_owned(),
             ..Self::of_remote(kind, reason)
         }
@@ -206,8 +216,8 @@ fn remarks(session: &Session) -> BTreeMap<EntryId, Event> {
     {
         let latest = session.latest_version(proposal.id);
         for comment in session.comments_on(proposal.id) {
-            let event = match comment.start.strip_prefix(NEEDS_PERSON) {
-                Some(why) if comment.entry.member != proposal.author => {
+            let event = match Notice::parse(&comment.start) {
+                Some(Notice::NeedsPerson(why)) if comment.entry.member != proposal.author => {
                     Event::of_proposal(session, latest, EventKind::NeedsPerson, why.to_owned())
                 }
                 _ => Event::of_proposal(session, latest, EventKind::Commented, comment.start),

@@ -3,7 +3,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use super::member_loop::{Member, Plan};
+use super::member_loop::{CloneNode, LoopOptions};
 use crate::client::{Context, Result, WriteOptions};
 use crate::repo::Repo;
 
@@ -20,12 +20,12 @@ pub(crate) fn follow(
     interval: Duration,
     mut report: impl FnMut(Option<String>) -> ControlFlow<()>,
 ) -> Result<()> {
-    let plan = Plan {
+    let plan = LoopOptions {
         interval,
         is_observer: true,
-        ..Plan::default()
+        ..LoopOptions::default()
     };
-    Member::open(repo, context, &WriteOptions::default(), plan)?.run(|step| {
+    CloneNode::open(repo, context, &WriteOptions::default(), plan)?.run(|step| {
         step.member.plan.longest_pause = Some(ASK_EVERY);
         Ok(report(step.outage.map(|outage| outage.reason)))
     })

@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::landing::Lander;
 pub use super::member_loop::Outage;
-use super::member_loop::{Member, Plan, Step};
+use super::member_loop::{AfterTick, CloneNode, LoopOptions};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::next::{Agenda, Task, TaskKind};
@@ -67,12 +67,12 @@ pub fn await_tasks(
     options: &WriteOptions,
     request: &AwaitTasks,
 ) -> Result<Answer<Inbox>> {
-    let plan = Plan {
+    let plan = LoopOptions {
         interval: INTERVAL,
         timeout: Some(request.timeout),
-        ..Plan::default()
+        ..LoopOptions::default()
     };
-    let mut member = Member::open(repo, context, options, plan)?;
+    let mut member = CloneNode::open(repo, context, options, plan)?;
     let name = Identity::resolve(repo, options)?.member;
     member.plan.lander = member.session.may_land().then(Lander::default);
     member.plan.yields_to_watch_of = Some(name.clone());
@@ -91,7 +91,7 @@ pub fn await_tasks(
 
 /// Reads the tasks of a member, and leaves out those that it was shown before.
 fn new_tasks(
-    step: Step<'_, '_>,
+    step: AfterTick<'_, '_>,
     context: &Context,
     member: &MemberName,
     request: &AwaitTasks,

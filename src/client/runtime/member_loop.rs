@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -12,7 +10,6 @@ use serde::Serialize;
 use super::events::Event;
 use super::jobs::Checker;
 use super::landing::Lander;
-use super::outbox::Outbox;
 use super::tick::{Node, Tick, Ticker, open_changes};
 use crate::backoff::time_between;
 use crate::charter::MemberName;
@@ -25,7 +22,6 @@ use crate::client::session::{Session, choose_remote};
 use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer, rfc3339};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::Oid;
-use crate::ledger::Statement;
 use crate::repo::Repo;
 use crate::store::{LedgerStamps, shown_refs};
 
@@ -37,7 +33,7 @@ const GLANCE: (Duration, Duration) = (Duration::from_millis(10), Duration::from_
 const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::from_millis(500));
 
 /// The shortest sleep between two ticks.
-const SHORTEST: Duration = Duration::from_millis(20);
+pub(crate) const SHORTEST: Duration = Duration::from_millis(20);
 
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
 const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
@@ -60,7 +56,7 @@ pub struct Outage {
 
 /// What a loop does beside syncs, votes and renewals.
 #[derive(Default)]
-pub(crate) struct Plan {
+pub(crate) struct LoopOptions {
     /// The longest pause between two polls of the remote.
     pub interval: Duration,
     /// When the time is over. `None` means never.
@@ -73,21 +69,17 @@ pub(crate) struct Plan {
     pub yields_to_watch_of: Option<MemberName>,
     /// Whether the loop signs nothing, even in the clone of a member.
     pub is_observer: bool,
-    /// What the member of the current tick signs.
-    pub outbox: Outbox,
-    /// Setting this ends a sleep.
-    pub alarm: Arc<AtomicBool>,
     /// Limits the next sleep.
     pub longest_pause: Option<Duration>,
 }
 
 /// A member or an observer in a clone, as a [`Node`].
-pub(crate) struct Member<'a> {
+pub(crate) struct CloneNode<'a> {
     repo: Repo,
     context: &'a Context,
     options: WriteOptions,
     remote: Option<String>,
-    pub plan: Plan,
+    pub plan: LoopOptions,
     /// The ledger after the last tick.
     pub session: Session,
     /// Who signed in the last tick. `None` for an observer.
@@ -101,8 +93,8 @@ pub(crate) struct Member<'a> {
 }
 
 /// What a command sees after each tick.
-pub(crate) struct Step<'s, 'a> {
-    pub member: &'s mut Member<'a>,
+pub(crate) struct AfterTick<'s, 'a> {
+    pub member: &'s mut CloneNode<'a>,
     pub tick: Tick,
     pub outage: Option<Outage>,
     /// Why the last landing failed.
@@ -111,14 +103,29 @@ pub(crate) struct Step<'s, 'a> {
     pub is_last: bool,
 }
 
-impl<'a> Member<'a> {
+impl<'a> CloneNode<'a> {
     pub fn open(
         repo: &Repo,
         context: &'a Context,
         options: &WriteOptions,
-        plan: Plan,
+        plan: LoopOptions,
     ) -> Result<Self> {
-        let session = Session::open(repo.clone(), context)?;
+        Self::of(
+            Session::open(repo.clone(), context)?,
+            context,
+            options,
+            plan,
+        )
+    }
+
+    /// The same for a ledger that is read already.
+    pub fn of(
+        session: Session,
+        context: &'a Context,
+        options: &WriteOptions,
+        plan: LoopOptions,
+    ) -> Result<Self> {
+        let repo = &session.repo;
         Ok(Self {
             repo: repo.polling(),
             context,
@@ -138,10 +145,10 @@ impl<'a> Member<'a> {
     }
 
     /// Ticks until `after_tick` breaks. It is also called without a tick: when the time is over, and
-    /// after the alarm or the longest pause of the plan.
+    /// after the longest pause of its options.
     pub fn run<T>(
         mut self,
-        mut after_tick: impl FnMut(Step<'_, 'a>) -> Result<ControlFlow<T>>,
+        mut after_tick: impl FnMut(AfterTick<'_, 'a>) -> Result<ControlFlow<T>>,
     ) -> Result<T> {
         let (clock, timeout) = (self.context.clock.clone(), self.plan.timeout);
         let started = clock.now();
@@ -162,9 +169,7 @@ impl<'a> Member<'a> {
                     self.repo = polling.with_deadline(end);
                 }
                 stamps = self.stamps();
-                tick = ticker.tick(&mut self, clock.now())?;
-                self.close(tick.failure.is_some());
-                tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
+                tick = self.tick(&mut ticker)?;
                 if !tick.is_skipped && self.only_waits() {
                     rest = self.rest_after(begun.elapsed());
                 }
@@ -187,26 +192,27 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Runs one tick as another member of this clone, which signs `statements` first. Only the
-    /// loop's own ticks land, so that a refused landing has one backoff.
-    pub fn tick_as(
-        &mut self,
-        options: &WriteOptions,
-        statements: Vec<Statement>,
-        ticker: &mut Ticker,
-    ) -> Result<Tick> {
-        let own = std::mem::replace(&mut self.options, options.clone());
-        let lander = self.plan.lander.take();
-        self.plan.outbox.statements = statements;
-        ticker.wake();
-        let tick = ticker.tick(self, self.context.clock.now());
-        self.close(!tick.as_ref().is_ok_and(|tick| tick.failure.is_none()));
-        (self.options, self.plan.lander) = (own, lander);
-        tick
+    /// Runs one tick, and releases the key.
+    pub fn tick(&mut self, ticker: &mut Ticker) -> Result<Tick> {
+        let tick = ticker.tick(self, self.context.clock.now())?;
+        let participant = self.participant.take();
+        if let Some(participant) = &participant {
+            self.name = participant.member().cloned();
+            self.waiting = participant.waiting().to_vec();
+        }
+        self.adopt(participant, tick.failure.is_some());
+        tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
+        Ok(tick)
     }
 
-    fn step(&mut self, ticker: &Ticker, tick: Tick, is_last: bool) -> Step<'_, 'a> {
-        Step {
+    /// Opens this clone for a member, and fetches.
+    pub fn open_writer(&self, options: &WriteOptions) -> Result<Writer> {
+        let session = Session::open(self.repo.clone(), self.context)?;
+        Writer::open(session, self.context, options)
+    }
+
+    fn step(&mut self, ticker: &Ticker, tick: Tick, is_last: bool) -> AfterTick<'_, 'a> {
+        AfterTick {
             member: self,
             tick,
             outage: ticker.outage.as_ref().map(|outage| Outage {
@@ -232,11 +238,9 @@ impl<'a> Member<'a> {
         tick.saturating_mul(times).min(REST.1)
     }
 
-    /// Releases the key, and keeps the ledger for readers.
-    fn close(&mut self, has_failed: bool) {
-        if let Some(participant) = self.participant.take() {
-            self.name = participant.member().cloned();
-            self.waiting = participant.waiting().to_vec();
+    /// Releases the key of a participant, and keeps its ledger for readers.
+    pub fn adopt(&mut self, participant: Option<Participant>, has_failed: bool) {
+        if let Some(participant) = participant {
             self.shown = participant.remote_refs().cloned();
             self.session = participant.into_session();
         }
@@ -250,7 +254,7 @@ impl<'a> Member<'a> {
         }
     }
 
-    /// Sleeps, and returns for how long. The alarm ends the sleep. After `wakes_after` so does news,
+    /// Sleeps, and returns for how long. After `wakes_after`, news ends the sleep,
     /// for which it returns `None`: a check has ended, or a lane on this machine has moved.
     fn sleep(
         &mut self,
@@ -269,14 +273,12 @@ impl<'a> Member<'a> {
             if may_wake && (has_result || before.have_changed()) {
                 return None;
             }
-            if self.plan.alarm.swap(false, Ordering::Relaxed) {
-                break;
-            }
         }
         Some(slept)
     }
 
-    fn stamps(&self) -> LedgerStamps {
+    /// Reads the times of the files that change when a lane on this machine moves.
+    pub fn stamps(&self) -> LedgerStamps {
         let member = self.plan.yields_to_watch_of.as_ref();
         let given_up = member.map(|member| given_up_path(&self.repo, member));
         LedgerStamps::read(
@@ -307,14 +309,15 @@ impl<'a> Member<'a> {
     }
 }
 
-fn glance_after(slept: Duration) -> Duration {
+/// Returns when a loop that has slept for so long looks at files again.
+pub(crate) fn glance_after(slept: Duration) -> Duration {
     if slept >= IDLE_GLANCE.0 {
         return IDLE_GLANCE.1;
     }
     (slept / 8).clamp(GLANCE.0, GLANCE.1)
 }
 
-impl Node for Member<'_> {
+impl Node for CloneNode<'_> {
     type Workspace = MemberClone;
     type Remote = GitRemote;
 
@@ -328,7 +331,7 @@ impl Node for Member<'_> {
             return Ok(false);
         }
         let session = Session::open(self.repo.clone(), self.context)?;
-        self.participant = Some(if self.plan.is_observer && self.options.member.is_none() {
+        self.participant = Some(if self.plan.is_observer {
             Participant::observe(session, &self.options)?
         } else {
             Participant::open(session, self.context, &self.options)?
@@ -346,10 +349,6 @@ impl Node for Member<'_> {
     }
 
     fn collect_jobs(&mut self) -> Result<Vec<Event>> {
-        if self.plan.is_observer {
-            let writer = self.participant.as_mut().and_then(Participant::writer);
-            return writer.map_or(Ok(Vec::new()), |it| self.plan.outbox.sign(it));
-        }
         let now = self.context.clock.now();
         let Some((checker, writer)) = self.checker_and_writer() else {
             return Ok(Vec::new());

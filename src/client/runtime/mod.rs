@@ -9,7 +9,6 @@ pub mod inbox;
 pub mod jobs;
 pub(crate) mod landing;
 pub(crate) mod member_loop;
-pub(crate) mod outbox;
 pub(crate) mod propose_wait;
 pub(crate) mod seen_tasks;
 pub mod sync;

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::landing::Lander;
-use super::member_loop::{Member, Outage, Plan};
+use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::wait::INTERVAL;
 use crate::client::changes::branch_change::{Head, propose_branch};
 use crate::client::changes::owners_override::OwnersOverride;
@@ -146,12 +146,12 @@ fn follow(
     (id, timeout): (EntryId, Duration),
     report: &mut impl FnMut(&Progress),
 ) -> Result<Answer<Awaited>> {
-    let plan = Plan {
+    let plan = LoopOptions {
         interval: INTERVAL,
         timeout: Some(timeout),
-        ..Plan::default()
+        ..LoopOptions::default()
     };
-    let mut member = Member::open(repo, context, write, plan)?;
+    let mut member = CloneNode::open(repo, context, write, plan)?;
     if member.session.may_land() && !has_service(repo) {
         member.plan.lander = Some(Lander::default());
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::member_loop::{Member, Outage, Plan};
+use super::member_loop::{CloneNode, LoopOptions, Outage};
 use super::sync::WaitingView;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
@@ -66,12 +66,12 @@ pub fn wait(
     request: &Wait,
     mut progress: impl FnMut(&Waited),
 ) -> Result<Answer<Waited>> {
-    let plan = Plan {
+    let plan = LoopOptions {
         interval: INTERVAL,
         timeout: request.timeout,
-        ..Plan::default()
+        ..LoopOptions::default()
     };
-    Member::open(repo, context, options, plan)?.run(|step| {
+    CloneNode::open(repo, context, options, plan)?.run(|step| {
         let (session, member) = (&step.member.session, step.member.name.as_ref());
         if let Some(stacked) = session.stacked(&request.proposal)? {
             let view = Waited {

@@ -10,7 +10,7 @@ use super::events::Moment;
 pub use super::events::{Event, EventKind};
 use super::jobs::Checker;
 use super::landing::Lander;
-use super::member_loop::{Member, Plan};
+use super::member_loop::{CloneNode, LoopOptions};
 use crate::client::answer::Answer;
 use crate::client::changes::pending::record_owed;
 use crate::client::error::Result;
@@ -84,13 +84,13 @@ pub fn watch_and_check(
             marks.extend(mark_watching(repo, options, Mark::Checks));
         }
     }
-    let plan = Plan {
+    let plan = LoopOptions {
         interval: request.interval,
         lander: request.land.then(Lander::default),
         checker,
-        ..Plan::default()
+        ..LoopOptions::default()
     };
-    let member = Member::open(repo, context, options, plan)?;
+    let member = CloneNode::open(repo, context, options, plan)?;
     let mut moment = Moment::of(&member.session)?;
     let (mut noted, mut count, mut was_away) = (Vec::new(), 0, false);
     member.run(|mut step| {

@@ -8,6 +8,7 @@ use crate::gate::pkt_line;
 use crate::http::{Request, Response};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{Environment, HttpCall, Service};
+use crate::service::panel::{Wake, Wakers};
 use crate::service::state::home::{Home, PanelHome};
 
 /// The largest request of a fetch and of a push, in bytes. GitHub takes no larger push.
@@ -17,9 +18,9 @@ const PUSH_BYTES: u64 = 2 << 30;
 /// How many refs one push may name.
 const PUSHED_REFS: usize = 10_000;
 
-/// Answers a request for `/git/<path>`.
+/// Answers a request for `/git/<path>`. A push wakes its panel.
 pub(super) fn respond(
-    home: &Home,
+    (home, wakers): (&Home, &Wakers),
     git: &Environment,
     path: &str,
     mut request: Request,
@@ -63,7 +64,14 @@ pub(super) fn respond(
     }
     let content_type = service.content_type(has_body);
     let running = call.start(git, &panel.repository()).map_err(failed)?;
-    Ok(Response::stream(content_type, |to| running.copy_to(to)))
+    let (is_push, wakers) = (has_body && service == Service::Push, wakers.clone());
+    Ok(Response::stream(content_type, move |to| {
+        let copied = running.copy_to(to);
+        if is_push {
+            wakers.send(&panel.settings(), Wake::Pushed);
+        }
+        copied
+    }))
 }
 
 /// Not 401, after which Git would ask for a password.

@@ -12,7 +12,7 @@ use super::supervisor::{Supervised, supervise};
 use crate::client::file::create_private_directory;
 use crate::client::{Code, Context, Error, NextStep, Result};
 use crate::http::{Request, Response, Server, Token};
-use crate::service::panel::{PanelNews, Serve};
+use crate::service::panel::{PanelNews, Serve, Wakers};
 use crate::service::state::home::{Address, Home};
 
 /// The ports that are tried if no earlier one is known, or if that is taken.
@@ -31,12 +31,15 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     let _lock = lock(home)?;
     let (server, address) = listen(home)?;
     let (pages, own, git) = (pages(&address), home.clone(), request.git.clone());
+    let wakers = Wakers::default();
+    let on_push = wakers.clone();
     let handler = move |request: Request| {
         let path = request.path().to_owned();
         let path = path.strip_prefix('/').unwrap_or_default();
         let (first, rest) = path.split_once('/').unwrap_or((path, ""));
         if first == "git" {
-            git_server::respond(&own, &git, rest, request).unwrap_or_else(|refusal| refusal)
+            git_server::respond((&own, &on_push), &git, rest, request)
+                .unwrap_or_else(|refusal| refusal)
         } else if address.token.matches(first) {
             pages(rest, &request)
         } else {
@@ -50,10 +53,10 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     let has_ended = stop.clone();
     let http =
         std::thread::spawn(move || server.run(handler, || has_ended.load(Ordering::Relaxed)));
-    supervise(context, request, || wanted(home), report);
+    let supervised = supervise(context, (request, &wakers), || wanted(home), report);
     stop.store(true, Ordering::Relaxed);
     match http.join() {
-        Ok(result) => result.map_err(cannot_listen),
+        Ok(result) => result.map_err(cannot_listen).and(supervised),
         Err(_) => Err(Error::internal("The thread of the server crashed.")),
     }
 }

@@ -6,10 +6,7 @@
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{Sender, channel};
-use std::thread::ScopedJoinHandle;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use crate::client::file::{directory_of, json_line};
@@ -17,22 +14,18 @@ use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
 use crate::service::mirror::DryPush;
+use crate::service::panel::opening::{fetched_session, open_clone};
 use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};
-use crate::service::panel::serve::{
-    Panel, PanelEvent, PanelNews, Serve, fetched_session, open_clone,
-};
 use crate::service::panel::settings::Settings;
-use crate::service::panel::slots::Slots;
+use crate::service::panel::{
+    Link, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
+};
 use crate::service::state::StateFile;
-use crate::service::state::directory::append_to_log;
 use crate::service::state::signed::{SignedSettings, unsigned};
 
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_secs(1);
-
-/// The longest pause between two polls of a panel's own repository. Each push wakes the panel anyway.
-const LOCAL_INTERVAL: Duration = Duration::from_secs(120);
 
 /// The first and the longest pause before a panel that has failed is opened again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(60));
@@ -44,75 +37,49 @@ pub(crate) struct Supervised {
     pub file: PathBuf,
 }
 
-/// The thread of one panel, for one request.
-struct Worker<'a> {
-    request: String,
-    signals: Signals,
-    thread: ScopedJoinHandle<'a, ()>,
-}
-
-#[derive(Clone, Default)]
-struct Signals {
-    stop: Arc<AtomicBool>,
-    alarm: Arc<AtomicBool>,
-}
-
-impl Signals {
-    fn end(&self) {
-        self.stop.store(true, Ordering::Relaxed);
-        self.alarm.store(true, Ordering::Relaxed);
-    }
-}
-
 /// Runs the `wanted` panels until that is `None`, `report` breaks, or the process is asked to end.
 pub(crate) fn supervise(
     context: &Context,
-    serve: &Serve,
+    (serve, wakers): (&Serve, &Wakers),
     wanted: impl Fn() -> Option<Vec<Supervised>>,
     mut report: impl FnMut(PanelNews) -> ControlFlow<()>,
-) {
-    let (slots, (sender, news)) = (Slots::new(serve.jobs), channel());
+) -> Result<()> {
     std::thread::scope(|scope| {
-        let mut workers: BTreeMap<PathBuf, Worker<'_>> = BTreeMap::new();
-        while let Some(panels) = wanted()
-            && !(serve.is_interrupted)()
-        {
-            workers.retain(|file, worker| {
+        let mut runner = Runner::new(scope, serve, wakers.clone());
+        // The request for which each panel runs.
+        let mut requests: BTreeMap<PathBuf, String> = BTreeMap::new();
+        while let Some(panels) = wanted() {
+            requests.retain(|file, request| {
                 let is_wanted = panels.iter().any(|panel| panel.file == *file);
-                if !is_wanted || worker.request != request_in(directory_of(file)) {
-                    worker.signals.end();
+                if !is_wanted || *request != request_in(directory_of(file)) {
+                    wakers.send(file, Wake::Stop);
                 }
-                !worker.thread.is_finished()
+                runner.is_running(file)
             });
-            for panel in panels {
-                let directory = directory_of(&panel.file);
-                workers.entry(panel.file.clone()).or_insert_with(|| {
-                    let keeper = Keeper {
-                        context: context_of_panel(context, directory),
-                        request: request_in(directory),
-                        name: panel.name,
-                        file: panel.file.clone(),
-                        serve,
-                        slots: slots.clone(),
-                        sender: sender.clone(),
-                        signals: Signals::default(),
-                    };
-                    Worker {
-                        request: keeper.request.clone(),
-                        signals: keeper.signals.clone(),
-                        thread: scope.spawn(move || keeper.keep()),
-                    }
+            for Supervised { name, file } in panels {
+                if requests.contains_key(&file) {
+                    continue;
+                }
+                let keeper = Keeper {
+                    context: context_of_panel(context, directory_of(&file)),
+                    request: request_in(directory_of(&file)),
+                    name,
+                    file: file.clone(),
+                    serve,
+                    link: runner.link(),
+                };
+                requests.insert(file.clone(), keeper.request.clone());
+                runner.spawn(&file, keeper.link.queue.waker.clone(), move || {
+                    keeper.keep();
+                    Ok(())
                 });
             }
-            let first = news.recv_timeout(POLL).into_iter();
-            if first.chain(news.try_iter()).any(|it| report(it).is_break()) {
+            if runner.pass_on_news(POLL, &mut report).is_break() {
                 break;
             }
         }
-        for worker in workers.values() {
-            worker.signals.end();
-        }
-    });
+        runner.stop(report)
+    })
 }
 
 /// Keeps one panel running.
@@ -122,9 +89,7 @@ struct Keeper<'a> {
     request: String,
     context: Context,
     serve: &'a Serve,
-    slots: Slots,
-    sender: Sender<PanelNews>,
-    signals: Signals,
+    link: Link,
 }
 
 impl Keeper<'_> {
@@ -145,7 +110,7 @@ impl Keeper<'_> {
             }
             let failed = Instant::now();
             while failed.elapsed() < pause && !self.has_ended() {
-                std::thread::sleep(POLL);
+                self.link.queue.wait(pause.saturating_sub(failed.elapsed()));
             }
             pause = pause.saturating_mul(2).min(RETRY.1);
         }
@@ -161,7 +126,7 @@ impl Keeper<'_> {
     }
 
     fn has_ended(&self) -> bool {
-        self.signals.stop.load(Ordering::Relaxed) || (self.serve.is_interrupted)()
+        self.link.queue.waker.stop_flag().load(Ordering::Relaxed) || (self.serve.is_interrupted)()
     }
 
     fn run(&self, report: &mut Report) -> Result<()> {
@@ -179,17 +144,15 @@ impl Keeper<'_> {
         {
             mirror.paused = true;
         }
-        let (slots, sender) = (self.slots.clone(), self.sender.clone());
-        let mut panel = Panel::open(&settings, &self.context, self.serve, slots, sender)?;
-        panel.alarm = self.signals.alarm.clone();
+        let panel = Panel::open(&settings, &self.context, self.serve, &self.link)?;
         report.failure = None;
         let _ = self.save(report);
-        let interval = if self.is_home() {
-            LOCAL_INTERVAL
+        let polling = if self.is_home() {
+            Polling::OnPush
         } else {
-            self.serve.interval
+            Polling::Every(self.serve.interval)
         };
-        panel.run(interval, &self.signals.stop)
+        panel.run(&self.link, polling)
     }
 
     /// Checks the signature. Completes the proof if the settings are new, or `start` has asked.
@@ -219,7 +182,7 @@ impl Keeper<'_> {
             session: &session,
             host: &host,
             isolation: &isolation,
-            stop: &self.signals.stop,
+            stop: self.link.queue.waker.stop_flag(),
         })?;
         if self.has_ended() {
             return Err(Error::internal("The trials were interrupted."));
@@ -234,10 +197,8 @@ impl Keeper<'_> {
     }
 
     fn tell(&self, failure: String) {
-        let event = Event::of_remote(EventKind::Stopped, failure);
-        let event = PanelEvent::now(&self.name, &self.context, event);
-        let line = serde_json::to_string(&event).unwrap_or_default();
-        append_to_log(self.directory(), &line);
-        let _ = self.sender.send(PanelNews::Event(event));
+        let names = (self.name.clone(), self.directory().to_owned());
+        let publisher = Publisher::new(names, &self.context, self.serve.is_interrupted);
+        publisher.publish(&self.link, [Event::of_remote(EventKind::Stopped, failure)]);
     }
 }

@@ -1,14 +1,13 @@
 //! The mirror as a running panel sees it.
 
 use std::path::Path;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::settings::MirrorSettings;
 use super::state::MirrorState;
 use super::tracker::{Setup, Tracker};
 use crate::client::runtime::events::Event;
+use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
 use crate::client::{Context, NextStep, Result, WriteOptions};
 
@@ -40,12 +39,12 @@ impl<'a> Mirror<'a> {
         Some(Self { setup, tracker })
     }
 
-    /// Does what is due, and publishes a new condition with the owner's next step. `alarm` is set
+    /// Does what is due, and publishes a new condition with the owner's next step. `alarm` is called
     /// when a visit to the forge has ended.
     pub fn step(
         &mut self,
         session: &Session,
-        alarm: &Arc<AtomicBool>,
+        alarm: &Alarm,
         publish: impl FnOnce(Event, Option<NextStep>),
     ) -> Result<()> {
         let tracker = match &mut self.tracker {

@@ -1,8 +1,6 @@
 //! Keeps the state of a mirror up to date, and starts its visits and merges.
 
 use std::path::PathBuf;
-use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
@@ -15,6 +13,7 @@ use super::state::{Condition, MirrorState, RecentMerge};
 use super::visit::{Finding, Report, Visit, contains};
 use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
+use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
 use crate::client::{Context, NextStep, Result, WriteOptions, rfc3339};
 use crate::id::Oid;
@@ -95,7 +94,7 @@ impl<'a> Tracker<'a> {
     pub fn step(
         &mut self,
         session: &Session,
-        alarm: &Arc<AtomicBool>,
+        alarm: &Alarm,
         publish: impl FnOnce(Event, Option<NextStep>),
     ) -> Result<()> {
         let (before, now) = (self.state.condition.clone(), self.context.clock.now());

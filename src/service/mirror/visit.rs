@@ -4,13 +4,12 @@
 //! thread: it writes no state, and a push that ends late does no harm.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, channel};
 
 use super::forge::{Forge, Reply};
 use super::landed::Landed;
 use super::state::Condition;
+use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
 use crate::repo::{Objects, RepoError};
 
@@ -58,8 +57,8 @@ impl From<RepoError> for Condition {
 }
 
 impl Visit {
-    /// Starts the visit. `alarm` is set when the report is there.
-    pub fn start(self, alarm: Arc<AtomicBool>) -> Receiver<Report> {
+    /// Starts the visit. `alarm` is called when the report is there.
+    pub fn start(self, alarm: Alarm) -> Receiver<Report> {
         let (sender, receiver) = channel();
         std::thread::spawn(move || {
             let mut report = Report {
@@ -70,7 +69,7 @@ impl Visit {
             };
             report.finding = self.run(&mut report).unwrap_or_else(Finding::Stuck);
             let _ = sender.send(report);
-            alarm.store(true, Ordering::Relaxed);
+            alarm();
         });
         receiver
     }

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use super::history::History;
-use super::seats::options_of;
+use super::planner::History;
 use super::settings::Settings;
+use super::survey::paths_of;
 use crate::charter::MemberName;
 use crate::client::changes::notices::kind_for_person;
 use crate::client::changes::response::ProposalAnswer;
@@ -23,7 +23,7 @@ use crate::service::reviewer::program::{Program, prompt_text};
 use crate::service::reviewer::prompt::Assignment;
 use crate::service::reviewer::settings::ReviewerSettings;
 use crate::service::state::directory::home_in;
-use crate::service::state::memory::Memory;
+use crate::service::state::memory::{Memory, Record};
 
 /// A review by a program.
 pub(crate) struct ByHand {
@@ -58,7 +58,7 @@ impl ByHand {
                 return Err(panel.blame(Error::new(Code::BadConfig, message)));
             };
             return Ok(Self {
-                options: options_of(&panel, &name),
+                options: panel.options_of(&name),
                 secrets: panel.secrets().chain([state]).collect(),
                 base: panel.base().to_owned(),
                 directory: panel.directory,
@@ -98,7 +98,13 @@ impl ByHand {
             return Err(Error::new(Code::NoResult, message).next(NextStep::Show(id)));
         }
         let memory = Memory::open(&self.directory)?;
-        let history = History::of(session, &memory, id, context.clock.now())?;
+        let rejections = Vec::from_iter(memory.rejections(context.clock.now()));
+        let history = History::of(
+            &session.loaded.tally,
+            id,
+            &paths_of(session, id)?,
+            &rejections,
+        );
         Assignment::of(session, id, &history.earlier())
     }
 
@@ -134,7 +140,7 @@ pub(crate) fn review_by_program(
     let isolation = Isolation::probe(host, &session.repo, request.secrets.clone())?;
     let paths = (&*request.base, home_in(&request.directory, &request.name));
     let program = Program::new(request.settings.clone(), paths, host, &isolation)?;
-    let record = Memory::open(&request.directory)?.record(assignment.digest, &request.name);
+    let record = Record::of(&request.directory, assignment.digest, &request.name);
     let result = program.review(&assignment, &record.0, &AtomicBool::new(false));
     let reading = result.map_err(|failure| request.no_result(&failure, Some(&record.0)))?;
     record.save(&reading)?;

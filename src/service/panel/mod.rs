@@ -1,30 +1,37 @@
 //! Panels: members whose reviews and checks come from programs (`ledger-spec/steps.md`,
 //! "Panels").
 //!
-//! A panel runs the same loop as a member, but without a key. After each tick it compares the
-//! ledger with the results of its jobs. That gives the jobs to start and the statements to sign, so
-//! a crash at any moment loses only running jobs. A member gets a tick of its own when it has
-//! something to sign.
+//! `survey` reads the ledger and the panel's memory, and the pure `planner` says what to do about
+//! them. `executor` does that, through `jobs` and `members`, and then waits at its `queue`. `runner`
+//! gives each panel a thread. A crash at any moment loses only running jobs.
 
 mod by_hand;
 mod cache;
-mod checks;
-mod history;
-mod main_checks;
+mod executor;
+mod jobs;
+mod keys;
+mod main_branch;
+mod members;
 mod notify;
+pub(crate) mod opening;
+mod planner;
 mod preflight;
 pub(crate) mod proof;
+mod publisher;
+mod queue;
 pub(crate) mod report;
-mod reviews;
-mod round;
-mod seats;
-pub(crate) mod serve;
+mod runner;
+mod serve;
 pub(crate) mod settings;
-pub(crate) mod slots;
+mod survey;
 mod testers;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
+pub(crate) use executor::{Panel, Polling};
 pub(crate) use preflight::{check_settings, log_in};
 pub(crate) use proof::{Proof, Trial};
+pub(crate) use publisher::Publisher;
+pub(crate) use queue::Wake;
 pub(crate) use report::{Report, context_of_panel};
-pub(crate) use serve::{PanelEvent, PanelNews, Serve, serve};
+pub(crate) use runner::{Link, PanelEvent, PanelNews, Runner, Serve, Wakers};
+pub(crate) use serve::serve;

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::main_checks::check_main;
+use super::main_branch::check_main;
 use super::settings::Settings;
 use super::testers::Testers;
 use crate::charter::MemberName;

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use crate::charter::MemberName;
 use crate::client::file::directory_of;
 use crate::client::runtime::jobs::ExtraFiles;
-use crate::client::{Code, Error, Result};
+use crate::client::{Code, Error, Result, WriteOptions};
 use crate::quote;
 use crate::reader::read_text;
 use crate::service::mirror::MirrorSettings;
@@ -170,6 +170,16 @@ impl Settings {
             }
         }
         host
+    }
+
+    /// Returns how a member of the panel writes.
+    pub fn options_of(&self, member: &MemberName) -> WriteOptions {
+        WriteOptions {
+            member: Some(member.to_string()),
+            key: self.keys.get(member).cloned(),
+            remote: self.remote.clone(),
+            ..WriteOptions::default()
+        }
     }
 
     /// Returns the directory at which relative paths start.

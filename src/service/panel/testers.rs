@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::cache::{CacheCopy, Caches};
+use super::planner::Tester;
 use super::settings::{Settings, TesterSettings};
 use crate::charter::MemberName;
 use crate::client::changes::by_hand::command_of;
@@ -56,14 +57,19 @@ impl Testers {
         })
     }
 
-    /// Returns whether a member is a tester, and no stand-in.
-    pub fn contains(&self, name: &MemberName) -> bool {
-        self.settings.contains_key(name)
-    }
-
-    /// Returns whether a member is a tester or a stand-in.
-    pub fn can_run(&self, name: &MemberName) -> bool {
-        self.settings_of(name).is_some()
+    /// Returns the members that can run a check, as the planner sees them.
+    pub fn roles(&self) -> BTreeMap<MemberName, Tester> {
+        let mut roles = BTreeMap::new();
+        let names = self.settings.keys().chain(&self.stand_ins);
+        for name in names.filter(|name| self.settings_of(name).is_some()) {
+            let tester = Tester {
+                is_stand_in: !self.settings.contains_key(name),
+                runs_early: self.runs_early(name),
+                fills_cache: self.is_confined(name),
+            };
+            roles.insert(name.clone(), tester);
+        }
+        roles
     }
 
     /// Returns the tester of the main branch. A confined one comes first, because it fills the cache.
@@ -79,22 +85,18 @@ impl Testers {
     }
 
     /// A runner takes the place of the confinement, because it needs the socket of its engine.
-    pub fn is_confined(&self, name: &MemberName) -> bool {
+    fn is_confined(&self, name: &MemberName) -> bool {
         self.settings_of(name).is_some_and(|tester| tester.confine)
             && self.isolation.is_confined()
             && !self.isolation.has_runner()
     }
 
     /// Whether a member may run code that nobody has read. Its variables and files could be secrets.
-    pub fn runs_early(&self, name: &MemberName) -> bool {
+    fn runs_early(&self, name: &MemberName) -> bool {
         let has_no_secrets = self.settings_of(name).is_some_and(|tester| {
             tester.files.is_empty() && tester.env.iter().all(|variable| variable.contains('='))
         });
         has_no_secrets && self.is_confined(name) && self.isolation.blocks_sockets()
-    }
-
-    pub fn any_runs_early(&self) -> bool {
-        self.settings.keys().any(|name| self.runs_early(name))
     }
 
     /// Prepares a run on a proposal.

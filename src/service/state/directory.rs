@@ -77,10 +77,6 @@ impl Directory {
     pub fn scratch(&self) -> &Path {
         self.scratch.0.path()
     }
-
-    pub fn log(&self, line: &str) {
-        append_to_log(&self.path, line);
-    }
 }
 
 /// Appends a line to the log of a panel. A full disk loses the line, and stops nothing.

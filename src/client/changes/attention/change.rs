@@ -94,7 +94,7 @@ impl Change<'_> {
             format!("{check} fails on commits that the forge has already")
         } else if failures
             .iter()
-            .any(|it| is_disputed(session, view.change_id, it.entry))
+            .any(|it| is_disputed(&session.loaded.tally, view.change_id, it.entry))
         {
             format!("{check} fails, and the author disputes that")
         } else {

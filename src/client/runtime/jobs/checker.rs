@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
 use super::command::{RunOptions, charter_command, runner};
+use super::due::CheckId;
 use super::job::Job;
 use super::log::Logs;
 use super::turns::Turns;
@@ -66,8 +67,7 @@ pub struct Checker {
 /// A check that was started, and is not reported yet.
 struct Run {
     check: CheckOf,
-    /// Another charter may name another command.
-    charter: EntryId,
+    id: CheckId,
     job: Job<CheckOutcome>,
     description: String,
 }
@@ -177,12 +177,7 @@ impl Checker {
             // Any member can propose a command that never ends. It gives way, and runs again later.
             self.run = None;
             news = Some(
-                match Run::start(
-                    writer.session(),
-                    &check,
-                    &self.options,
-                    self.confinement.as_ref(),
-                ) {
+                match Run::start(writer, &check, &self.options, self.confinement.as_ref()) {
                     Ok(run) => self.run.insert(run).news_of_start(),
                     Err(error) => self.give_up(writer, &check, &error, now)?,
                 },
@@ -300,19 +295,19 @@ fn is_approved(session: &Session, id: EntryId) -> bool {
 impl Run {
     /// Starts the command of the charter.
     fn start(
-        session: &Session,
+        writer: &Writer,
         check: &CheckOf,
         options: &RunOptions,
         confinement: Option<&Confinement>,
     ) -> Result<Self> {
-        let (proposal, name) = (check.0, &check.1);
+        let (session, proposal, name) = (writer.session(), check.0, &check.1);
         let request = charter_command(session, proposal, name, options)?;
         let command = options.confine(request, confinement)?.into();
         let run =
             CheckRun::on_proposal(session, proposal, name, command, &Logs::of(&session.repo))?;
         Ok(Self {
             check: check.clone(),
-            charter: session.loaded.tally.charter_in_force(),
+            id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
             description: run.description(),
             job: Job::start(move |stop| run.run(stop)),
         })
@@ -328,14 +323,9 @@ impl Run {
 
     /// Whether the member's report can still matter.
     fn is_wanted(&self, writer: &Writer) -> bool {
-        let (tally, (proposal, name)) = (&writer.session().loaded.tally, &self.check);
-        let has_reported = tally
-            .check_results(*proposal)
-            .iter()
-            .any(|result| result.check == *name && result.member == *writer.member());
-        !has_reported
-            && tally.charter_in_force() == self.charter
-            && matches!(tally.state(*proposal), Some(State::Open | State::Approved))
+        let tally = &writer.session().loaded.tally;
+        let state = tally.state(self.id.proposal);
+        matches!(state, Some(State::Open | State::Approved)) && self.id.is_wanted(tally)
     }
 }
 

@@ -7,6 +7,9 @@ use std::time::{Duration, Instant};
 
 use crate::client::error::{Error, Result};
 
+/// Wakes whoever waits for a job.
+pub(crate) type Alarm = Arc<dyn Fn() + Send + Sync>;
+
 /// Work that was started. It ends with a verdict `V`, or with an error: no result, and its cause.
 /// Dropping the job ends the work.
 pub(crate) struct Job<V> {
@@ -19,20 +22,21 @@ pub(crate) struct Job<V> {
 impl<V: Send + 'static> Job<V> {
     /// Starts the work. It must end soon after its argument is set.
     pub fn start(work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static) -> Self {
-        Self::start_with_alarm(Arc::default(), work)
+        Self::start_with_alarm(Arc::new(|| {}), work)
     }
 
-    /// The same, and sets `alarm` when the result is there.
+    /// The same, and calls `alarm` when the result is there.
     pub fn start_with_alarm(
-        alarm: Arc<AtomicBool>,
+        alarm: Alarm,
         work: impl FnOnce(&AtomicBool) -> Result<V> + Send + 'static,
     ) -> Self {
         let (sender, ended) = channel();
         let stop = Arc::new(AtomicBool::new(false));
         let shared = stop.clone();
         std::thread::spawn(move || {
+            // The job waits for this result before it drops the receiver.
             let _ = sender.send(work(&shared));
-            alarm.store(true, Ordering::Relaxed);
+            alarm();
         });
         Self {
             started: Instant::now(),
@@ -66,7 +70,7 @@ impl<V: Send + 'static> Job<V> {
 impl<V> Drop for Job<V> {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
-        // The thread removes its files before it answers.
+        // The thread removes its files before it answers. Its result no longer matters.
         let _ = self.ended.recv();
     }
 }

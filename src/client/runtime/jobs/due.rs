@@ -1,0 +1,52 @@
+//! When the run of a check is still due. `watch --checks` and panels share this rule, and both get
+//! the checks to start from [`Tally::due_checks`].
+
+use crate::charter::MemberName;
+use crate::consensus::Tally;
+use crate::id::EntryId;
+
+/// One member's run of a check on a proposal.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct CheckId {
+    pub proposal: EntryId,
+    pub check: MemberName,
+    pub member: MemberName,
+    /// Another charter may name another command.
+    charter: EntryId,
+}
+
+impl CheckId {
+    /// Names a run under the charter in force.
+    pub fn new(tally: &Tally, proposal: EntryId, check: &MemberName, member: &MemberName) -> Self {
+        Self {
+            proposal,
+            check: check.clone(),
+            member: member.clone(),
+            charter: tally.charter_in_force(),
+        }
+    }
+
+    /// Returns whether the report of this run can still matter, if its proposal is open.
+    pub fn is_wanted(&self, tally: &Tally) -> bool {
+        self.charter == tally.charter_in_force()
+            && !has_reported(tally, self.proposal, &self.check, &self.member)
+    }
+}
+
+/// Returns whether the ledger has a member's report, and asks for no other. A new charter ends a
+/// pass, so a report alone does not show that.
+pub(crate) fn has_reported(
+    tally: &Tally,
+    proposal: EntryId,
+    check: &MemberName,
+    member: &MemberName,
+) -> bool {
+    let mut results = tally.check_results(proposal).into_iter();
+    if !results.any(|it| it.check == *check && it.member == *member) {
+        return false;
+    }
+    tally.report(proposal).is_none_or(|report| {
+        let mut due = tally.due_checks(&report).into_iter();
+        !due.any(|it| it.name == *check && it.holders.contains(member))
+    })
+}

@@ -1,0 +1,333 @@
+//! The loop of one panel: it syncs, asks the planner, does what the plan says, and waits.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use super::jobs::{Jobs, Permit, Surroundings};
+use super::keys::CloneKeys;
+use super::members::Members;
+use super::notify::Notifier;
+use super::opening::{check_members, fetched_session, open_clone};
+use super::planner::{Plan, Planner, Roster, checks_with_commands};
+use super::publisher::Publisher;
+use super::queue::Wake;
+use super::runner::{Link, PanelNews, Serve};
+use super::settings::Settings;
+use super::survey::{Sources, Survey, date};
+use super::testers::Testers;
+use crate::client::note::Note;
+use crate::client::runtime::events::{Event, EventKind, Moment};
+use crate::client::runtime::landing::Lander;
+use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
+use crate::client::runtime::tick::{Tick, Ticker};
+use crate::client::{Context, Error, Result, WriteOptions};
+use crate::service::mirror::Mirror;
+use crate::service::reviewer::program::Program;
+use crate::service::state::Health;
+use crate::service::state::directory::{Directory, home_in};
+use crate::service::state::memory::Memory;
+use crate::store::LedgerStamps;
+
+/// How often a panel looks at its own repository although no push has come. Somebody may have
+/// written there by its path.
+const RARE_POLL: Duration = Duration::from_secs(120);
+
+/// How a panel learns of new entries.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Polling {
+    /// It polls its remote, with pauses up to this length.
+    Every(Duration),
+    /// This process serves its remote, and sends an event for each push.
+    OnPush,
+}
+
+pub(crate) struct Panel<'a> {
+    settings: Settings,
+    context: &'a Context,
+    /// Syncs and lands, and has no key.
+    observer: CloneNode<'a>,
+    /// The changes of the observer's ledger, and how many entries that had.
+    moment: (Moment, usize),
+    roster: Roster,
+    survey: Survey,
+    planner: Planner,
+    memory: Memory,
+    jobs: Jobs,
+    members: Members,
+    mirror: Option<Mirror<'a>>,
+    publisher: Publisher<'a>,
+    opened: Instant,
+    /// Dropped last, because jobs run in it.
+    directory: Directory,
+}
+
+impl<'a> Panel<'a> {
+    pub fn open(
+        settings: &Settings,
+        context: &'a Context,
+        request: &Serve,
+        link: &Link,
+    ) -> Result<Self> {
+        let mut host = settings.host(&request.host);
+        let (repo, isolation) = open_clone(settings, context, &host, &request.git)?;
+        let options = WriteOptions {
+            remote: settings.remote.clone(),
+            ..WriteOptions::default()
+        };
+        let session = fetched_session(&repo, context, &options)?;
+        check_members(settings, &session, context)?;
+        let directory = Directory::open(&settings.directory, &host.options.scratch)?;
+        host.options.scratch = directory.scratch().to_owned();
+        let mut programs = BTreeMap::new();
+        for (name, reviewer) in &settings.reviewers {
+            let paths = (settings.base(), home_in(&settings.directory, name));
+            let program = Program::new(reviewer.clone(), paths, &host, &isolation)?;
+            programs.insert(name.clone(), Arc::new(program));
+        }
+        let testers = Testers::new(settings, &host, &isolation)?;
+        let roster = Roster {
+            reviewers: settings.reviewers.keys().cloned().collect(),
+            testers: testers.roles(),
+            main_tester: testers.for_main().cloned(),
+            reviews_per_day: settings.reviews_per_day,
+            wait_for_reviewer: Duration::from_secs(settings.wait_for_reviewer),
+        };
+        let names = (settings.name.clone(), settings.directory.clone());
+        let mut publisher = Publisher::new(names, context, request.is_interrupted);
+        if let Some(words) = &settings.notify {
+            publisher.notifier = Some(Notifier::start(words, settings.base().to_owned(), &host)?);
+        }
+        let mut reason = isolation.describe();
+        if settings.testers.is_empty() && !checks_with_commands(session.charter()?.1).is_empty() {
+            reason += ". The panel has no [testers.NAME], so other members must run the checks";
+        }
+        let mirror = settings.mirror.as_ref();
+        let mirror = mirror.map(|it| (it, settings.options_of(&it.member)));
+        let duties = LoopOptions {
+            lander: settings.land.then(Lander::default),
+            is_observer: true,
+            ..LoopOptions::default()
+        };
+        let panel = Self {
+            settings: settings.clone(),
+            context,
+            moment: (Moment::of(&session)?, 0),
+            observer: CloneNode::of(session, context, &options, duties)?,
+            survey: Survey::default(),
+            planner: Planner::new(roster.clone()),
+            roster,
+            memory: Memory::open(&settings.directory)?,
+            jobs: Jobs::new(programs, testers),
+            members: Members::new(settings.keys.keys().cloned()),
+            mirror: Mirror::of(mirror, &settings.directory, context),
+            publisher,
+            opened: Instant::now(),
+            directory,
+        };
+        let started = Event::of_remote(EventKind::Started, reason);
+        panel.publisher.publish(link, [started]);
+        Ok(panel)
+    }
+
+    /// Runs until the queue says stop, or until a sync fails for good.
+    pub fn run(mut self, link: &Link, polling: Polling) -> Result<()> {
+        let result = self.run_loop(link, polling);
+        if let Err(error) = &result {
+            let stopped = Event::of_remote(EventKind::Stopped, error.to_string());
+            self.publisher.publish(link, [stopped]);
+        }
+        result
+    }
+
+    fn run_loop(&mut self, link: &Link, polling: Polling) -> Result<()> {
+        let mut ticker = Ticker::new(match polling {
+            Polling::Every(interval) => interval,
+            Polling::OnPush => RARE_POLL,
+        });
+        let (mut next_sync, mut stamps) = (Duration::ZERO, self.observer.stamps());
+        loop {
+            let mut has_synced = false;
+            if self.opened.elapsed() >= next_sync {
+                stamps = self.observer.stamps();
+                let tick = self.observer.tick(&mut ticker)?;
+                next_sync = self.opened.elapsed() + until_next_sync(&tick, polling);
+                has_synced = !tick.is_skipped;
+                self.publisher.publish(link, tick.events);
+            }
+            let mut pause = next_sync.saturating_sub(self.opened.elapsed());
+            let mut errors = Vec::new();
+            if ticker.outage.is_none() {
+                match self.step(link, has_synced, &mut errors) {
+                    Ok(timer) => pause = pause.min(timer.unwrap_or(pause)),
+                    Err(error) => errors.push(error),
+                }
+            }
+            self.publisher.publish_failures(link, &errors);
+            // While the members have work for each other, their own syncs are enough.
+            let is_watching = !pause.is_zero() && ticker.outage.is_none();
+            let watched = is_watching.then_some(&stamps);
+            match wait(link, pause, watched, polling) {
+                Some(Wake::Stop) => return Ok(()),
+                Some(Wake::Pushed) => {
+                    ticker.wake();
+                    next_sync = Duration::ZERO;
+                }
+                Some(Wake::JobEnded) | None => {}
+            }
+        }
+    }
+
+    /// Plans, and does what the plan says. Returns when the next step is due even without news.
+    fn step(
+        &mut self,
+        link: &Link,
+        has_synced: bool,
+        errors: &mut Vec<Error>,
+    ) -> Result<Option<Duration>> {
+        let (session, entries) = (&self.observer.session, self.entries());
+        if has_synced || entries != self.moment.1 {
+            let events = self.moment.0.advance(session, None)?;
+            self.moment.1 = entries;
+            self.publisher.publish(link, events);
+        }
+        if has_synced {
+            let notes = session.daily_notes(None);
+            self.publisher.publish_notes(link, notes);
+        }
+        let plan = self.plan_and_start(link, errors)?;
+        self.publisher.publish(link, plan.events);
+        for rejection in plan.rejections {
+            errors.extend(self.memory.add_rejection(rejection).err());
+        }
+        let mut keys = CloneKeys {
+            settings: &self.settings,
+            observer: &mut self.observer,
+        };
+        let time = (self.context.clock.now(), self.opened.elapsed());
+        let failures = self.members.tick(&mut keys, plan.statements, time);
+        self.publisher.publish(link, failures);
+        if self.entries() != entries {
+            return Ok(Some(Duration::ZERO));
+        }
+        errors.extend(self.step_mirror(link).err());
+        let timers = [
+            plan.wake_after,
+            self.members.pause(self.opened.elapsed()),
+            self.mirror.as_ref().and_then(Mirror::pause),
+        ];
+        Ok(timers
+            .into_iter()
+            .flatten()
+            .min()
+            .map(|it| it.max(SHORTEST)))
+    }
+
+    /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan.
+    fn plan_and_start(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<Plan> {
+        let (session, clock) = (&self.observer.session, &*self.context.clock);
+        let mut around = Surroundings {
+            session,
+            memory: &mut self.memory,
+            clock,
+            alarm: link.queue.waker.alarm(),
+            events: Vec::new(),
+        };
+        self.jobs.collect(&mut around);
+        self.publisher.publish(link, around.events.drain(..));
+        let sources = Sources {
+            session,
+            moment: &self.moment.0,
+            memory: around.memory,
+            roster: &self.roster,
+            clock,
+        };
+        let situation = self
+            .survey
+            .situation(&sources, self.opened.elapsed(), errors)?;
+
+        // No other panel starts a job between this plan and its permits.
+        let mut load = link.load.lock();
+        let mut plan = self
+            .planner
+            .plan(&situation, *load, self.jobs.take_results());
+        let mut permitted = Vec::new();
+        for job in plan.start.drain(..) {
+            permitted.push((Permit::new(&link.load, &mut load, &job), job.work));
+        }
+        drop(load);
+
+        let mut reviewers = BTreeMap::new();
+        for name in &self.roster.reviewers {
+            let health = self.planner.reviewer_health(&situation, name);
+            reviewers.insert(name.clone(), health);
+        }
+        for id in &plan.end {
+            self.jobs.end(id);
+        }
+        for (permit, work) in permitted {
+            self.jobs.start(work, permit, &mut around);
+        }
+        self.publisher.publish(link, around.events);
+        for (name, health) in &mut reviewers {
+            health.today = self.memory.usage_today(name, date(clock));
+        }
+        let health = Health {
+            reviewers,
+            jobs: self.jobs.descriptions(),
+            main: self.planner.results_on_main().cloned().collect(),
+        };
+        errors.extend(self.directory.record(health).err());
+        Ok(plan)
+    }
+
+    fn step_mirror(&mut self, link: &Link) -> Result<()> {
+        let Some(mirror) = &mut self.mirror else {
+            return Ok(());
+        };
+        let alarm = link.queue.waker.alarm();
+        mirror.step(&self.observer.session, &alarm, |event, next| {
+            self.publisher.publish(link, [event]);
+            if let Some(next) = next {
+                link.report(PanelNews::Note(Note::ForOwner(next)));
+            }
+        })
+    }
+
+    fn entries(&self) -> usize {
+        self.observer.session.loaded.tally.dag().entries().len()
+    }
+}
+
+fn until_next_sync(tick: &Tick, polling: Polling) -> Duration {
+    let pause = match polling {
+        Polling::Every(_) => tick.pause,
+        Polling::OnPush => tick.timer.unwrap_or(RARE_POLL),
+    };
+    pause.max(SHORTEST)
+}
+
+/// Waits for an event, no longer than `pause`. A lane that has moved on this machine since the
+/// `stamps` counts as a push. Only a panel that polls looks for that again while it waits.
+fn wait(
+    link: &Link,
+    pause: Duration,
+    stamps: Option<&LedgerStamps>,
+    polling: Polling,
+) -> Option<Wake> {
+    let mut waited = Duration::ZERO;
+    loop {
+        if stamps.is_some_and(LedgerStamps::have_changed) {
+            return link.queue.wait(Duration::ZERO).max(Some(Wake::Pushed));
+        }
+        let nap = match polling {
+            Polling::Every(_) => (pause - waited).min(glance_after(waited)),
+            Polling::OnPush => pause,
+        };
+        let wake = link.queue.wait(nap);
+        waited += nap;
+        if wake.is_some() || waited >= pause {
+            return wake;
+        }
+    }
+}

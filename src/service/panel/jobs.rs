@@ -1,0 +1,241 @@
+//! Runs the jobs that the planner asks for, each in a thread, and collects their results.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+use super::main_branch::run_on;
+use super::planner::{JobId, JobResult, Load, NewJob, Priority, Work};
+use super::runner::Shared;
+use super::survey::date;
+use super::testers::Testers;
+use crate::charter::MemberName;
+use crate::client::runtime::events::{Event, EventKind};
+use crate::client::runtime::jobs::{Alarm, CheckRun, Job, outcome_text};
+use crate::client::session::Session;
+use crate::client::{Clock, Error, Result};
+use crate::id::EntryId;
+use crate::service::reviewer::program::Program;
+use crate::service::reviewer::prompt::Assignment;
+use crate::service::state::RunningJob;
+use crate::service::state::memory::Memory;
+
+/// The programs of a panel, and their running jobs.
+pub(super) struct Jobs {
+    programs: BTreeMap<MemberName, Arc<Program>>,
+    testers: Testers,
+    running: BTreeMap<JobId, Running>,
+    /// What the planner has not taken yet.
+    results: Vec<JobResult>,
+}
+
+struct Running {
+    work: Work,
+    job: Job<JobResult>,
+    description: RunningJob,
+}
+
+/// What jobs read and write in the thread of their panel.
+pub(super) struct Surroundings<'a> {
+    pub session: &'a Session,
+    pub memory: &'a mut Memory,
+    pub clock: &'a dyn Clock,
+    pub alarm: Alarm,
+    pub events: Vec<Event>,
+}
+
+/// Counts a job in the load of the process until it is dropped.
+pub(super) struct Permit {
+    load: Shared<Load>,
+    priority: Priority,
+}
+
+impl Permit {
+    /// Adds a job to `locked`, which is the value of `load`.
+    pub fn new(load: &Shared<Load>, locked: &mut Load, job: &NewJob) -> Self {
+        locked.add(job.priority);
+        Self {
+            load: load.clone(),
+            priority: job.priority,
+        }
+    }
+}
+
+impl Drop for Permit {
+    fn drop(&mut self) {
+        self.load.lock().remove(self.priority);
+    }
+}
+
+/// The part of a job that runs in its thread.
+type Task = Box<dyn FnOnce(&AtomicBool) -> JobResult + Send>;
+
+impl Jobs {
+    pub fn new(programs: BTreeMap<MemberName, Arc<Program>>, testers: Testers) -> Self {
+        Self {
+            programs,
+            testers,
+            running: BTreeMap::new(),
+            results: Vec::new(),
+        }
+    }
+
+    pub fn descriptions(&self) -> Vec<RunningJob> {
+        let running = self.running.values();
+        running.map(|it| it.description.clone()).collect()
+    }
+
+    /// Ends a job, and waits until its files are gone.
+    pub fn end(&mut self, id: &JobId) {
+        self.running.remove(id);
+    }
+
+    /// Starts a job. If that fails, the failure is its result.
+    pub fn start(&mut self, work: Work, permit: Permit, around: &mut Surroundings<'_>) {
+        match self.prepare(&work, around) {
+            Ok((task, description)) => {
+                let job = Job::start_with_alarm(around.alarm.clone(), move |stop| {
+                    let _permit = permit;
+                    Ok(task(stop))
+                });
+                let running = Running {
+                    work,
+                    job,
+                    description,
+                };
+                self.running.insert(running.work.id(), running);
+            }
+            Err(error) => {
+                self.finish(&work, Err(error), around);
+                (around.alarm)();
+            }
+        }
+    }
+
+    fn prepare(&self, work: &Work, around: &mut Surroundings<'_>) -> Result<(Task, RunningJob)> {
+        let session = around.session;
+        match work.clone() {
+            Work::Review {
+                id,
+                change,
+                author,
+                earlier,
+            } => {
+                let Some(program) = self.programs.get(&id.reviewer).cloned() else {
+                    return Err(Error::internal("A review has no program."));
+                };
+                let assignment = Assignment::of(session, change, &earlier)?;
+                let today = date(around.clock);
+                around.memory.count_run(&author, &id.reviewer, today)?;
+                let record = around.memory.record(id.content, &id.reviewer);
+                around.report(EventKind::Reviewing, &id.reviewer, change, String::new());
+                let description = around.describe(&id.reviewer, Some(change), None);
+                let task = move |stop: &AtomicBool| {
+                    let result = program.review(&assignment, &record.0, stop);
+                    if let Ok(reading) = &result
+                        && let Err(error) = record.save(reading)
+                    {
+                        tracing::warn!(%error, "a verdict was not saved");
+                    }
+                    JobResult::Review(id, result)
+                };
+                Ok((Box::new(task), description))
+            }
+            Work::Check(id) => {
+                let names = (&id.member, &id.check);
+                let run = self.testers.on_proposal(session, names, id.proposal)?;
+                let text = run.check.description();
+                around.report(EventKind::Checking, &id.member, id.proposal, text);
+                let description = around.describe(&id.member, Some(id.proposal), Some(&run.check));
+                let task = move |stop: &AtomicBool| JobResult::Check(id, run.run(stop));
+                Ok((Box::new(task), description))
+            }
+            Work::Main {
+                check,
+                tester,
+                branch,
+            } => {
+                let names = (&tester, &check);
+                let run = self.testers.on_main(session, names, branch.commit)?;
+                let description = around.describe(&tester, None, Some(&run.check));
+                let logs = self.testers.logs.clone();
+                let task = move |stop: &AtomicBool| {
+                    JobResult::Main(check, run_on(&branch, run, &logs, stop))
+                };
+                Ok((Box::new(task), description))
+            }
+        }
+    }
+
+    /// Keeps and reports the results of the jobs that have ended.
+    pub fn collect(&mut self, around: &mut Surroundings<'_>) {
+        for (id, mut running) in std::mem::take(&mut self.running) {
+            if let Some(result) = running.job.take() {
+                self.finish(&running.work, result, around);
+            } else {
+                self.running.insert(id, running);
+            }
+        }
+    }
+
+    pub fn take_results(&mut self) -> Vec<JobResult> {
+        std::mem::take(&mut self.results)
+    }
+
+    fn finish(&mut self, work: &Work, ended: Result<JobResult>, around: &mut Surroundings<'_>) {
+        let result = ended.unwrap_or_else(|error| work.failed(error));
+        match (work, &result) {
+            (Work::Review { change, .. }, JobResult::Review(id, Ok(reading))) => {
+                let today = date(around.clock);
+                if let Err(error) = around.memory.count_usage(&id.reviewer, reading, today) {
+                    tracing::warn!(%error, "the usage was not saved");
+                }
+                let verdict = reading.verdict.as_str().to_owned();
+                around.report(EventKind::Reviewed, &id.reviewer, *change, verdict);
+            }
+            (Work::Review { change, .. }, JobResult::Review(id, Err(why))) => {
+                around.report(
+                    EventKind::Unreviewed,
+                    &id.reviewer,
+                    *change,
+                    why.to_string(),
+                );
+            }
+            (_, JobResult::Check(id, Ok(outcome))) => {
+                let text = outcome_text(&self.testers.logs, &id.check, outcome);
+                around.report(EventKind::Checked, &id.member, id.proposal, text);
+            }
+            (_, JobResult::Check(id, Err(error))) => {
+                let text = format!("{}: {}", id.check, error.message);
+                around.report(EventKind::Unchecked, &id.member, id.proposal, text);
+            }
+            // The planner reports a result on the main branch if that is news.
+            _ => {}
+        }
+        self.results.push(result);
+    }
+}
+
+impl Surroundings<'_> {
+    fn report(&mut self, kind: EventKind, member: &MemberName, id: EntryId, reason: String) {
+        let event = Event::of_proposal(self.session, id, kind, reason);
+        self.events.push(event.by(Some(member)));
+    }
+
+    /// Describes a job that starts now: a check, or else a review.
+    fn describe(
+        &self,
+        member: &MemberName,
+        proposal: Option<EntryId>,
+        check: Option<&CheckRun>,
+    ) -> RunningJob {
+        RunningJob {
+            member: member.clone(),
+            check: check.map(|run| run.name.clone()),
+            change: proposal.map(|id| self.session.change_id(id)),
+            since: u64::try_from(self.clock.now() / 1000).unwrap_or(0),
+            log: check.and_then(|run| run.log.path()).map(Path::to_owned),
+        }
+    }
+}

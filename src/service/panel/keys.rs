@@ -1,0 +1,64 @@
+//! The keys of a panel in its clone, and what is checked before they sign.
+
+use super::members::Keys;
+use super::settings::Settings;
+use crate::charter::MemberName;
+use crate::client::changes::last_word::check_may_still_count;
+use crate::client::changes::review::{check_objects, repeats_latest_review};
+use crate::client::runtime::member_loop::CloneNode;
+use crate::client::runtime::tick::Node as _;
+use crate::client::{Code, Error, GitRemote, MemberClone, Participant, Result, Writer};
+use crate::consensus::Tally;
+use crate::ledger::{Statement, Verdict};
+
+/// The keys that the settings of a panel name.
+pub(super) struct CloneKeys<'s, 'a> {
+    pub settings: &'s Settings,
+    /// Gets the ledger as each member leaves it.
+    pub observer: &'s mut CloneNode<'a>,
+}
+
+impl Keys for CloneKeys<'_, '_> {
+    type Workspace = MemberClone;
+    type Remote = GitRemote;
+
+    fn tally(&self) -> &Tally {
+        &self.observer.session.loaded.tally
+    }
+
+    fn open(&mut self, member: &MemberName) -> Result<Writer> {
+        self.observer.open_writer(&self.settings.options_of(member))
+    }
+
+    fn close(&mut self, writer: Writer, has_failed: bool) {
+        let participant = Participant::Member(Box::new(writer));
+        self.observer.adopt(Some(participant), has_failed);
+    }
+
+    /// Fails where `approve` and `check` would. Unlike them, accepts a version that has lost its slot.
+    fn check(writer: &Writer, statement: &Statement) -> Result<()> {
+        match statement {
+            Statement::Review(review) if review.verdict == Verdict::Approve => {
+                if repeats_latest_review(writer, review)? {
+                    let message = "The approval does not count.";
+                    return Err(Error::new(Code::WouldNotCount, message));
+                }
+                check_may_still_count(writer, review.proposal, None)?;
+                check_objects(writer, review.proposal)
+            }
+            Statement::Check(report) if report.passed => {
+                check_may_still_count(writer, report.proposal, Some(&report.name))?;
+                check_objects(writer, report.proposal)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn fetch_landings(writer: &mut Writer) -> Result<()> {
+        writer.fetch_landings()
+    }
+
+    fn may_pass(&self, error: &Error) -> bool {
+        self.observer.may_pass(error)
+    }
+}

@@ -1,0 +1,55 @@
+//! Runs checks on the main branch.
+
+use std::sync::atomic::AtomicBool;
+
+use super::planner::{MainBranch, checks_with_commands};
+use super::testers::{TestRun, Testers};
+use crate::client::Result;
+use crate::client::runtime::jobs::Logs;
+use crate::client::session::Session;
+use crate::service::state::MainCheck;
+
+/// Runs each check once on the main branch, as the panel would, and waits for the results.
+///
+/// # Errors
+/// If a command cannot be run at all. A failure is a result.
+pub(super) fn check_main(
+    testers: &Testers,
+    session: &Session,
+    stop: &AtomicBool,
+) -> Result<Vec<MainCheck>> {
+    let (Some(tester), Some(main)) = (testers.for_main(), main_branch(session)?) else {
+        return Ok(Vec::new());
+    };
+    let mut results = Vec::new();
+    for check in checks_with_commands(session.charter()?.1) {
+        let run = testers.on_main(session, (tester, check), main.commit)?;
+        results.push(run_on(&main, run, &testers.logs, stop)?);
+    }
+    Ok(results)
+}
+
+/// Returns `main` or `master`, or else the first protected branch.
+pub(super) fn main_branch(session: &Session) -> Result<Option<MainBranch>> {
+    let values = session.protected_values()?.into_iter();
+    let branches = values.map(|(name, commit)| MainBranch { name, commit });
+    Ok(branches
+        .filter(|it| it.name.as_str().starts_with("refs/heads/"))
+        .min_by_key(|it| !["refs/heads/main", "refs/heads/master"].contains(&it.name.as_str())))
+}
+
+/// Runs a check that was prepared on a branch.
+pub(super) fn run_on(
+    branch: &MainBranch,
+    run: TestRun,
+    logs: &Logs,
+    stop: &AtomicBool,
+) -> Result<MainCheck> {
+    let check = run.check.name.clone();
+    let outcome = run.run(stop)?;
+    let mut result = branch.result(&check, outcome.passed, outcome.text);
+    if !outcome.passed {
+        result.log = logs.failure(outcome.log);
+    }
+    Ok(result)
+}

@@ -1,0 +1,250 @@
+//! Gives each member of a panel a tick of its own when it has something to sign.
+//!
+//! A tick fetches and pushes. So a member without statements or votes leaves news to the others.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::planner::is_due;
+use crate::charter::MemberName;
+use crate::client::runtime::events::{Event, EventKind};
+use crate::client::runtime::tick::{Merges, Node, Ticker};
+use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
+use crate::consensus::{State, Tally};
+use crate::id::Digest;
+use crate::ledger::Statement;
+
+/// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
+/// relaying entries.
+const HEARTBEAT: Duration = Duration::from_secs(30);
+
+/// How long a member rests after a failure that no retry fixes.
+const REST: Duration = Duration::from_secs(60);
+
+/// The keys of a panel: in a clone, or in the simulator.
+pub(super) trait Keys {
+    type Workspace: Merges;
+    type Remote: Remote<Self::Workspace>;
+
+    /// Returns the ledger as the last member left it.
+    fn tally(&self) -> &Tally;
+
+    /// Locks a member's key, and fetches.
+    fn open(&mut self, member: &MemberName) -> Result<WriterOf<Self>>;
+
+    /// Releases the key.
+    fn close(&mut self, writer: WriterOf<Self>, has_failed: bool);
+
+    /// Fails if the writer must not sign a statement, although it would count.
+    fn check(writer: &WriterOf<Self>, statement: &Statement) -> Result<()>;
+
+    /// Fetches again if the last push may have landed a decision.
+    fn fetch_landings(writer: &mut WriterOf<Self>) -> Result<()>;
+
+    /// Returns whether a failure can pass without a change of settings or members.
+    fn may_pass(&self, error: &Error) -> bool;
+}
+
+type WriterOf<K> = Writer<<K as Keys>::Workspace, <K as Keys>::Remote>;
+
+/// The members for which a panel signs. Their timers count the panel's uptime.
+pub(super) struct Members(BTreeMap<MemberName, MemberState>);
+
+struct MemberState {
+    ticker: Ticker,
+    /// How many entries the ledger had after its last tick, and when that was.
+    last: Option<(usize, Duration)>,
+    /// When its next tick is due, whatever happens.
+    timer: Option<Duration>,
+    /// Whether its last tick failed. Then it gets none before its timer.
+    has_failed: bool,
+    /// The last failure that no retry fixes.
+    reported: String,
+    /// The planner returns the same statements until the ledger has them. These never get there.
+    refused: BTreeSet<Digest>,
+}
+
+impl Members {
+    pub fn new(names: impl IntoIterator<Item = MemberName>) -> Self {
+        let mut members = BTreeMap::new();
+        for name in names {
+            let state = MemberState {
+                ticker: Ticker::new(HEARTBEAT),
+                last: None,
+                timer: None,
+                has_failed: false,
+                reported: String::new(),
+                refused: BTreeSet::new(),
+            };
+            members.insert(name, state);
+        }
+        Self(members)
+    }
+
+    /// Ticks each member from which something is due, once. Returns the failures.
+    pub fn tick(
+        &mut self,
+        keys: &mut impl Keys,
+        mut statements: BTreeMap<MemberName, Vec<Statement>>,
+        (now, uptime): (i64, Duration),
+    ) -> Vec<Event> {
+        let mut events = Vec::new();
+        for (name, state) in &mut self.0 {
+            let mut own = statements.remove(name).unwrap_or_default();
+            own.retain(|statement| !state.refused.contains(&digest(statement)));
+            if state.is_due(keys.tally(), name, !own.is_empty(), uptime) {
+                let failures = state.tick(keys, (name, own), (now, uptime));
+                events.extend(failures.into_iter().map(|event| event.by(Some(name))));
+            }
+        }
+        events
+    }
+
+    /// Returns how long it takes until a timer of a member ends.
+    pub fn pause(&self, uptime: Duration) -> Option<Duration> {
+        let first = self.0.values().filter_map(|state| state.timer).min()?;
+        Some(first.saturating_sub(uptime))
+    }
+}
+
+impl MemberState {
+    fn is_due(
+        &self,
+        tally: &Tally,
+        name: &MemberName,
+        has_statements: bool,
+        uptime: Duration,
+    ) -> bool {
+        let Some((entries, ticked)) = self.last else {
+            return true;
+        };
+        if self.timer.is_some_and(|timer| timer <= uptime) {
+            return true;
+        }
+        let charter = tally.dag().charter(tally.charter_in_force());
+        let is_voter = charter.is_some_and(|it| it.charter.votes(name));
+        let has_news = is_voter && entries != tally.dag().entries().len();
+        !self.has_failed
+            && (has_statements
+                || (has_news && (uptime >= ticked + HEARTBEAT || has_work_for_voters(tally))))
+    }
+
+    fn tick(
+        &mut self,
+        keys: &mut impl Keys,
+        (member, statements): (&MemberName, Vec<Statement>),
+        (now, uptime): (i64, Duration),
+    ) -> Vec<Event> {
+        let mut node = MemberNode {
+            keys,
+            member,
+            statements,
+            refused: &mut self.refused,
+            writer: None,
+        };
+        let result = self.ticker.tick(&mut node, now);
+        if let Some(writer) = node.writer {
+            let has_failed = !result.as_ref().is_ok_and(|tick| tick.failure.is_none());
+            keys.close(writer, has_failed);
+        }
+        self.last = Some((keys.tally().dag().entries().len(), uptime));
+        match result {
+            Ok(tick) => {
+                self.has_failed = self.ticker.outage.is_some();
+                self.timer = tick.timer.and_then(|timer| uptime.checked_add(timer));
+                self.reported.clear();
+                tick.events
+            }
+            Err(error) => {
+                (self.has_failed, self.timer) = (true, Some(uptime + REST));
+                if self.reported == error.to_string() {
+                    return Vec::new();
+                }
+                self.reported = error.to_string();
+                vec![Event::of_remote(EventKind::Failed, error.to_string())]
+            }
+        }
+    }
+}
+
+/// One member during one tick.
+struct MemberNode<'a, K: Keys> {
+    keys: &'a mut K,
+    member: &'a MemberName,
+    statements: Vec<Statement>,
+    refused: &'a mut BTreeSet<Digest>,
+    /// `None` before the sync.
+    writer: Option<WriterOf<K>>,
+}
+
+impl<K: Keys> Node for MemberNode<'_, K> {
+    type Workspace = K::Workspace;
+    type Remote = K::Remote;
+
+    fn sync(&mut self, _: bool) -> Result<bool> {
+        self.writer = Some(self.keys.open(self.member)?);
+        Ok(true)
+    }
+
+    fn writer(&mut self) -> Option<&mut WriterOf<K>> {
+        self.writer.as_mut()
+    }
+
+    fn tally(&self) -> &Tally {
+        match &self.writer {
+            Some(writer) => writer.workspace().tally(),
+            None => self.keys.tally(),
+        }
+    }
+
+    /// Signs the statements that are still due after the sync. Returns an event for each refusal.
+    fn collect_jobs(&mut self) -> Result<Vec<Event>> {
+        let (mut events, Some(writer)) = (Vec::new(), &mut self.writer) else {
+            return Ok(Vec::new());
+        };
+        for statement in std::mem::take(&mut self.statements) {
+            if !is_due(writer.workspace().tally(), self.member, &statement) {
+                continue;
+            }
+            match K::check(writer, &statement).and_then(|()| writer.check_counts(statement.clone()))
+            {
+                Ok(()) => {
+                    writer.append(vec![statement], None)?;
+                }
+                Err(error) if error.retry() == Retry::Never => {
+                    self.refused.insert(digest(&statement));
+                    if let Some(id) = statement.proposal() {
+                        let (tally, kind) = (writer.workspace().tally(), EventKind::Failed);
+                        let why = format!("Nothing was signed: {error}");
+                        events.push(Event::of_proposal_in(tally, id, kind, why));
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(events)
+    }
+
+    /// Only the panel's observer lands, so that a refused landing has one backoff.
+    fn land(&mut self) -> Result<()> {
+        self.writer.as_mut().map_or(Ok(()), K::fetch_landings)
+    }
+
+    fn may_pass(&self, error: &Error) -> bool {
+        self.keys.may_pass(error)
+    }
+}
+
+fn digest(statement: &Statement) -> Digest {
+    Digest::of(format!("{statement:?}").as_bytes())
+}
+
+/// Returns whether a proposal waits for votes, or a free slot for a batch.
+fn has_work_for_voters(tally: &Tally) -> bool {
+    let mut unsettled = tally.unsettled();
+    unsettled.any(|it| tally.state(it.id) == Some(State::Approved))
+        || tally.next_ref_slots().any(|slot| {
+            let mut carried = tally.carried_into(&slot).into_iter();
+            !carried.any(|id| tally.awaits_checks(id)) && tally.waiting_for(&slot).len() > 1
+        })
+}

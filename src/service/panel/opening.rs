@@ -1,0 +1,57 @@
+//! What is opened and checked before a panel runs.
+
+use super::settings::Settings;
+use crate::client::session::Session;
+use crate::client::{
+    Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
+};
+use crate::repo::{Environment, Repo};
+use crate::service::reviewer::isolation::{Host, Isolation};
+
+/// Opens the clone of a panel, and finds out what confines its jobs.
+pub(crate) fn open_clone(
+    settings: &Settings,
+    context: &Context,
+    host: &Host,
+    git: &Environment,
+) -> Result<(Repo, Isolation)> {
+    let repo = Repo::discover_with(&settings.clone, git.clone())?;
+    let secrets = settings.secrets().chain(context.sign_state.clone());
+    let isolation = Isolation::probe(host, &repo, secrets.collect())?;
+    Ok((repo, isolation))
+}
+
+/// Reads the ledger after a fetch, because the team may just have added a member. A panel also starts
+/// while its remote is away.
+pub(crate) fn fetched_session(
+    repo: &Repo,
+    context: &Context,
+    options: &WriteOptions,
+) -> Result<Session> {
+    match Participant::observe(Session::open(repo.polling(), context)?, options) {
+        Ok(observer) => Ok(observer.into_session()),
+        Err(error) if error.retry() == Retry::Never => Err(error),
+        Err(_) => Session::open(repo.clone(), context),
+    }
+}
+
+/// Fails unless the ledger has comments, and lists each member with its key.
+pub(super) fn check_members(
+    settings: &Settings,
+    session: &Session,
+    context: &Context,
+) -> Result<()> {
+    let (_, charter) = session.charter()?;
+    if !charter.version().has_comments {
+        let message = "A panel needs a ledger of format version 2 or later.";
+        return Err(Error::new(Code::WouldNotCount, message).next(NextStep::ProposeUpgrade));
+    }
+    for name in settings.keys.keys() {
+        let identity = Identity::resolve(&session.repo, &settings.options_of(name))?;
+        identity.signer(session, context).map_err(|error| {
+            let next = format!("correct the name and the key of {name} in the file");
+            error.next(NextStep::Do(next))
+        })?;
+    }
+    Ok(())
+}

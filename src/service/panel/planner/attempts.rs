@@ -1,0 +1,147 @@
+//! The runs of reviewers: which are under way, what they gave, and the pauses after failures.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::plan::{JobId, Planning, ReviewId};
+use super::situation::Situation;
+use crate::backoff::Backoff;
+use crate::charter::MemberName;
+use crate::service::reviewer::no_result::{NoResult, Reaction};
+use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::reading::Reading;
+use crate::service::state::{ReviewerHealth, ReviewerState, Usage};
+
+/// The first pause after a lack of quota, after a lack of a login, and the longest pause. The unit
+/// is the first pause after any other failure, which is 20 seconds by default.
+const QUOTA_PAUSE: u32 = 15;
+const LOGIN_PAUSE: u32 = 3;
+const LONGEST_PAUSE: u32 = 180;
+
+/// The runs of all reviewers.
+#[derive(Default)]
+pub(super) struct Attempts {
+    attempts: BTreeMap<ReviewId, Attempt>,
+    /// The reviewers that lack quota or a login.
+    outages: BTreeMap<MemberName, Failure>,
+    /// Why the last run of a reviewer had no result.
+    causes: BTreeMap<MemberName, String>,
+}
+
+/// One reviewer's runs on one change.
+#[derive(Default)]
+pub(super) struct Attempt {
+    /// The uptime at which its first run was due.
+    pub since: Duration,
+    pub is_running: bool,
+    /// Also on disk, unless that is full.
+    pub reading: Option<Reading>,
+    pub failure: Option<Failure>,
+}
+
+/// Runs in a row without a result.
+pub(super) struct Failure {
+    pub last: NoResult,
+    pub backoff: Backoff,
+}
+
+impl Attempts {
+    pub fn get(&self, id: &ReviewId) -> Option<&Attempt> {
+        self.attempts.get(id)
+    }
+
+    /// Returns an attempt, which begins now if it is new.
+    pub fn begin(&mut self, id: &ReviewId, uptime: Duration) -> &mut Attempt {
+        self.attempts.entry(id.clone()).or_insert_with(|| Attempt {
+            since: uptime,
+            ..Attempt::default()
+        })
+    }
+
+    /// Returns the failure of a reviewer on all changes, and then that on this one.
+    pub fn failures(&self, id: &ReviewId) -> impl DoubleEndedIterator<Item = &Failure> {
+        let own = self.get(id).and_then(|it| it.failure.as_ref());
+        self.outages.get(&id.reviewer).into_iter().chain(own)
+    }
+
+    pub fn finish(
+        &mut self,
+        planning: &Planning<'_>,
+        id: &ReviewId,
+        result: Result<Reading, NoResult>,
+    ) {
+        let (Some(attempt), name) = (self.attempts.get_mut(id), &id.reviewer) else {
+            return;
+        };
+        attempt.is_running = false;
+        let last = match result {
+            Ok(reading) => {
+                self.outages.remove(name);
+                self.causes.remove(name);
+                (attempt.reading, attempt.failure) = (Some(reading), None);
+                return;
+            }
+            Err(last) => last,
+        };
+        self.causes.insert(name.clone(), last.cause.clone());
+        let unit = (planning.roster.wait_for_reviewer / 30).max(Duration::from_secs(1));
+        let (earlier, first) = match last.reaction {
+            Reaction::WaitForQuota => (self.outages.remove(name), unit * QUOTA_PAUSE),
+            Reaction::TellPerson => (self.outages.remove(name), unit * LOGIN_PAUSE),
+            Reaction::RetrySoon | Reaction::LeaveToPerson => (attempt.failure.take(), unit),
+        };
+        let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
+        let now = planning.situation.now;
+        // Runs that fail side by side count as one failure.
+        if backoff.left(now).is_zero() {
+            backoff.fail(now, first, unit.saturating_mul(LONGEST_PAUSE));
+        }
+        if let Reaction::WaitForQuota | Reaction::TellPerson = last.reaction {
+            self.outages.insert(name.clone(), Failure { last, backoff });
+        } else {
+            attempt.failure = Some(Failure { last, backoff });
+        }
+    }
+
+    /// Ends the runs on changes that are not open, and those of paused reviewers. After a pause, a
+    /// reviewer starts afresh.
+    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
+        let Situation {
+            tally,
+            changes,
+            paused,
+            ..
+        } = planning.situation;
+        let contents = changes.iter().filter_map(|it| tally.ref_change(it.id));
+        let open: Vec<_> = contents.map(verdict_key).collect();
+        self.outages.retain(|name, _| !paused.contains(name));
+        self.attempts.retain(|id, attempt| {
+            let is_paused = paused.contains(&id.reviewer) && attempt.reading.is_none();
+            let is_wanted = open.contains(&id.content) && !is_paused;
+            if !is_wanted && attempt.is_running {
+                planning.plan.end.push(JobId::Review(id.clone()));
+            }
+            is_wanted
+        });
+    }
+
+    pub fn health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
+        let outage = self.outages.get(name);
+        let mut running = self.attempts.iter().filter(|(_, it)| it.is_running);
+        let is_running = running.any(|(id, _)| id.reviewer == *name);
+        let state = match outage.map(|it| &it.last) {
+            _ if situation.paused.contains(name) => ReviewerState::Paused,
+            _ if is_running => ReviewerState::Reviewing,
+            Some(last) if last.reaction == Reaction::WaitForQuota => ReviewerState::OutOfQuota,
+            Some(last) if last.needs_login() => ReviewerState::NeedsLogin,
+            Some(_) => ReviewerState::CannotStart,
+            None => ReviewerState::Ready,
+        };
+        ReviewerHealth {
+            state,
+            cause: self.causes.get(name).cloned(),
+            retry_at: outage.and_then(|it| u64::try_from(it.backoff.end() / 1000).ok()),
+            today: Usage::default(),
+        }
+    }
+}

@@ -1,0 +1,214 @@
+//! Which checks the testers of a panel run on proposals, and their reports.
+
+use std::collections::BTreeMap;
+
+use super::load::Priority;
+use super::plan::{JobId, Planning, Work};
+use super::situation::OpenChange;
+use crate::backoff::Backoff;
+use crate::charter::MemberName;
+use crate::client::Result;
+use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::no_result::no_result_notices;
+use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
+use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State};
+use crate::id::EntryId;
+use crate::ledger::Statement;
+
+/// Whether a change has passed the tests that run before its reviews.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Tests {
+    Pending,
+    Passed,
+    /// This panel runs none before the approvals.
+    Later,
+}
+
+/// What the testers do about the checks of a proposal. The later variant wins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Activity {
+    /// No check is due from the panel.
+    None,
+    /// They rest after runs without a result.
+    Resting,
+    /// One runs, waits for room, or has a result to sign.
+    AtWork,
+}
+
+/// The runs of testers on open proposals.
+#[derive(Default)]
+pub(super) struct Checks(BTreeMap<CheckId, Run>);
+
+struct Run {
+    /// `None` while the job runs.
+    result: Option<Result<CheckOutcome>>,
+    backoff: Backoff,
+}
+
+impl Run {
+    /// Whether it runs, or has a result to sign.
+    fn is_at_work(&self) -> bool {
+        !matches!(self.result, Some(Err(_)))
+    }
+}
+
+impl Checks {
+    pub fn finish(&mut self, planning: &Planning<'_>, id: &CheckId, result: Result<CheckOutcome>) {
+        let Some(run) = self.0.get_mut(id) else {
+            return;
+        };
+        if result.is_err() {
+            let (first, longest) = CHECK_BACKOFF;
+            run.backoff.fail(planning.situation.now, first, longest);
+        }
+        run.result = Some(result);
+    }
+
+    /// Ends and forgets the runs whose reports cannot matter any more.
+    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
+        let (tally, changes) = (planning.tally, &planning.situation.changes);
+        self.0.retain(|id, run| {
+            let first = tally.first_version(id.proposal);
+            let is_early = changes.iter().any(|it| it.id == first) && !tally.is_reviewed(first);
+            let is_open = is_early || tally.state(id.proposal) == Some(State::Open);
+            let is_wanted = is_open && id.is_wanted(tally);
+            if !is_wanted && run.result.is_none() {
+                planning.plan.end.push(JobId::Check(id.clone()));
+            }
+            is_wanted
+        });
+    }
+
+    /// Signs the results of the runs that have ended.
+    pub fn report(&self, planning: &mut Planning<'_>) {
+        for (id, run) in &self.0 {
+            match &run.result {
+                Some(Ok(outcome)) => {
+                    let report = check_report(id.proposal, &id.check, outcome);
+                    planning.sign(&id.member, Statement::Check(report));
+                }
+                Some(Err(error)) => {
+                    let (tally, member) = (planning.tally, &id.member);
+                    for notice in no_result_notices(tally, member, id.proposal, &id.check, error) {
+                        planning.sign(member, notice);
+                    }
+                }
+                None => {}
+            }
+        }
+    }
+
+    /// Tests the approved version that comes first in each slot.
+    pub fn test_for_landing(&mut self, planning: &mut Planning<'_>) {
+        let (tally, safe) = (planning.tally, &planning.situation.safe_to_check);
+        for slot in tally.next_ref_slots() {
+            let mut rivals = tally.rivals(&slot).filter(|it| safe.contains(&it.id));
+            if rivals.any(|it| tally.state(it.id) == Some(State::Approved)) {
+                continue;
+            }
+            for report in tally.order_of_checks(&slot) {
+                if safe.contains(&report.id)
+                    && self.run_due(planning, &report, Priority::Landing) == Activity::AtWork
+                {
+                    break;
+                }
+            }
+        }
+    }
+
+    /// Tests a change that lacks approvals on its own base, also if its branch has moved on.
+    pub fn test_early(&mut self, planning: &mut Planning<'_>, change: &OpenChange) -> Tests {
+        let tally = planning.tally;
+        let content = tally.ref_change(change.version);
+        let has_files = content.is_some_and(|it| it.to.is_some() && !it.is_batch());
+        let mut testers = planning.roster.testers.values();
+        if !has_files || tally.is_reviewed(change.version) || !testers.any(|it| it.runs_early) {
+            return Tests::Later;
+        }
+        // A version whose runs had no result may have a red base, which a renewal leaves behind.
+        let begun = tally.versions(change.id).find(|version| {
+            let mut runs = self.0.iter().filter(|(id, _)| id.proposal == *version);
+            runs.any(|(_, run)| run.is_at_work()) || !tally.check_results(*version).is_empty()
+        });
+        let Some(report) = tally.report(begun.unwrap_or(change.version)) else {
+            return Tests::Later;
+        };
+        if self.run_due(planning, &report, Priority::Early) != Activity::None {
+            return Tests::Pending;
+        }
+        let mut checks = report.conditions;
+        checks.retain(|it| it.kind == ConditionKind::Check);
+        if !checks.is_empty() && checks.iter().all(|it| it.satisfied) {
+            return Tests::Passed;
+        }
+        // Holders outside of the panel may wait for the approvals.
+        Tests::Later
+    }
+
+    /// Starts as many testers as passes are missing.
+    fn run_due(
+        &mut self,
+        planning: &mut Planning<'_>,
+        report: &ProposalReport,
+        priority: Priority,
+    ) -> Activity {
+        let (tally, mut activity) = (planning.tally, Activity::None);
+        for due in tally.due_checks(report).iter().filter(|it| it.has_command) {
+            let (mut at_work, mut idle) = (0, Vec::new());
+            for tester in testers_of(planning, due, priority) {
+                activity = activity.max(Activity::Resting);
+                let id = CheckId::new(tally, report.id, &due.name, tester);
+                match self.0.get(&id) {
+                    Some(run) if run.is_at_work() => at_work += 1,
+                    Some(run) if planning.waits_for(run.backoff.left(planning.situation.now)) => {}
+                    _ => idle.push(id),
+                }
+            }
+            for id in idle.into_iter().take(due.wanted.saturating_sub(at_work)) {
+                at_work += 1;
+                if priority == Priority::Landing || !self.has_used_share(planning, report.id) {
+                    self.start(planning, id, priority);
+                }
+            }
+            if at_work > 0 {
+                activity = Activity::AtWork;
+            }
+        }
+        activity
+    }
+
+    /// Returns whether as many tests of a change's author run as one author may have.
+    fn has_used_share(&self, planning: &Planning<'_>, change: EntryId) -> bool {
+        let tally = planning.tally;
+        let author = tally.proposal(change).map(|it| &it.author);
+        let own = self.0.iter().filter(|(id, run)| {
+            run.result.is_none() && tally.proposal(id.proposal).map(|it| &it.author) == author
+        });
+        own.count() >= planning.load.share_of_author()
+    }
+
+    fn start(&mut self, planning: &mut Planning<'_>, id: CheckId, priority: Priority) {
+        if planning.start(Work::Check(id.clone()), priority) {
+            let backoff = self.0.get(&id).map(|run| run.backoff).unwrap_or_default();
+            let result = None;
+            self.0.insert(id, Run { result, backoff });
+        }
+    }
+}
+
+/// Returns the holders of a check that the panel runs now. Stand-ins wait for the testers.
+fn testers_of<'a>(
+    planning: &Planning<'_>,
+    due: &'a DueCheck,
+    priority: Priority,
+) -> Vec<&'a MemberName> {
+    let mut own = Vec::new();
+    for name in &due.holders {
+        own.extend(planning.roster.testers.get(name).map(|it| (name, it)));
+    }
+    if own.iter().any(|(_, tester)| !tester.is_stand_in) {
+        own.retain(|(_, tester)| !tester.is_stand_in);
+    }
+    own.retain(|(_, tester)| priority == Priority::Landing || tester.runs_early);
+    own.into_iter().map(|(name, _)| name).collect()
+}

@@ -1,0 +1,85 @@
+//! The rejected changes that came before a change. They make loops of revisions end.
+
+use std::collections::BTreeSet;
+
+use crate::client::changes::successor::{replaced_changes, successor};
+use crate::consensus::{Opinion, Tally};
+use crate::id::EntryId;
+use crate::ledger::Verdict;
+use crate::service::state::memory::Rejection;
+
+/// How many other recent rejections a prompt quotes.
+const RELATED: usize = 4;
+
+/// What came before a change.
+pub(crate) struct History {
+    /// The rejected versions of the same work, the newest first.
+    versions: Vec<EntryId>,
+    /// Other recently rejected changes that share a file with it.
+    related: Vec<EntryId>,
+}
+
+impl History {
+    /// A version is a change that this one replaces. So is a recent one of the same author, with the
+    /// same title and a common file: leaving out `--replaces` starts no new count.
+    pub fn of(
+        tally: &Tally,
+        change: EntryId,
+        paths: &BTreeSet<String>,
+        rejections: &[&Rejection],
+    ) -> Self {
+        let mut versions: Vec<_> = replaced_changes(tally, change).collect();
+        versions.retain(|old| rejecters(tally, *old).next().is_some());
+        let mut related = Vec::new();
+        for old in rejections {
+            if old.change == change
+                || versions.contains(&old.change)
+                || old.paths.is_disjoint(paths)
+            {
+                continue;
+            }
+            if is_same_work(tally, old.change, change) && !has_landed(tally, old.change) {
+                versions.push(old.change);
+            } else if related.len() < RELATED {
+                related.push(old.change);
+            }
+        }
+        Self { versions, related }
+    }
+
+    pub(super) fn rejected_versions(&self) -> usize {
+        self.versions.len()
+    }
+
+    /// Returns the changes whose findings a reviewer gets.
+    pub fn earlier(&self) -> Vec<EntryId> {
+        [&self.versions[..], &self.related].concat()
+    }
+}
+
+fn is_same_work(tally: &Tally, old: EntryId, new: EntryId) -> bool {
+    let [old, new] = [old, new].map(|id| {
+        let proposal = tally.proposal(id)?;
+        Some((&proposal.author, tally.content(proposal).title()))
+    });
+    old == new
+}
+
+/// Returns whether the work of a rejected change was decided after all, in any later version.
+fn has_landed(tally: &Tally, old: EntryId) -> bool {
+    let last = successor(tally, old).unwrap_or(old);
+    let Some(proposal) = tally.proposal(tally.first_version(last)) else {
+        return false;
+    };
+    let seq = tally.dag().entry(proposal.place.entry).seq;
+    tally.proposals_by(&proposal.author, seq).any(|later| {
+        is_same_work(tally, proposal.id, later.id)
+            && tally.is_decided(tally.current_version(later.id))
+    })
+}
+
+/// Returns the latest reviews that reject a change.
+pub(super) fn rejecters(tally: &Tally, change: EntryId) -> impl Iterator<Item = Opinion> + use<> {
+    let opinions = tally.opinions(change).into_iter();
+    opinions.filter(|opinion| opinion.verdict == Verdict::Reject)
+}

@@ -1,0 +1,83 @@
+//! What a panel does next (`ledger-spec/steps.md`, "Panels").
+//!
+//! The planner compares a [`Situation`] with the results of its jobs, and returns a [`Plan`]. It
+//! knows no file, thread or clock, so the simulator runs it too. Everything that must outlast a
+//! crash is in the situation: a new planner loses only running jobs and pauses.
+
+mod attempts;
+mod checks;
+mod history;
+mod load;
+mod main_checks;
+mod plan;
+mod reviews;
+mod situation;
+
+use attempts::Attempts;
+use checks::Checks;
+pub(crate) use history::History;
+pub(crate) use load::{Load, Priority};
+use main_checks::MainChecks;
+pub(crate) use main_checks::checks_with_commands;
+use plan::Planning;
+pub(crate) use plan::{JobId, JobResult, NewJob, Plan, Work, is_due};
+pub(crate) use situation::{MainBranch, OpenChange, Roster, Situation, Tester};
+
+use crate::charter::MemberName;
+use crate::service::state::{MainCheck, ReviewerHealth};
+
+/// The jobs of a panel, and their results.
+pub(crate) struct Planner {
+    roster: Roster,
+    attempts: Attempts,
+    checks: Checks,
+    main: MainChecks,
+}
+
+impl Planner {
+    pub fn new(roster: Roster) -> Self {
+        Self {
+            roster,
+            attempts: Attempts::default(),
+            checks: Checks::default(),
+            main: MainChecks::default(),
+        }
+    }
+
+    /// Takes the `results` of the jobs that have ended, and returns what to do now. `load` counts the
+    /// jobs of all panels. Jobs for a landing come first, and then the oldest change.
+    pub fn plan(&mut self, situation: &Situation<'_>, load: Load, results: Vec<JobResult>) -> Plan {
+        let mut planning = Planning::new(situation, &self.roster, load);
+        for result in results {
+            match result {
+                JobResult::Review(id, result) => self.attempts.finish(&planning, &id, result),
+                JobResult::Check(id, result) => {
+                    self.main.observe(situation.tally, &id, &result);
+                    self.checks.finish(&planning, &id, result);
+                }
+                JobResult::Main(check, result) => self.main.finish(&mut planning, &check, result),
+            }
+        }
+        self.attempts.end_unwanted(&mut planning);
+        self.checks.end_unwanted(&mut planning);
+        self.checks.report(&mut planning);
+        self.checks.test_for_landing(&mut planning);
+        for change in &situation.changes {
+            let tests = self.checks.test_early(&mut planning, change);
+            reviews::advance(&mut planning, &mut self.attempts, change, tests);
+        }
+        reviews::end_loops(&mut planning);
+        self.main.advance(&mut planning);
+        planning.plan
+    }
+
+    /// Returns how a reviewer is doing. The planner does not know its usage.
+    pub fn reviewer_health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
+        self.attempts.health(situation, name)
+    }
+
+    /// Returns the known results of checks on the main branch.
+    pub fn results_on_main(&self) -> impl Iterator<Item = &MainCheck> {
+        self.main.results()
+    }
+}

@@ -1,0 +1,197 @@
+//! What the planner returns, and what comes back from its jobs.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::history::rejecters;
+use super::load::{Load, Priority};
+use super::situation::{MainBranch, Roster, Situation};
+use crate::charter::MemberName;
+use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::notices::{Notice, needs_person};
+use crate::client::runtime::events::Event;
+use crate::client::runtime::jobs::{CheckId, has_reported};
+use crate::client::{Error, Result};
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId};
+use crate::ledger::{Statement, Verdict};
+use crate::service::reviewer::no_result::NoResult;
+use crate::service::reviewer::reading::Reading;
+use crate::service::state::MainCheck;
+use crate::service::state::memory::Rejection;
+
+/// After how long a job that found no room tries again. Another panel may have ended a job by then.
+const RETRY_WITHOUT_ROOM: Duration = Duration::from_secs(1);
+
+/// What a panel does now, in this order.
+#[derive(Default)]
+pub(crate) struct Plan {
+    pub end: Vec<JobId>,
+    pub start: Vec<NewJob>,
+    /// These are saved before the statements are signed, because a rejection can close its change.
+    pub rejections: Vec<Rejection>,
+    pub statements: BTreeMap<MemberName, Vec<Statement>>,
+    pub events: Vec<Event>,
+    /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
+    pub wake_after: Option<Duration>,
+}
+
+/// One reviewer's work on the content of a change.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct ReviewId {
+    /// The key of its verdict.
+    pub content: Digest,
+    pub reviewer: MemberName,
+}
+
+/// A job. No two with the same id run at once.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum JobId {
+    Review(ReviewId),
+    Check(CheckId),
+    /// This check runs on the main branch.
+    Main(MemberName),
+}
+
+/// A job to start.
+pub(crate) struct NewJob {
+    pub work: Work,
+    pub priority: Priority,
+}
+
+/// What a job does.
+#[derive(Debug, Clone)]
+pub(crate) enum Work {
+    Review {
+        id: ReviewId,
+        change: EntryId,
+        /// The run counts for this author.
+        author: MemberName,
+        /// The rejected changes whose findings the reviewer gets.
+        earlier: Vec<EntryId>,
+    },
+    Check(CheckId),
+    Main {
+        check: MemberName,
+        tester: MemberName,
+        branch: MainBranch,
+    },
+}
+
+/// How a job has ended.
+pub(crate) enum JobResult {
+    Review(ReviewId, std::result::Result<Reading, NoResult>),
+    Check(CheckId, Result<CheckOutcome>),
+    Main(MemberName, Result<MainCheck>),
+}
+
+impl Work {
+    pub fn id(&self) -> JobId {
+        match self {
+            Self::Review { id, .. } => JobId::Review(id.clone()),
+            Self::Check(id) => JobId::Check(id.clone()),
+            Self::Main { check, .. } => JobId::Main(check.clone()),
+        }
+    }
+
+    /// Returns the result of a job that could not do this work.
+    pub fn failed(&self, error: Error) -> JobResult {
+        match self.id() {
+            JobId::Review(id) => JobResult::Review(id, Err(error.into())),
+            JobId::Check(id) => JobResult::Check(id, Err(error)),
+            JobId::Main(check) => JobResult::Main(check, Err(error)),
+        }
+    }
+}
+
+/// A plan in the making.
+pub(super) struct Planning<'a> {
+    pub situation: &'a Situation<'a>,
+    pub tally: &'a Tally,
+    pub roster: &'a Roster,
+    /// The jobs of all panels, with those of this plan.
+    pub load: Load,
+    pub plan: Plan,
+}
+
+impl<'a> Planning<'a> {
+    pub fn new(situation: &'a Situation<'a>, roster: &'a Roster, load: Load) -> Self {
+        Self {
+            situation,
+            tally: situation.tally,
+            roster,
+            load,
+            plan: Plan::default(),
+        }
+    }
+
+    /// Has a member sign a statement, unless the ledger has it already.
+    pub fn sign(&mut self, member: &MemberName, statement: Statement) {
+        if is_due(self.tally, member, &statement) {
+            let own = self.plan.statements.entry(member.clone()).or_default();
+            own.push(statement);
+        }
+    }
+
+    /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.
+    pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: &str) {
+        let charter = self.situation.charter;
+        if !rejecters(self.tally, change).any(|it| charter.is_owner(&it.member)) {
+            self.sign(member, Notice::NeedsPerson(why).on(change));
+        }
+    }
+
+    /// Starts a job. Returns `false` if the job has to wait for room.
+    pub fn start(&mut self, work: Work, priority: Priority) -> bool {
+        if !self.load.has_room(priority) {
+            self.wake_after(RETRY_WITHOUT_ROOM);
+            return false;
+        }
+        self.load.add(priority);
+        self.plan.start.push(NewJob { work, priority });
+        true
+    }
+
+    /// Returns how many reviews of an author's changes this plan starts.
+    pub fn reviews_of(&self, name: &MemberName) -> u32 {
+        let mut count = 0;
+        for job in &self.plan.start {
+            count += u32::from(matches!(&job.work, Work::Review { author, .. } if author == name));
+        }
+        count
+    }
+
+    /// Asks for another plan when a pause is over. Returns whether it still lasts.
+    pub fn waits_for(&mut self, left: Duration) -> bool {
+        if !left.is_zero() {
+            self.wake_after(left);
+        }
+        !left.is_zero()
+    }
+
+    fn wake_after(&mut self, pause: Duration) {
+        let earliest = self.plan.wake_after.map_or(pause, |it| it.min(pause));
+        self.plan.wake_after = Some(earliest);
+    }
+}
+
+/// Returns whether a member has not yet said this, or anything in its place.
+pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) -> bool {
+    match statement {
+        _ if statement.proposal().is_none_or(|id| tally.is_withdrawn(id)) => false,
+        Statement::Review(review) => match tally.opinion(member, review.proposal) {
+            None => true,
+            // A new charter can end an approval.
+            Some(signed) => signed == Verdict::Approve && review.verdict == signed,
+        },
+        Statement::Check(report) => !has_reported(tally, report.proposal, &report.name, member),
+        Statement::Comment(comment) => match Notice::parse(&comment.text) {
+            Some(Notice::NeedsPerson(_)) => needs_person(tally, comment.proposal).is_none(),
+            _ => {
+                let mut earlier = tally.comments(comment.proposal).into_iter();
+                !earlier.any(|(entry, old)| entry.member == *member && old.text == comment.text)
+            }
+        },
+        _ => false,
+    }
+}

@@ -1,0 +1,317 @@
+//! Which reviewers run on a change, and what the panel signs for them.
+
+use std::collections::BTreeSet;
+
+use super::attempts::Attempts;
+use super::checks::Tests;
+use super::history::{History, rejecters};
+use super::load::Priority;
+use super::plan::{Planning, ReviewId, Work};
+use super::situation::OpenChange;
+use crate::charter::MemberName;
+use crate::client::changes::notices::{Notice, is_disputed};
+use crate::client::changes::status::{Blocker, ProposalState};
+use crate::consensus::{ConditionKind, ConditionReport};
+use crate::id::Digest;
+use crate::ledger::{Statement, Verdict};
+use crate::service::reviewer::no_result::Reaction;
+use crate::service::reviewer::prompt::verdict_key;
+use crate::service::reviewer::reading::Reading;
+use crate::service::state::memory::Rejection;
+use crate::wording::with_commas;
+
+/// After how many rejected versions a change waits for the owner.
+const VERSIONS: usize = 3;
+
+/// Where the reviewers of a panel stand on one change.
+struct Standing<'a> {
+    change: &'a OpenChange,
+    /// The key of its verdicts.
+    content: Digest,
+    /// The reviewers that may judge it.
+    reviewers: Vec<&'a MemberName>,
+    /// Its conditions on approvals that are not satisfied.
+    lacking: Vec<ConditionReport>,
+    /// The members whose review the ledger asks for now.
+    due: BTreeSet<MemberName>,
+    objectors: BTreeSet<MemberName>,
+    /// The verdicts that are not signed yet.
+    unsigned: Vec<(&'a MemberName, Reading)>,
+    /// The reviewers without a verdict.
+    unread: Vec<&'a MemberName>,
+    is_rejected: bool,
+}
+
+/// Takes one open change a step further.
+pub(super) fn advance<'a>(
+    planning: &mut Planning<'a>,
+    attempts: &mut Attempts,
+    change: &'a OpenChange,
+    tests: Tests,
+) {
+    let charter = planning.situation.charter;
+    let mut reviewers = Vec::from_iter(&planning.roster.reviewers);
+    reviewers.retain(|name| **name != change.author && charter.member(name).is_some());
+    let Some(&first) = reviewers.first() else {
+        return;
+    };
+    if let Some(kind) = change.kind_for_person {
+        if change.blocker == Some(Blocker::Reviews) {
+            planning.leave_to_owner(first, change.id, &format!("programs never judge {kind}"));
+        }
+        return;
+    }
+    let Some(standing) = Standing::of(planning, attempts, change, reviewers) else {
+        return;
+    };
+    if standing.is_rejected {
+        standing.sign_rejections(planning);
+        return;
+    }
+    let speaker = standing.unread.first().copied().unwrap_or(first);
+    let absent = standing.absent(planning, attempts);
+    if absent.len() == standing.unread.len() {
+        if !absent.is_empty() && standing.needs_the_unread() {
+            let why = format!("no quorum without {}", with_commas(&absent));
+            planning.leave_to_owner(speaker, change.id, &why);
+        } else if !standing.unsigned.is_empty() {
+            for (name, reading) in &standing.unsigned {
+                planning.sign(name, Statement::Review(reading.review(change.id, &absent)));
+            }
+            return;
+        } else if let Some(why) = standing.only_for_owner(planning) {
+            planning.leave_to_owner(speaker, change.id, &why);
+        }
+    }
+    if standing.is_review_due(tests)
+        && let Some(why) = standing.start(planning, attempts)
+    {
+        planning.leave_to_owner(speaker, change.id, &why);
+    }
+}
+
+/// Leaves rejected changes to the owner if they are disputed, or if they were the last try.
+pub(super) fn end_loops(planning: &mut Planning<'_>) {
+    let (tally, reviewers) = (planning.tally, &planning.roster.reviewers);
+    for rejection in &planning.situation.rejections {
+        let id = rejection.change;
+        if tally.is_withdrawn(id) || tally.is_reviewed(id) {
+            continue;
+        }
+        let mut own = rejecters(tally, id).filter(|it| reviewers.contains(&it.member));
+        if rejection.versions >= VERSIONS {
+            if let Some(review) = own.next() {
+                planning.leave_to_owner(&review.member, id, &too_many_versions());
+            }
+        } else if let Some(review) = own.find(|it| is_disputed(tally, id, it.entry)) {
+            planning.leave_to_owner(&review.member, id, "the author disputes a finding");
+        }
+    }
+}
+
+fn too_many_versions() -> String {
+    format!("{VERSIONS} versions were rejected")
+}
+
+impl<'a> Standing<'a> {
+    /// Returns `None` for a batch, which nobody reviews.
+    ///
+    /// A review in the ledger comes before a remembered verdict. So the owner can sign with the key
+    /// of a reviewer in its place.
+    fn of(
+        planning: &Planning<'a>,
+        attempts: &Attempts,
+        change: &'a OpenChange,
+        reviewers: Vec<&'a MemberName>,
+    ) -> Option<Self> {
+        let tally = planning.tally;
+        let content = tally.ref_change(change.id).filter(|it| !it.is_batch())?;
+        let report = tally.report(change.version)?;
+        let mut lacking = report.conditions.clone();
+        lacking.retain(|it| it.kind != ConditionKind::Check && !it.satisfied);
+        let objections = tally.objections(change.version).into_iter();
+        let mut standing = Self {
+            change,
+            content: verdict_key(content),
+            reviewers: reviewers.clone(),
+            lacking,
+            due: match change.state {
+                ProposalState::Open => tally.due_reviewers(&report),
+                _ => BTreeSet::new(),
+            },
+            objectors: objections.map(|it| it.member).collect(),
+            unsigned: Vec::new(),
+            unread: Vec::new(),
+            is_rejected: false,
+        };
+        let has_objections = planning.situation.charter.policy().objections;
+        for name in reviewers {
+            let signed = tally.opinion(name, change.id);
+            // An approval is due again if a new charter has ended it. The objection of another
+            // member is not a reason: a program neither reads nor overrules one.
+            let is_due = standing.due.contains(name) && !report.approvals.contains(name);
+            if signed.is_some() && !is_due {
+                let is_answered = has_objections && !standing.objectors.contains(name);
+                standing.is_rejected |= signed == Some(Verdict::Reject) && !is_answered;
+                continue;
+            }
+            let attempt = attempts.get(&standing.review_by(name));
+            let known = attempt.and_then(|it| it.reading.as_ref());
+            match known.or(change.verdicts.get(name)) {
+                Some(reading) => {
+                    standing.is_rejected |= reading.verdict == Verdict::Reject;
+                    standing.unsigned.push((name, reading.clone()));
+                }
+                None => standing.unread.push(name),
+            }
+        }
+        Some(standing)
+    }
+
+    fn review_by(&self, reviewer: &MemberName) -> ReviewId {
+        ReviewId {
+            content: self.content,
+            reviewer: reviewer.clone(),
+        }
+    }
+
+    fn history(&self, planning: &Planning<'_>) -> History {
+        let OpenChange { id, paths, .. } = self.change;
+        History::of(planning.tally, *id, paths, &planning.situation.rejections)
+    }
+
+    fn sign_rejections(&self, planning: &mut Planning<'_>) {
+        let (id, situation) = (self.change.id, planning.situation);
+        for (name, reading) in &self.unsigned {
+            if reading.verdict == Verdict::Reject {
+                planning.sign(name, Statement::Review(reading.review(id, &[])));
+            }
+        }
+        if situation.rejections.iter().all(|it| it.change != id) {
+            planning.plan.rejections.push(Rejection {
+                change: id,
+                paths: self.change.paths.clone(),
+                versions: self.history(planning).rejected_versions() + 1,
+                time: situation.now,
+            });
+        }
+    }
+
+    /// Returns the reviewers without a verdict that are paused, or have had no result for too long.
+    /// Each comes with the cause.
+    fn absent(&self, planning: &mut Planning<'_>, attempts: &Attempts) -> Vec<String> {
+        let (situation, wait) = (planning.situation, planning.roster.wait_for_reviewer);
+        let mut absent = Vec::new();
+        for name in &self.unread {
+            let id = self.review_by(name);
+            if situation.paused.contains(name) {
+                absent.push(format!("{name} (paused by the owner)"));
+            } else if let Some(attempt) = attempts.get(&id)
+                && !attempt.is_running
+                && let Some(failure) = attempts.failures(&id).next_back()
+                && failure.last.reaction != Reaction::LeaveToPerson
+                && !planning.waits_for(wait.saturating_sub(situation.uptime - attempt.since))
+            {
+                absent.push(format!("{name} ({})", failure.last.cause));
+            }
+        }
+        absent
+    }
+
+    /// Returns whether a reviewer without a verdict objects, or the others cannot give all approvals.
+    fn needs_the_unread(&self) -> bool {
+        self.unread.iter().any(|name| self.objectors.contains(name))
+            || self.lacking.iter().any(|condition| {
+                let missing = condition.missing.iter();
+                let others = missing.filter(|it| !self.unread.contains(it));
+                condition.by.len() + others.count() < condition.needed
+            })
+    }
+
+    /// Returns the members whose approval the change lacks, or that object to it.
+    fn awaited(&self) -> BTreeSet<&MemberName> {
+        let missing = self.lacking.iter().flat_map(|condition| &condition.missing);
+        missing.chain(&self.objectors).collect()
+    }
+
+    /// Says what a change waits for, if only owners can give the approvals that it lacks.
+    fn only_for_owner(&self, planning: &Planning<'_>) -> Option<String> {
+        let (awaited, charter) = (self.awaited(), planning.situation.charter);
+        if awaited.is_empty() || !awaited.iter().all(|name| charter.is_owner(name)) {
+            return None;
+        }
+        Some(format!("{} must approve it", with_commas(awaited)))
+    }
+
+    /// Returns whether paying for reviews of the change can take it further.
+    fn is_review_due(&self, tests: Tests) -> bool {
+        match tests {
+            _ if self.change.blocker == Some(Blocker::FailedCheck) => false,
+            Tests::Pending => false,
+            // The charter's order of steps is about the latest version, which may not be tested yet.
+            Tests::Passed => self.awaited().iter().any(|it| self.reviewers.contains(it)),
+            Tests::Later => self.due.iter().any(|it| self.reviewers.contains(&it)),
+        }
+    }
+
+    /// Starts the reviewers without a verdict that may run now. Returns why the change needs the
+    /// owner, if it does.
+    fn start(&self, planning: &mut Planning<'_>, attempts: &mut Attempts) -> Option<String> {
+        let (change, situation) = (self.change, planning.situation);
+        let (mut ready, mut is_begun) = (Vec::new(), self.unread.len() < self.reviewers.len());
+        for name in self
+            .unread
+            .iter()
+            .filter(|it| !situation.paused.contains(it))
+        {
+            let id = self.review_by(name);
+            if attempts.get(&id).is_some_and(|it| it.is_running) {
+                is_begun = true;
+                continue;
+            }
+            let own = attempts.get(&id).and_then(|it| it.failure.as_ref());
+            if let Some(own) = own.filter(|it| it.last.reaction == Reaction::LeaveToPerson) {
+                return Some(own.last.cause.clone());
+            }
+            let pause = attempts
+                .failures(&id)
+                .find(|it| planning.waits_for(it.backoff.left(situation.now)));
+            match (pause, own) {
+                (Some(pause), _) => {
+                    let notice = Notice::CouldNotReview(&pause.last.cause);
+                    planning.sign(name, notice.on(change.id));
+                    attempts.begin(&id, situation.uptime);
+                }
+                (None, Some(_)) => ready.push((id, Priority::Early)),
+                (None, None) => ready.push((id, Priority::Review)),
+            }
+        }
+        if ready.is_empty() {
+            return None;
+        }
+        let history = self.history(planning);
+        if history.rejected_versions() >= VERSIONS {
+            return Some(too_many_versions());
+        }
+        let (author, limit) = (&change.author, planning.roster.reviews_per_day);
+        if change.runs_of_author + planning.reviews_of(author) >= limit {
+            if !is_begun {
+                return Some(format!("{author} has had the {limit} reviews of a day"));
+            }
+            // Some verdicts alone are worth nothing, so each other reviewer still gets one run.
+            ready.retain(|(_, priority)| *priority == Priority::Review);
+        }
+        for (id, priority) in ready {
+            let work = Work::Review {
+                id: id.clone(),
+                change: change.id,
+                author: author.clone(),
+                earlier: history.earlier(),
+            };
+            if planning.start(work, priority) {
+                attempts.begin(&id, situation.uptime).is_running = true;
+            }
+        }
+        None
+    }
+}

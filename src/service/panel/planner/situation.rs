@@ -1,0 +1,82 @@
+//! What the planner knows of the world, as plain data.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::charter::{Charter, MemberName, RefName};
+use crate::client::changes::status::{Blocker, ProposalState};
+use crate::consensus::Tally;
+use crate::id::{EntryId, Oid};
+use crate::service::reviewer::reading::Reading;
+use crate::service::state::memory::Rejection;
+
+/// What the settings of a panel say about its members.
+#[derive(Debug, Clone)]
+pub(crate) struct Roster {
+    pub reviewers: BTreeSet<MemberName>,
+    /// The members that can run the command of a check.
+    pub testers: BTreeMap<MemberName, Tester>,
+    /// The tester of the main branch.
+    pub main_tester: Option<MemberName>,
+    /// How many runs of reviewers the changes of one author get in a day.
+    pub reviews_per_day: u32,
+    /// After how long without a reviewer's result a quorum is enough.
+    pub wait_for_reviewer: Duration,
+}
+
+/// A member that can run the command of a check.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Tester {
+    /// Whether it is a reviewer, which runs a check only after the testers have reported.
+    pub is_stand_in: bool,
+    /// Whether it may run code that nobody has read.
+    pub runs_early: bool,
+    /// Whether its passes on the main branch fill a lasting cache.
+    pub fills_cache: bool,
+}
+
+/// The ledger, the panel's memory and the time, at one moment.
+pub(crate) struct Situation<'a> {
+    pub tally: &'a Tally,
+    /// The charter in force.
+    pub charter: &'a Charter,
+    /// The open changes that match their objects, the oldest first.
+    pub changes: Vec<OpenChange>,
+    /// The proposals with a quorum whose files are what members judged.
+    pub safe_to_check: BTreeSet<EntryId>,
+    pub main: Option<MainBranch>,
+    /// The reviewers that the owner has paused.
+    pub paused: BTreeSet<MemberName>,
+    /// The recent rejections, the newest first.
+    pub rejections: Vec<&'a Rejection>,
+    /// Milliseconds since 1970.
+    pub now: i64,
+    /// For how long the panel has run. The time that a machine sleeps does not count.
+    pub uptime: Duration,
+}
+
+/// A proposal that can still be decided.
+pub(crate) struct OpenChange {
+    /// Its first version.
+    pub id: EntryId,
+    /// Its latest version.
+    pub version: EntryId,
+    pub author: MemberName,
+    pub state: ProposalState,
+    pub blocker: Option<Blocker>,
+    /// What it is, if only a person may judge that.
+    pub kind_for_person: Option<&'static str>,
+    /// The first of the paths that it changes.
+    pub paths: BTreeSet<String>,
+    /// The remembered verdicts on its content.
+    pub verdicts: BTreeMap<MemberName, Reading>,
+    /// How many runs of reviewers the changes of its author have had today.
+    pub runs_of_author: u32,
+}
+
+/// `main` or `master`, or else the first protected branch.
+#[derive(Debug, Clone)]
+pub(crate) struct MainBranch {
+    pub name: RefName,
+    pub commit: Oid,
+}

@@ -1,0 +1,77 @@
+//! Gives the events of a panel to its log, to its command `notify`, and to the process.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use super::notify::Notifier;
+use super::runner::{Link, PanelEvent, PanelNews};
+use crate::client::note::Note;
+use crate::client::runtime::events::{Event, EventKind};
+use crate::client::{Context, Error};
+use crate::service::state::directory::append_to_log;
+
+pub(crate) struct Publisher<'a> {
+    name: String,
+    directory: PathBuf,
+    context: &'a Context,
+    pub(super) notifier: Option<Notifier>,
+    is_interrupted: fn() -> bool,
+    /// The failures of the last step, which were published.
+    failures: BTreeSet<String>,
+    noted: Vec<Note>,
+}
+
+impl<'a> Publisher<'a> {
+    /// Returns the publisher of the panel with this name and directory.
+    pub fn new(
+        (name, directory): (String, PathBuf),
+        context: &'a Context,
+        is_interrupted: fn() -> bool,
+    ) -> Self {
+        Self {
+            name,
+            directory,
+            context,
+            notifier: None,
+            is_interrupted,
+            failures: BTreeSet::new(),
+            noted: Vec::new(),
+        }
+    }
+
+    pub fn publish(&self, link: &Link, events: impl IntoIterator<Item = Event>) {
+        // A signal also makes jobs and git fail. That is not news.
+        if (self.is_interrupted)() {
+            return;
+        }
+        for event in events {
+            let event = PanelEvent::now(&self.name, self.context, event);
+            // An event has only texts and numbers, so it always serializes.
+            let line = serde_json::to_string(&event).unwrap_or_default();
+            append_to_log(&self.directory, &line);
+            if let Some(notifier) = &self.notifier {
+                notifier.send(line);
+            }
+            link.report(PanelNews::Event(event));
+        }
+    }
+
+    /// Publishes those failures of a step that the step before did not have.
+    pub(super) fn publish_failures(&mut self, link: &Link, errors: &[Error]) {
+        let mut failures = BTreeSet::from_iter(errors.iter().map(Error::to_string));
+        failures.extend(self.notifier.iter().flat_map(Notifier::failures));
+        let new = failures.difference(&self.failures).cloned();
+        self.publish(link, new.map(|it| Event::of_remote(EventKind::Failed, it)));
+        self.failures = failures;
+    }
+
+    /// Reports each note once.
+    pub(super) fn publish_notes(&mut self, link: &Link, notes: Vec<Note>) {
+        for note in notes {
+            if !self.noted.contains(&note) {
+                self.noted.push(note.clone());
+                link.report(PanelNews::Note(note));
+            }
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! The one queue of events that wakes a panel.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::Duration;
+
+use crate::client::runtime::jobs::Alarm;
+
+/// Why a panel wakes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Wake {
+    /// A job has ended, or a visit to the forge.
+    JobEnded,
+    /// A clone has pushed to the panel's repository.
+    Pushed,
+    /// The panel ends. After new settings, another one takes its place.
+    Stop,
+}
+
+/// The end of a queue at which a panel waits.
+pub(crate) struct Queue {
+    receiver: Receiver<Wake>,
+    pub waker: Waker,
+}
+
+/// The end of a queue that others hold.
+#[derive(Clone)]
+pub(crate) struct Waker {
+    sender: Sender<Wake>,
+    /// Stays set after [`Wake::Stop`], for work that does not wait at the queue.
+    stop: Arc<AtomicBool>,
+}
+
+impl Queue {
+    pub fn new() -> Self {
+        let (sender, receiver) = channel();
+        let stop = Arc::default();
+        let waker = Waker { sender, stop };
+        Self { receiver, waker }
+    }
+
+    /// Waits for events, takes all, and returns the one that asks for most. Returns `None` after
+    /// the `limit`.
+    pub fn wait(&self, limit: Duration) -> Option<Wake> {
+        if self.waker.stop.load(Ordering::Relaxed) {
+            return Some(Wake::Stop);
+        }
+        let first = self.receiver.recv_timeout(limit).ok()?;
+        Some(self.receiver.try_iter().fold(first, Wake::max))
+    }
+}
+
+impl Waker {
+    pub fn send(&self, wake: Wake) {
+        if wake == Wake::Stop {
+            self.stop.store(true, Ordering::Relaxed);
+        }
+        // A panel that has ended needs no event.
+        let _ = self.sender.send(wake);
+    }
+
+    pub fn stop_flag(&self) -> &AtomicBool {
+        &self.stop
+    }
+
+    /// Returns what a job calls when it has ended.
+    pub(super) fn alarm(&self) -> Alarm {
+        let waker = self.clone();
+        Arc::new(move || waker.send(Wake::JobEnded))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_wait_takes_all_events_and_a_stop_lasts() {
+        let queue = Queue::new();
+        for wake in [Wake::JobEnded, Wake::Pushed, Wake::JobEnded] {
+            queue.waker.send(wake);
+        }
+        assert_eq!(queue.wait(Duration::MAX), Some(Wake::Pushed));
+        assert_eq!(queue.wait(Duration::ZERO), None);
+        queue.waker.send(Wake::Stop);
+        assert_eq!(queue.wait(Duration::MAX), Some(Wake::Stop));
+        assert_eq!(queue.wait(Duration::MAX), Some(Wake::Stop));
+    }
+}

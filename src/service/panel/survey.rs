@@ -1,0 +1,146 @@
+//! Reads what the planner needs from a clone and from the files of its panel.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use super::main_branch::main_branch;
+use super::planner::{OpenChange, Roster, Situation};
+use crate::client::changes::notices::kind_for_person;
+use crate::client::changes::proposal::ProposalView;
+use crate::client::runtime::events::Moment;
+use crate::client::runtime::jobs::is_safe_to_check;
+use crate::client::session::Session;
+use crate::client::{Clock, Code, Error, Result};
+use crate::consensus::State;
+use crate::id::EntryId;
+use crate::service::reviewer::prompt::verdict_key;
+use crate::service::state::memory::Memory;
+
+/// How many paths of a change are remembered.
+const PATHS: usize = 200;
+
+/// What was read from objects about open proposals. It never changes.
+#[derive(Default)]
+pub(super) struct Survey {
+    /// The paths of the changes that match their objects.
+    paths: BTreeMap<EntryId, BTreeSet<String>>,
+    safe_to_check: BTreeSet<EntryId>,
+}
+
+/// Where a survey reads.
+pub(super) struct Sources<'a> {
+    pub session: &'a Session,
+    pub moment: &'a Moment,
+    pub memory: &'a Memory,
+    pub roster: &'a Roster,
+    pub clock: &'a dyn Clock,
+}
+
+impl Survey {
+    /// Returns the situation. An error that concerns one change leaves only that change out, and is
+    /// added to `errors`.
+    pub fn situation<'a>(
+        &mut self,
+        sources: &Sources<'a>,
+        uptime: Duration,
+        errors: &mut Vec<Error>,
+    ) -> Result<Situation<'a>> {
+        let (session, open) = (sources.session, &sources.moment.open);
+        let (tally, now) = (&session.loaded.tally, sources.clock.now());
+        self.paths.retain(|id, _| open.contains_key(id));
+        let mut changes = Vec::new();
+        for view in open.values().filter(|view| view.state.is_open()) {
+            match self.change(sources, view) {
+                Ok(change) => changes.push(change),
+                // A gate drops the commits of a version that has lost its slot. Its renewal brings
+                // them again.
+                Err(error)
+                    if error.code == Code::Incomplete
+                        && tally.state(view.id) != Some(State::Open) => {}
+                Err(mut error) => {
+                    error.message = format!("{}: {}", view.change_id.short(), error.message);
+                    errors.push(error);
+                }
+            }
+        }
+        changes.sort_by_cached_key(|change| tally.age(change.version));
+        if !sources.roster.testers.is_empty() {
+            self.find_safe_to_check(session, errors);
+        }
+        Ok(Situation {
+            tally,
+            charter: session.charter()?.1,
+            changes,
+            safe_to_check: self.safe_to_check.clone(),
+            main: main_branch(session)?,
+            paused: session.paused_reviewers(),
+            rejections: sources.memory.rejections(now).collect(),
+            now,
+            uptime,
+        })
+    }
+
+    fn change(&mut self, sources: &Sources<'_>, view: &ProposalView) -> Result<OpenChange> {
+        let (session, memory, id) = (sources.session, sources.memory, view.change_id);
+        if view.parts.is_empty() && !self.paths.contains_key(&id) {
+            session.check_bound(id)?;
+            self.paths.insert(id, paths_of(session, id)?);
+        }
+        let mut verdicts = BTreeMap::new();
+        if let Some(content) = session.loaded.tally.ref_change(id).map(verdict_key) {
+            for name in &sources.roster.reviewers {
+                let reading = memory.record(content, name).reading()?;
+                verdicts.extend(reading.map(|it| (name.clone(), it)));
+            }
+        }
+        Ok(OpenChange {
+            id,
+            version: view.id,
+            author: view.proposer.clone(),
+            state: view.state,
+            blocker: view.status.blocker,
+            kind_for_person: kind_for_person(session, view),
+            paths: self.paths.get(&id).cloned().unwrap_or_default(),
+            verdicts,
+            runs_of_author: memory.runs_today(&view.proposer, date(sources.clock)),
+        })
+    }
+
+    fn find_safe_to_check(&mut self, session: &Session, errors: &mut Vec<Error>) {
+        let (tally, known) = (
+            &session.loaded.tally,
+            std::mem::take(&mut self.safe_to_check),
+        );
+        for slot in tally.next_ref_slots() {
+            for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
+                if !matches!(report.state, State::Open | State::Approved) || !report.has_quorum() {
+                    continue;
+                }
+                let is_safe = known.contains(&report.id)
+                    || is_safe_to_check(session, report.id).unwrap_or_else(|error| {
+                        errors.push(error);
+                        false
+                    });
+                if is_safe {
+                    self.safe_to_check.insert(report.id);
+                }
+            }
+        }
+    }
+}
+
+/// Returns the time that new entries claim, in milliseconds. It decides on which day a run counts.
+pub(super) fn date(clock: &dyn Clock) -> i64 {
+    i64::try_from(clock.entry_time() * 1000).unwrap_or(i64::MAX)
+}
+
+/// Returns the first paths that a proposal changes.
+pub(super) fn paths_of(session: &Session, id: EntryId) -> Result<BTreeSet<String>> {
+    let Some(change) = session.loaded.tally.ref_change(id) else {
+        return Ok(BTreeSet::new());
+    };
+    let objects = session.loaded.objects();
+    let paths = objects.changed_paths(change.from, change.to)?;
+    let first = paths.iter().take(PATHS);
+    Ok(first.map(|it| String::from_utf8_lossy(it).into()).collect())
+}
