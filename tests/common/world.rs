@@ -66,6 +66,14 @@ impl World {
         World::made(path, Formats::chosen())
     }
 
+    /// Creates a world in a new directory with exactly this path.
+    pub fn at(dir: &Path) -> Arc<World> {
+        let mut exactly = tempfile::Builder::new();
+        exactly.prefix(dir.file_name().unwrap()).rand_bytes(0);
+        let dir = exactly.tempdir_in(dir.parent().unwrap()).unwrap();
+        World::made_in(dir, std::env::var("PATH").unwrap(), Formats::chosen())
+    }
+
     fn made(path: String, formats: Formats) -> Arc<World> {
         let memory = Path::new("/dev/shm");
         let parent = if memory.is_dir() {
@@ -73,8 +81,13 @@ impl World {
         } else {
             std::env::temp_dir()
         };
+        let dir = TempDir::with_prefix_in("git-quorum-e2e-", parent).unwrap();
+        World::made_in(dir, path, formats)
+    }
+
+    fn made_in(dir: TempDir, path: String, formats: Formats) -> Arc<World> {
         let world = World {
-            dir: TempDir::with_prefix_in("git-quorum-e2e-", parent).unwrap(),
+            dir,
             path: formats.path(path),
             formats,
         };

@@ -26,6 +26,7 @@ impl Flag {
             ("--format", "<FORMAT>") if command == "flow" => "mermaid",
             ("--format", "<FORMAT>") => "md",
             (_, "<true|false>") => "true",
+            (_, "<linear|merges>") => "linear",
             (_, "<KIND>") => "ci",
             (_, "<ID>") => NO_ENTRY,
             ("--forge", _) => "gitlab",

@@ -207,12 +207,31 @@ fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
 }
 
 #[test]
+#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
+fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
+    run_check_and_land(&unpack("50304846", "team"), "later");
+}
+
+#[test]
 #[cfg_attr(
     not(all(has_released, has_time)),
     ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
 )]
-fn every_old_ledger_goes_on_in_format_3() {
-    for release in RELEASES {
+fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
+    let upgraded = unpack("50304846", "upgraded");
+    decide_open_proposal(&upgraded);
+    for team in [upgraded, unpack("50304846", "sha256")] {
+        decide_and_land(&team, &team.seats[1].propose("later"));
+    }
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_released, has_time)),
+    ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
+)]
+fn every_older_ledger_goes_on_in_format_3() {
+    for release in ["64ee9b3", "0efa4c36"] {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();
         let ledgers: BTreeMap<String, Value> = serde_json::from_str(&text).unwrap();
         for ledger in ledgers.keys() {

@@ -8,12 +8,13 @@ mod commands;
 mod deprecated;
 mod ledgers;
 mod orchestrator;
+mod panel;
 mod schema;
 
 use std::path::PathBuf;
 
 /// The commits that were released, the oldest first.
-const RELEASES: [&str; 2] = ["64ee9b3", "0efa4c36"];
+const RELEASES: [&str; 3] = ["64ee9b3", "0efa4c36", "50304846"];
 
 /// Returns the path of a file that a release left.
 fn released(release: &str, name: &str) -> PathBuf {

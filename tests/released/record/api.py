@@ -16,14 +16,16 @@ import sys
 PUBLIC_NAMES = [
     (r"^(core|alloc)::", "std::"),
     (r"^std::collections::(btree|hash)::\w+::", "std::collections::"),
-    (r"^std::(io|ops|iter|ffi|str)::(\w+::)+", r"std::\1::"),
+    (r"^std::(io|ops|iter|ffi|panic|str)::(\w+::)+", r"std::\1::"),
     (r"^serde_core::", "serde::"),
-    (r"^(serde_json|git2|schemars|ed25519_dalek|tempfile|ssh_key)::(\w+::)+", r"\1::"),
+    (r"^(bytes|serde_json|git2|schemars|ed25519_dalek|tempfile|ssh_key)::(\w+::)+", r"\1::"),
+    (r"^clap_builder::(\w+::)+", "clap::"),
     (r"^ssh_key::KeyData", "ssh_key::public::KeyData"),
 ]
-# The implementations of these traits are recorded.
-TRAITS = {"Clone", "Copy", "Debug", "Default", "Display", "Eq", "Error", "From", "FromStr", "Hash"}
-TRAITS |= {"Ord", "PartialEq", "Send", "Serialize", "Sync", "TryFrom"}
+# Stable Rust cannot name these traits.
+UNSTABLE_TRAITS = {"Freeze", "StructuralPartialEq", "TrivialClone", "UnsafeUnpin"}
+# How `api.rs` calls each crate.
+ROOTS = {"git_quorum": "q", "git_quorum_core": "c", "git_quorum_owners": "o"}
 UNBOUNDED = {"type": {"is_synthetic": False, "bounds": []}}
 
 
@@ -76,8 +78,14 @@ def walk(module, path):
                 yield from walk(item, f"{path}::{name}")
 
 
-ROOT = Item(CRATES["git_quorum"], CRATES["git_quorum"]["root"])
-PATHS = sorted(walk(ROOT, "q"), key=lambda pair: pair[0])
+PATHS = sorted(
+    (
+        pair
+        for name, alias in ROOTS.items()
+        for pair in walk(Item(CRATES[name], CRATES[name]["root"]), alias)
+    ),
+    key=lambda pair: pair[0],
+)
 NAMES = {item.key: path for path, item in sorted(PATHS, key=lambda pair: -len(pair[0])) if item}
 
 
@@ -153,6 +161,9 @@ class Printer:
             case "dyn_trait":
                 traits = [self.path(each["trait"]) for each in inner["traits"]]
                 return f"(dyn {' + '.join(traits + [inner['lifetime']] * bool(inner['lifetime']))})"
+            case "qualified_path":
+                trait = self.path(inner["trait"])
+                return f"<{self.type(inner['self_type'])} as {trait}>::{inner['name']}"
             case "function_pointer":
                 inputs = ", ".join(self.type(each) for _, each in inner["sig"]["inputs"])
                 return f"fn({inputs}){self.output(inner['sig'])}"
@@ -204,7 +215,8 @@ def call(function, callee, printer, *outer):
         parameters = angled(["'s"] + [parameters[1:-1]] * bool(parameters))
     declared = ", ".join(f"a{n}: {each}" for n, each in enumerate(inputs))
     passed = ", ".join(f"a{n}" for n in range(len(inputs)))
-    return scoped(f"fn f{parameters}({declared}){output}{conditions} {{ {callee}({passed}) }}")
+    head = "const " * function.inner["header"]["is_const"] + f"fn f{parameters}"
+    return scoped(f"{head}({declared}){output}{conditions} {{ {callee}({passed}) }}")
 
 
 def constant(item, path, printer):
@@ -224,10 +236,14 @@ def fields_of(item):
     return item.others(inner["fields"]), not inner["has_stripped_fields"]
 
 
-def destructure(path, item, own, generics, is_closed):
-    """Returns a function that reads each field with its type. A closed struct has no others."""
+def destructure(path, item, own, generics):
+    """Returns a function that reads each field with its type.
+
+    If a caller can build the struct or variant, the pattern allows no other field.
+    """
     printer = Printer(item.crate, own)
-    fields = fields_of(item)[0]
+    fields, is_whole = fields_of(item)
+    is_closed = is_whole and item.is_exhaustive()
     names = [f"{field.name}: a{n}" for n, field in enumerate(fields)] + [".."] * (not is_closed)
     uses = ""
     for n, field in enumerate(fields):
@@ -240,9 +256,25 @@ def destructure(path, item, own, generics, is_closed):
     return scoped(f"fn f{parameters}(x: &{own}){conditions} {{ if let {pattern} = x {{ {uses}}} }}")
 
 
-def is_serialized(item):
-    traits = [each.inner["trait"] for each in item.others(item.inner["impls"])]
-    return any(trait and trait["path"].endswith("Serialize") for trait in traits)
+def implementation(item, block, printer):
+    """Returns a function that needs the trait of an `impl` block, with its associated types."""
+    generics = block.inner["generics"]
+    if block.inner["is_synthetic"]:
+        # Rustdoc leaves the type's own bounds out of an auto trait.
+        generics = {**generics, "params": item.inner["generics"]["params"]}
+    trait = printer.path(block.inner["trait"])
+    types = [each for each in block.others(block.inner["items"]) if each.kind == "assoc_type"]
+    if named := ", ".join(f"{each.name} = {printer.type(each.inner['type'])}" for each in types):
+        trait = f"{trait[:-1]}, {named}>" if trait.endswith(">") else f"{trait}<{named}>"
+    bound = re.sub(r"&(?!')", "&'static ", f"{printer.own}: {trait}".replace("'_", "'static"))
+    if not generics["params"]:
+        return scoped(f"fn f() where {bound} {{}}")
+    # The compiler checks a bound with parameters only in a call.
+    parameters, conditions = printer.generics(generics)
+    passed = angled([each["name"] for each in generics["params"] if "lifetime" not in each["kind"]])
+    head = f"{parameters}(x: *const {printer.own})"
+    needs = f"fn g{head}{conditions + ',' if conditions else ' where'} {bound} {{}}"
+    return scoped(f"{needs} fn f{head}{conditions} {{ g{'::' * bool(passed)}{passed}(x) }}")
 
 
 def members(path, item):
@@ -254,9 +286,8 @@ def members(path, item):
         try:
             own = Printer(item.crate).type(block.inner["for"])
             printer = Printer(item.crate, own)
-            if trait and trait["path"].split("::")[-1] in TRAITS and not generics["params"]:
-                bound = f"{own}: {printer.path(trait)}".replace("'_", "'static")
-                yield scoped("fn f() where " + re.sub(r"&(?!')", "&'static ", bound) + " {}")
+            if trait and trait["path"].split("::")[-1] not in UNSTABLE_TRAITS:
+                yield implementation(item, block, printer)
         except Unnameable:
             continue
         for member in [] if trait else block.others(block.inner["items"]):
@@ -271,8 +302,10 @@ def trait_uses(path, item):
     generics = item.inner["generics"]
     trait = path + angled([parameter["name"] for parameter in generics["params"]])
     printer = Printer(item.crate)
-    required = ""
-    for method in item.others(item.inner["items"]):
+    items = item.others(item.inner["items"])
+    types = [each for each in items if each.kind == "assoc_type"]
+    required = "".join(f"type {each.name} = S; " for each in types)
+    for method in (each for each in items if each not in types):
         outer = {"params": [{"name": f"S: {trait}", "kind": UNBOUNDED}], "where_predicates": []}
         yield call(
             method, f"<S as {trait}>::{method.name}", Printer(item.crate, "S"), generics, outer
@@ -287,7 +320,23 @@ def trait_uses(path, item):
             required += (
                 f"fn {method.name}{parameters}({inputs}){output}{conditions} {{ loop {{}} }} "
             )
-    yield scoped(f"struct S; impl{printer.generics(generics)[0]} {trait} for S {{ {required}}}")
+    # `S` is assumed to have the old supertraits, and the bounds of each associated type. With
+    # `for`, the compiler accepts a bound that does not hold.
+    assumed = [printer.bounds(each.inner["bounds"]) for each in [item, *types]]
+    where = "".join(f"for<'x> S: {bounds}, " for bounds in assumed if bounds)
+    where = re.sub(r"<Self as .*?>::\w+", "S", where)
+    head = f"impl{printer.generics(generics)[0]} {trait} for S"
+    yield scoped(f"struct S; {head} where {where}{{ {required}}}")
+    if item.inner["is_dyn_compatible"] and not types:
+        yield scoped(f"fn f{printer.generics(generics)[0]}(_: &dyn {trait}) {{}}")
+
+
+def alias(path, item, printer):
+    """Returns a function that converts a type alias to the type that it stands for."""
+    generics = item.inner["generics"]
+    own = path + angled([parameter["name"] for parameter in generics["params"]])
+    meant = printer.type(item.inner["type"])
+    return scoped(f"fn f{printer.generics(generics)[0]}(x: *mut {own}) -> *mut {meant} {{ x }}")
 
 
 def uses(path, item):
@@ -299,25 +348,24 @@ def uses(path, item):
         yield call(item, path, printer)
     elif item.kind == "constant":
         yield constant(item, path, printer)
+    elif item.kind == "type_alias":
+        yield alias(path, item, printer)
     elif item.kind == "trait":
         yield from trait_uses(path, item)
     elif item.kind in ("struct", "enum"):
         generics = item.inner["generics"]
         own = path + angled([parameter["name"] for parameter in generics["params"]])
         if item.kind == "struct":
-            fields, is_whole = fields_of(item)
-            # Callers build requests. They only read what is printed as JSON, which may grow.
-            is_closed = is_whole and item.is_exhaustive() and not is_serialized(item)
-            if fields:
-                yield destructure(path, item, own, generics, is_closed)
+            yield destructure(path, item, own, generics)
         else:
             for variant in item.others(item.inner["variants"]):
-                yield destructure(f"{path}::{variant.name}", variant, own, generics, False)
+                yield destructure(f"{path}::{variant.name}", variant, own, generics)
         yield from members(path, item)
 
 
 print("// Written by tests/released/record/api.py.")
-print("use git_quorum as q;")
+for crate_name, crate_alias in ROOTS.items():
+    print(f"use {crate_name} as {crate_alias};")
 for public_path, public_item in PATHS:
     for line in uses(public_path, public_item):
         print(line)

@@ -152,18 +152,19 @@ class Team:
 
 
 def record_ledgers():
-    team = Team("team", ["--check", "test -f list.txt", "--lines", "/list.txt"])
+    rules = ["--history", "linear", "--objections", "--override", "dave", "--lists", "/list.txt"]
+    team = Team("team", ["--check", "test -f list.txt", *rules])
     team.renew_and_batch("line 17")
 
-    upgraded = Team("upgraded", ["--format", "1"])
-    upgraded.decide("version-1.txt")
-    upgrade = quorum(upgraded.clones[0], "charter", "upgrade", "--yes")["id"]
+    upgraded = Team("upgraded", ["--format", "2"])
+    upgraded.decide("version-2.txt")
+    upgrade = quorum(upgraded.clones[0], "charter", "upgrade", "--format", "3", "--yes")["id"]
     upgraded.approve(upgrade, upgraded.clones[1:3])
     upgraded.settle(upgrade)
     upgraded.renew_and_batch()
     upgraded.propose(upgraded.clones[0], "open.txt")
 
-    sha256 = Team("sha256", [], objects="sha256")
+    sha256 = Team("sha256", ["--format", "3"], objects="sha256")
     sha256.decide("first.txt")
 
     summaries = {each.directory.name: each.summary() for each in (team, upgraded, sha256)}
