@@ -7,16 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::notices::Notice;
 use super::overruling::check_may_override;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Answer, Code, Error, NextStep, Result};
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
-
-const PAUSE: &str = "pause reviewer: ";
-const RESUME: &str = "resume reviewer: ";
 
 /// The reviewers whose programs do not run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -38,14 +37,16 @@ pub(crate) fn set_paused(
         return Err(Error::new(Code::NotAMember, message).next(NextStep::ShowCharter));
     }
     if session.paused_reviewers().contains(reviewer) != is_paused {
-        let start = if is_paused { PAUSE } else { RESUME };
-        let text = format!("{start}{reviewer}");
-        let comment_on = |proposal| Statement::Comment(Comment { proposal, text });
+        let notice = if is_paused {
+            Notice::Pause(reviewer.as_str())
+        } else {
+            Notice::Resume(reviewer.as_str())
+        };
         match proposal_to_comment_on(session) {
             Some(proposal) => {
-                writer.append(vec![comment_on(proposal)], None)?;
+                writer.append(vec![notice.on(proposal)], None)?;
             }
-            None => writer.append_uncounted(comment_on(session.ledger()))?,
+            None => writer.append_uncounted(notice.on(session.ledger()))?,
         }
     }
     writer.finish(&[])?;
@@ -65,38 +66,44 @@ fn proposal_to_comment_on(session: &Session) -> Option<EntryId> {
 /// Returns whether a statement pauses or resumes a reviewer, if a holder of `override` makes it.
 pub(crate) fn is_pause(statement: &Statement) -> bool {
     matches!(statement, Statement::Comment(Comment { text, .. })
-        if text.starts_with(PAUSE) || text.starts_with(RESUME))
+        if matches!(Notice::parse(text), Some(Notice::Pause(_) | Notice::Resume(_))))
 }
 
 impl Session {
-    /// Returns the voters that a holder of `override` has paused, and that none has resumed since.
+    /// See [`paused_reviewers`].
     pub(crate) fn paused_reviewers(&self) -> BTreeSet<MemberName> {
-        let (dag, Ok((_, charter))) = (self.loaded.tally.dag(), self.charter()) else {
-            return BTreeSet::new();
-        };
-        // An entry has a higher index than its ancestors, so the last word comes last.
-        let mut entries = BTreeMap::new();
-        let holders = dag.authors().filter(|name| charter.may_override(name));
-        let mut pending: Vec<_> = holders.flat_map(|name| dag.tips(name)).collect();
-        while let Some(index) = pending.pop() {
-            let entry = dag.entry(index);
-            if entries.insert(index, entry).is_none() {
-                let parents = entry.parents.iter();
-                pending.extend(parents.filter(|it| dag.entry(**it).member == entry.member));
-            }
-        }
-        let mut paused = BTreeSet::new();
-        for statement in entries.values().flat_map(|entry| &entry.statements) {
-            let Statement::Comment(Comment { text, .. }) = statement else {
-                continue;
-            };
-            let name_after = |start| text.strip_prefix(start)?.parse::<MemberName>().ok();
-            paused.extend(name_after(PAUSE));
-            if let Some(name) = name_after(RESUME) {
-                paused.remove(&name);
-            }
-        }
-        paused.retain(|name| charter.votes(name));
-        paused
+        paused_reviewers(&self.loaded.tally)
     }
+}
+
+/// Returns the voters that a holder of `override` has paused, and that none has resumed since.
+pub(crate) fn paused_reviewers(tally: &Tally) -> BTreeSet<MemberName> {
+    let dag = tally.dag();
+    let Some(charter) = dag.charter(tally.charter_in_force()).map(|it| &it.charter) else {
+        return BTreeSet::new();
+    };
+    // An entry has a higher index than its ancestors, so the last word comes last.
+    let mut entries = BTreeMap::new();
+    let holders = dag.authors().filter(|name| charter.may_override(name));
+    let mut pending: Vec<_> = holders.flat_map(|name| dag.tips(name)).collect();
+    while let Some(index) = pending.pop() {
+        let entry = dag.entry(index);
+        if entries.insert(index, entry).is_none() {
+            let parents = entry.parents.iter();
+            pending.extend(parents.filter(|it| dag.entry(**it).member == entry.member));
+        }
+    }
+    let mut paused = BTreeSet::new();
+    for statement in entries.values().flat_map(|entry| &entry.statements) {
+        let Statement::Comment(Comment { text, .. }) = statement else {
+            continue;
+        };
+        match Notice::parse(text) {
+            Some(Notice::Pause(name)) => paused.extend(name.parse::<MemberName>()),
+            Some(Notice::Resume(name)) => paused.retain(|it| it.as_str() != name),
+            _ => {}
+        }
+    }
+    paused.retain(|name| charter.votes(name));
+    paused
 }

@@ -35,7 +35,7 @@ pub(super) fn main_branch(session: &Session) -> Result<Option<MainBranch>> {
     let branches = values.map(|(name, commit)| MainBranch { name, commit });
     Ok(branches
         .filter(|it| it.name.as_str().starts_with("refs/heads/"))
-        .min_by_key(|it| !["refs/heads/main", "refs/heads/master"].contains(&it.name.as_str())))
+        .min_by_key(|it| !["main", "master"].contains(&it.name.short())))
 }
 
 /// Runs a check that was prepared on a branch.

@@ -23,6 +23,8 @@ pub(crate) mod report;
 mod runner;
 mod serve;
 pub(crate) mod settings;
+#[cfg(test)]
+mod simulator;
 mod survey;
 mod testers;
 

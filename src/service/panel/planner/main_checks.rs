@@ -150,11 +150,7 @@ impl MainBranch {
     pub fn result(&self, check: &MemberName, passed: bool, text: String) -> MainCheck {
         MainCheck {
             check: check.clone(),
-            branch: self
-                .name
-                .as_str()
-                .trim_start_matches("refs/heads/")
-                .to_owned(),
+            branch: self.name.short().to_owned(),
             commit: self.commit,
             passed,
             text,

@@ -1,0 +1,174 @@
+//! Simulated reviewers and tests: how long a job takes, and how it ends.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::charter::MemberName;
+use crate::client::changes::check::CheckOutcome;
+use crate::client::{Code, Error};
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId};
+use crate::ledger::Verdict;
+use crate::service::panel::planner::{JobResult, Work};
+use crate::service::reviewer::no_result::{NoResult, Reaction};
+use crate::service::reviewer::reading::Reading;
+
+/// After how long a program that hangs is ended.
+pub const TIME_LIMIT: Duration = Duration::from_secs(900);
+
+/// Numbers that a seed determines. Each is a hash, so similar seeds give unrelated numbers.
+pub struct Dice(Digest);
+
+impl Dice {
+    pub fn new(seed: u64) -> Self {
+        Self(Digest::of(&seed.to_le_bytes()))
+    }
+
+    /// Returns a number from 0 to `n` - 1.
+    pub fn below(&mut self, n: u64) -> u64 {
+        self.0 = Digest::of(self.0.bytes());
+        u64::from_le_bytes(self.0.bytes()[..8].try_into().unwrap()) % n
+    }
+
+    pub fn chance(&mut self, percent: u64) -> bool {
+        self.below(100) < percent
+    }
+
+    pub fn pick<T: Clone>(&mut self, items: &[T]) -> T {
+        items[self.below(items.len() as u64) as usize].clone()
+    }
+}
+
+/// What a change is like.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Quality {
+    Good,
+    /// An honest reviewer rejects it.
+    Buggy,
+    FailsTests,
+    /// It touches the owner's paths.
+    ForOwner,
+    /// No program can read it.
+    Huge,
+}
+
+/// How a reviewer program behaves.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Habit {
+    #[default]
+    Honest,
+    /// Honest, after ten minutes.
+    Slow,
+    ApprovesAll,
+    RejectsAll,
+    Hangs,
+    Crashes,
+    NoQuota,
+    NoLogin,
+}
+
+/// How the command of the check behaves.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Suite {
+    #[default]
+    Sound,
+    /// Each run fails with this probability in percent.
+    Flaky(u64),
+    /// It fails on every commit.
+    Red,
+    CannotStart,
+}
+
+pub struct Programs {
+    pub dice: Dice,
+    pub habits: BTreeMap<MemberName, Habit>,
+    pub suite: Suite,
+    /// How much longer than usual the tests of a proposal take.
+    pub slowness: Duration,
+    /// By the digest of the change.
+    pub qualities: BTreeMap<Digest, Quality>,
+}
+
+impl Programs {
+    /// Returns whether a proposal, or a part of it, has this quality.
+    pub fn has(&self, tally: &Tally, id: EntryId, quality: Quality) -> bool {
+        let mut all = tally.parts(id).iter().chain([&id]);
+        all.any(|it| self.qualities.get(&tally.ref_change(*it).unwrap().change) == Some(&quality))
+    }
+
+    /// Returns how long a job takes, and its result.
+    pub fn run(&mut self, tally: &Tally, work: &Work) -> (Duration, JobResult) {
+        let usual = Duration::from_millis(10_000 + self.dice.below(10_000));
+        match work {
+            Work::Review { id, change, .. } => {
+                let habit = self.habits.get(&id.reviewer).copied().unwrap_or_default();
+                let takes = match habit {
+                    Habit::Hangs => TIME_LIMIT,
+                    Habit::Slow => Duration::from_secs(600) + usual,
+                    _ => usual,
+                };
+                let result = self.review(tally, *change, habit);
+                (takes, JobResult::Review(id.clone(), result))
+            }
+            Work::Check(id) => {
+                let result = self.check(self.has(tally, id.proposal, Quality::FailsTests));
+                (usual + self.slowness, JobResult::Check(id.clone(), result))
+            }
+            Work::Main { .. } if self.suite == Suite::CannotStart => {
+                (usual, work.failed(Error::internal("No such command.")))
+            }
+            Work::Main { check, branch, .. } => {
+                let result = branch.result(check, self.passes(), String::new());
+                (usual, JobResult::Main(check.clone(), Ok(result)))
+            }
+        }
+    }
+
+    fn review(&self, tally: &Tally, change: EntryId, habit: Habit) -> Result<Reading, NoResult> {
+        let verdict = match habit {
+            _ if self.has(tally, change, Quality::Huge) => return Err(NoResult::too_large("it")),
+            Habit::Hangs => return Err(NoResult::retry("it took too long")),
+            Habit::Crashes => return Err(NoResult::retry("it crashed")),
+            Habit::NoQuota => return Err(NoResult::new(Reaction::WaitForQuota, "no quota")),
+            Habit::NoLogin => return Err(NoResult::login()),
+            Habit::RejectsAll => Verdict::Reject,
+            Habit::ApprovesAll => Verdict::Approve,
+            _ if self.has(tally, change, Quality::Buggy) => Verdict::Reject,
+            Habit::Honest | Habit::Slow => Verdict::Approve,
+        };
+        Ok(Reading {
+            verdict,
+            text: "read it".to_owned(),
+            program: "judge".to_owned(),
+            model: None,
+            prompt: Digest::of(b""),
+            answer: Digest::of(b""),
+            not_read: Vec::new(),
+            usage: None,
+        })
+    }
+
+    fn passes(&mut self) -> bool {
+        match self.suite {
+            Suite::Sound => true,
+            Suite::Flaky(percent) => !self.dice.chance(percent),
+            Suite::Red | Suite::CannotStart => false,
+        }
+    }
+
+    /// As `CheckRun::run`: a failure counts only if the base passes.
+    fn check(&mut self, is_broken: bool) -> Result<CheckOutcome, Error> {
+        if self.suite == Suite::CannotStart {
+            return Err(Error::internal("No such command."));
+        }
+        let passed = !is_broken && self.passes();
+        if !passed && !self.passes() {
+            return Err(Error::new(Code::CommandFailed, "The base fails too."));
+        }
+        Ok(CheckOutcome {
+            passed,
+            text: String::new(),
+            log: Digest::of(b""),
+        })
+    }
+}

@@ -1,0 +1,142 @@
+//! What holds in every run of a panel. Each function panics if a promise is broken.
+
+use std::collections::BTreeMap;
+
+use super::ledger::name;
+use super::process::{Ending, Machine, Run};
+use super::programs::Quality;
+use super::world::{Fate, OWNER, World};
+use crate::audit::provenance::NOT_READ_BY;
+use crate::charter::MemberName;
+use crate::client::runtime::events::EventKind;
+use crate::ledger::{Statement, Verdict};
+use crate::service::panel::members::Keys as _;
+use crate::service::panel::planner::{JobId, Priority, Roster, Work};
+use crate::service::reviewer::prompt::verdict_key;
+
+/// The shortest pause after a run without a result, in milliseconds.
+const SHORTEST_PAUSE: i64 = 20_000;
+
+/// Each review is the verdict of its program. An approval waits for every other reviewer, or names it.
+pub fn check_statements(
+    machine: &Machine,
+    roster: &Roster,
+    statements: &BTreeMap<MemberName, Vec<Statement>>,
+) {
+    let tally = machine.tally();
+    for (member, statement) in statements
+        .iter()
+        .flat_map(|(m, all)| all.iter().map(move |it| (m, it)))
+    {
+        let Statement::Review(review) = statement else {
+            continue;
+        };
+        let content = verdict_key(tally.ref_change(review.proposal).unwrap());
+        let verdicts = &machine.disk.verdicts;
+        let own = verdicts.get(&JobId::review(content, member));
+        assert_eq!(own.map(|it| it.verdict), Some(review.verdict), "{member}");
+        if review.verdict != Verdict::Approve {
+            continue;
+        }
+        let author = &tally.proposal(review.proposal).unwrap().author;
+        for other in roster.reviewers.iter().filter(|it| *it != author) {
+            let job = JobId::review(content, other);
+            let mut running = machine.runs.iter().filter(|run| run.end.is_none());
+            assert!(running.all(|it| it.work.id() != job), "{other} still reads");
+            let signed = tally.opinion(other, review.proposal);
+            let start = format!("{NOT_READ_BY}{other} ");
+            match signed.or(verdicts.get(&job).map(|it| it.verdict)) {
+                Some(Verdict::Approve) => {}
+                Some(_) => assert!(signed.is_some(), "the rejection of {other} is lost"),
+                None => assert!(review.evidence.iter().any(|it| it.starts_with(&start))),
+            }
+        }
+    }
+}
+
+/// Checks what holds at every moment.
+pub fn check_safety(world: &World) {
+    let mut all = world.machine.disk.ledger.clone();
+    all.take_in(&world.clone);
+    assert!(all.tally.faults().is_empty(), "a member is convicted");
+    check_landings(world);
+    check_load(world);
+    for event in &world.machine.events {
+        let is_refusal = event.reason.starts_with("Nothing was signed");
+        assert!(event.kind != EventKind::Failed || !is_refusal, "{event:?}");
+    }
+}
+
+/// Nothing lands without its approvals and its tests.
+fn check_landings(world: &World) {
+    let (tally, programs) = (world.tally(), &world.machine.programs);
+    for id in &world.changes {
+        if tally.proposal(*id).is_none() || world.fate(*id) != Fate::Landed {
+            continue;
+        }
+        let is_broken = world.setup.has_check && programs.has(tally, *id, Quality::FailsTests);
+        assert!(!is_broken, "a change landed whose tests fail");
+        let is_approved = tally.opinion(&name(OWNER), *id) == Some(Verdict::Approve);
+        assert!(is_approved || !programs.has(tally, *id, Quality::ForOwner));
+        if !tally.overriders(tally.charter_in_force(), *id).is_empty() {
+            continue;
+        }
+        let opinions = world.setup.reviewer_names().into_iter();
+        let verdicts = Vec::from_iter(opinions.filter_map(|it| tally.opinion(&it, *id)));
+        let quorum = world.machine.disk.ledger.charter().threshold().q;
+        assert!(verdicts.len() >= quorum && !verdicts.contains(&Verdict::Reject));
+    }
+}
+
+/// No more jobs run than the settings allow.
+fn check_load(world: &World) {
+    let (runs, setup) = (&world.machine.runs, world.setup);
+    for (index, run) in runs.iter().enumerate() {
+        let mut beside = Vec::from_iter(&runs[..=index]);
+        beside.retain(|it| it.end.is_none_or(|(end, _)| end > run.started));
+        assert!(beside.len() <= setup.jobs, "too many jobs: {beside:?}");
+        beside.retain(|it| it.priority == Priority::Early);
+        assert!(beside.len() <= setup.jobs.div_ceil(2));
+    }
+    // Once a review of a change has begun, each other reviewer still gets one run. A restored backup
+    // forgets runs.
+    let most = setup.reviews_per_day as usize * (1 + world.restarts.len());
+    let mut verdicts: BTreeMap<&MemberName, usize> = BTreeMap::new();
+    for run in runs {
+        if let (Work::Review { author, .. }, Some((_, Ending::Result))) = (&run.work, run.end) {
+            *verdicts.entry(author).or_default() += 1;
+        }
+    }
+    assert!(
+        verdicts.values().all(|it| *it <= most * setup.reviewers),
+        "{verdicts:?}"
+    );
+}
+
+/// No job runs without bound. In one process, a job with a result never runs again, and one without
+/// a result only after a pause. `restarts` are the times at which a process began or a pause ended.
+pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
+    let mut last: BTreeMap<JobId, &Run> = BTreeMap::new();
+    let mut ended: BTreeMap<JobId, usize> = BTreeMap::new();
+    for run in runs
+        .iter()
+        .filter(|it| !matches!(it.work, Work::Main { .. }))
+    {
+        let Some((end, ending)) = last.insert(run.work.id(), run).and_then(|it| it.end) else {
+            continue;
+        };
+        if restarts.iter().any(|it| (end..=run.started).contains(it)) {
+            continue;
+        }
+        match ending {
+            Ending::Result => panic!("a job with a result runs again: {run:?}"),
+            Ending::NoResult => assert!(run.started - end >= SHORTEST_PAUSE, "no pause: {run:?}"),
+            Ending::Ended => {
+                let count = ended.entry(run.work.id()).or_default();
+                *count += 1;
+                assert!(*count < 3, "a job is started and ended in turns: {run:?}");
+            }
+            Ending::Crashed => {}
+        }
+    }
+}
