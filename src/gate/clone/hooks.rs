@@ -233,7 +233,7 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
     if !goes_to(repo, target, &ledger_remote(repo)?)? {
         let has_panel = repo.config(PANEL_KEY).map_err(unreadable)?.is_some();
-        if has_panel && goes_to(repo, target, FORGE)? {
+        if has_panel && goes_to_forge(repo, target, pushed)? {
             return forge::judge_push(repo, pushed);
         }
         return Ok(());
@@ -262,6 +262,18 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
         }
         Ok(())
     })
+}
+
+/// Returns whether a push goes to `origin`, or to the remote that the settings choose for its refs.
+fn goes_to_forge(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<bool, Refusal> {
+    for moved in pushed {
+        if let Some(remote) = repo.push_remote(&moved.name).map_err(unreadable)?
+            && goes_to(repo, target, &remote)?
+        {
+            return Ok(true);
+        }
+    }
+    goes_to(repo, target, FORGE)
 }
 
 /// Refuses a ref that Git could take for a guarded one. The pusher may have named the guarded ref,

@@ -66,6 +66,15 @@ impl Repo {
             .unwrap_or(address))
     }
 
+    /// Returns the remote that the settings choose for pushes of a branch. It may be an address.
+    pub(crate) fn push_remote(&self, branch: &str) -> Result<Option<String>, RepoError> {
+        let short = branch.strip_prefix("refs/heads/").unwrap_or(branch);
+        match self.config(&format!("branch.{short}.pushRemote"))? {
+            Some(remote) => Ok(Some(remote)),
+            None => self.config("remote.pushDefault"),
+        }
+    }
+
     /// Returns the addresses to which git pushes. `remote` is a name or itself an address.
     pub fn push_addresses(&self, remote: &str) -> Result<Vec<String>, RepoError> {
         let usual = self.rewrites("insteadof")?;

@@ -22,7 +22,7 @@ use crate::repo::Repo;
 use crate::service::state::Address;
 
 /// The remote that leads to the service.
-const REMOTE: &str = "quorum";
+pub(super) const REMOTE: &str = "quorum";
 
 /// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
 /// write there.

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::attach::author_key;
 use super::charter::check_of;
+use super::forge_address::note_on_mirror;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
 use super::running::{await_report, deploy_key, run_logins};
@@ -108,6 +109,9 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let reviewers = updated.document.reviewers()?;
     updated.notes.extend(note_on_others(request, &reviewers));
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
+    if let Some(mirror) = updated.document.mirror() {
+        updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
+    }
     let authors = request.authors.iter().map(|name| Author {
         name: name.clone(),
         key: author_key(site.repo, Some(name)),

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::copy;
-use super::detect::FORGE;
+use super::forge_address::forge_address;
 use super::request::{Site, Start, usage};
 use crate::charter::MemberName;
 use crate::client::error::path_setting;
@@ -13,7 +13,6 @@ use crate::client::file::directory_of;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
-use crate::repo::public_address;
 use crate::service::panel::check_settings;
 use crate::service::reviewer::settings::Words;
 use crate::service::state::PanelHome;
@@ -153,7 +152,7 @@ impl Document {
         if request.mirror == Some(false) {
             self.0.remove("mirror");
         } else if request.mirror == Some(true) {
-            let url = forge_address(site)?;
+            let url = forge_address(site, request.protect.as_deref())?;
             let table = self.table(&["mirror"])?;
             table.insert("url", value(url));
             if let Some(branch) = &request.protect {
@@ -232,20 +231,6 @@ impl Document {
             })?;
         }
         Ok(table)
-    }
-}
-
-/// Returns the address of the forge without a password, as any directory would find it.
-pub(super) fn forge_address(site: &Site<'_>) -> Result<String> {
-    if !site.repo.remote_exists(FORGE)? {
-        let next = "add it first: git remote add origin URL";
-        return Err(usage("This clone has no remote origin.", next));
-    }
-    let address = site.repo.fetch_address(FORGE)?;
-    match site.repo.work_dir().join(&address).canonicalize() {
-        Ok(path) => path_setting(&path),
-        Err(_) if address.starts_with("http") => Ok(public_address(&address)),
-        Err(_) => Ok(address),
     }
 }
 

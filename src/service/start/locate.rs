@@ -1,7 +1,9 @@
 //! Finds the panel of a clone: by the id of its ledger, or by its forge, and never by a path.
 
 use super::charter::OWNER;
-use super::document::{Document, forge_address};
+use super::detect::FORGE;
+use super::document::Document;
+use super::forge_address::{lasting, push_addresses};
 use super::request::Site;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};
@@ -67,9 +69,12 @@ fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
             .trim_end_matches(".git")
             .to_owned()
     };
-    let Ok(own) = forge_address(site).map(|it| plain(&it)) else {
-        return Ok(None);
-    };
+    // A clone without the usual branch can still be found by the address that it fetches from.
+    let mut own = push_addresses(site, None).unwrap_or_default();
+    if site.repo.remote_exists(FORGE)? {
+        own.push(lasting(site, &site.repo.fetch_address(FORGE)?)?);
+    }
+    let is_own = |mirror: String| own.iter().any(|address| plain(address) == mirror);
     let mirror_of = |panel: &PanelHome| {
         // A panel without whole settings mirrors nothing.
         let signed = SignedSettings::read(&panel.settings()).ok()??;
@@ -77,7 +82,7 @@ fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
         document.mirror().map(plain)
     };
     let mut panels = site.home.panels()?.into_iter();
-    let found = panels.find(|panel| mirror_of(&panel.home).as_ref() == Some(&own));
+    let found = panels.find(|panel| mirror_of(&panel.home).is_some_and(is_own));
     Ok(found.map(|panel| panel.ledger))
 }
 

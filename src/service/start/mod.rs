@@ -11,6 +11,7 @@ mod copies;
 mod create;
 mod detect;
 mod document;
+mod forge_address;
 mod instructions;
 mod locate;
 mod owner;

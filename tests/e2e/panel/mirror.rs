@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{Panel, read};
 use crate::e2e::daily::Watching;
-use crate::e2e::solo::Solo;
+use crate::e2e::solo::{PANEL, Solo};
 use crate::world::{Seat, World, id};
 
 /// A panel with a mirror. Ann acts as its owner.
@@ -418,4 +418,48 @@ fn after_start_origin_gets_no_ledger_and_nothing_undecided() {
     app.git(&["push", "-q", "origin", "HEAD:refs/heads/topic"]);
     let refs = on_forge(&["for-each-ref", "--format=%(refname)"]);
     assert_eq!(refs, "refs/heads/main\nrefs/heads/topic");
+}
+
+/// Starts a panel after a setting has sent pushes to a fork. Returns the output of `start`.
+fn mirrors_to_the_fork(settings: &[(&str, &str)]) -> String {
+    let solo = Solo::unstarted();
+    let (app, fork) = (&solo.app, solo.world.server("fork.git"));
+    let main_of = |forge| solo.world.git(forge, &["for-each-ref", "refs/heads/main"]);
+    let before = main_of(&solo.forge);
+    let with_paths = |text: &str| {
+        let text = text.replace("FORK", fork.to_str().unwrap());
+        text.replace("HUB", solo.forge.to_str().unwrap())
+    };
+    for (key, value) in settings {
+        app.git(&["config", "--add", &with_paths(key), &with_paths(value)]);
+    }
+    let started = app.run(&solo.start_args(&PANEL[..1]));
+    solo.wait(|| main_of(&fork).contains(&solo.main()));
+    assert_eq!(main_of(&solo.forge), before, "{settings:?}");
+    solo.write("code", "fine");
+    let refused = app.try_git(&["push", fork.to_str().unwrap(), "HEAD:main"]);
+    assert!(refused.text.contains("is protected"), "{refused:?}");
+    started.out + &started.err
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_mirror_pushes_where_git_push_does() {
+    let fork = ("remote.fork.url", "FORK");
+    for settings in [
+        &[("remote.origin.pushurl", "FORK")][..],
+        &[("url.FORK.pushInsteadOf", "HUB")],
+        &[fork, ("remote.pushDefault", "fork")],
+        &[
+            fork,
+            ("remote.pushDefault", "origin"),
+            ("branch.main.pushRemote", "fork"),
+        ],
+    ] {
+        let output = mirrors_to_the_fork(settings);
+        assert!(!output.contains("pushes only to"), "{output}");
+    }
+    let both = ["FORK", "HUB"].map(|url| ("remote.origin.pushurl", url));
+    let output = mirrors_to_the_fork(&both);
+    assert!(output.contains("app.git. Update those"), "{output}");
 }

@@ -1,0 +1,58 @@
+//! Finds the address of the forge: where the owner's own `git push` sends the protected branch.
+
+use super::attach::REMOTE;
+use super::detect::{self, FORGE};
+use super::request::{Site, usage};
+use crate::client::error::path_setting;
+use crate::client::{Note, Result};
+use crate::quote;
+use crate::repo::public_address;
+
+/// Returns the addresses to which `git push` sends a branch. `None` means the usual branch.
+pub(super) fn push_addresses(site: &Site<'_>, branch: Option<&str>) -> Result<Vec<String>> {
+    let branch = match branch {
+        Some(name) => name.to_owned(),
+        None => detect::branch(site.repo, None)?.0.to_string(),
+    };
+    let remote = match site.repo.push_remote(&branch)? {
+        Some(name) if name != REMOTE && name != "." => name,
+        _ if site.repo.remote_exists(FORGE)? => FORGE.to_owned(),
+        _ => return Ok(Vec::new()),
+    };
+    let addresses = site.repo.push_addresses(&remote)?;
+    addresses.iter().map(|it| lasting(site, it)).collect()
+}
+
+/// Returns the address for a mirror. Of several addresses it is the first, as for Git.
+pub(super) fn forge_address(site: &Site<'_>, branch: Option<&str>) -> Result<String> {
+    let first = push_addresses(site, branch)?.into_iter().next();
+    let next = "add it first: git remote add origin URL";
+    first.ok_or_else(|| usage("This clone has no remote origin.", next))
+}
+
+/// Returns an address without a password, as any directory would find it.
+pub(super) fn lasting(site: &Site<'_>, address: &str) -> Result<String> {
+    match site.repo.work_dir().join(address).canonicalize() {
+        Ok(path) => path_setting(&path),
+        Err(_) if address.starts_with("http") => Ok(public_address(address)),
+        Err(_) => Ok(address.to_owned()),
+    }
+}
+
+/// Names the addresses that `git push` reaches and the mirror does not.
+pub(super) fn note_on_mirror(site: &Site<'_>, branch: &str, mirror: &str) -> Result<Option<Note>> {
+    let mut others = push_addresses(site, Some(branch))?;
+    let advice = if others.iter().any(|it| it == mirror) {
+        "Update those with `git push`."
+    } else {
+        "To move the mirror, the owner runs: git quorum start --mirror"
+    };
+    others.retain(|it| it != mirror);
+    if others.is_empty() {
+        return Ok(None);
+    }
+    let (mirror, others) = (quote::line(mirror), quote::line(&others.join(", ")));
+    Ok(Some(Note::Install(format!(
+        "The mirror pushes only to {mirror}, and `git push` goes to {others}. {advice}"
+    ))))
+}
