@@ -25,6 +25,8 @@ pub(crate) enum ForgeAction {
     Push,
     /// Push what has landed in place of this commit.
     Overwrite(Oid),
+    /// Propose to rewrite the branch to this commit.
+    Follow(Oid),
     /// Merge this commit by hand, and propose the merge.
     Merge(Oid),
     /// The same for a commit that shares no history with the branch.

@@ -9,7 +9,7 @@ use crate::client::changes::attention::{Need, NeedKind, needs_in_ledger, owner_o
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
-use crate::service::mirror::{Condition, MirrorState};
+use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::panel::Report;
 use crate::service::state::{Health, MainCheck, ReviewerHealth, ReviewerState};
 
@@ -53,7 +53,7 @@ fn needs_of_panel(
             needs.extend(need_of_reviewer(owner, name, reviewer));
         }
     }
-    if let Some(mirror) = MirrorState::read(directory) {
+    if let Some(mirror) = MirrorState::read(directory)? {
         needs.extend(need_of_mirror(&mirror));
         needs.extend(landed_merge(session, &mirror));
     }
@@ -73,10 +73,11 @@ fn red_main(check: &MainCheck) -> Need {
 
 fn need_of_mirror(mirror: &MirrorState) -> Option<Need> {
     // A merge that is under review has a need of its own.
-    if matches!(mirror.condition, Condition::Merging { .. }) {
+    if matches!(mirror.condition, MirrorCondition::Merging { .. }) {
         return None;
     }
-    let steps = vec![mirror.next_step()?];
+    let mut steps = vec![mirror.next_step()?];
+    steps.extend(mirror.other_step());
     Some(Need::of(
         NeedKind::Mirror,
         &mirror.url,

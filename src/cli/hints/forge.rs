@@ -45,6 +45,12 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
             "to replace what the forge has by what has landed",
             push(&format!("--force-with-lease={branch}:{commit} ")),
         ),
+        ForgeAction::Follow(commit) => (
+            "to remove the commits here too, which the owner then approves",
+            format!(
+                "git fetch {url} {branch} && git quorum propose {commit} --rewrite -m 'Follow the forge'"
+            ),
+        ),
         ForgeAction::Undo(commit) => (
             "to keep the commits in the history, and undo their changes",
             merge(&format!("-s ours {commit}"), "Undo commits of the forge"),

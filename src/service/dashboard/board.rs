@@ -72,7 +72,10 @@ impl Reader {
             needs,
             turns,
             health: self.health.clone(),
-            mirror: self.panel_directory.as_deref().and_then(MirrorState::read),
+            mirror: match &self.panel_directory {
+                Some(directory) => MirrorState::read(directory)?,
+                None => None,
+            },
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
             notes: session.daily_notes(None),

@@ -5,10 +5,10 @@ use std::time::{Duration, Instant};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::condition::MirrorCondition;
 use super::forge::{Forge, Reply};
 use super::landed::Landed;
 use super::settings::MirrorSettings;
-use super::state::Condition;
 use super::visit::contains;
 use crate::client::Result;
 use crate::client::session::Session;
@@ -51,7 +51,7 @@ pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<D
     let forge = Forge::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
     Ok(match rehearse(&forge, &Landed::read(session, settings)?) {
         Ok(branch) => DryPush::Possible { branch },
-        Err(Condition::Denied { words }) => DryPush::Denied { words },
+        Err(MirrorCondition::Denied { words }) => DryPush::Denied { words },
         Err(failure) => DryPush::Failed {
             words: failure.words().unwrap_or_default().to_owned(),
         },

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use super::condition::MirrorCondition;
 use super::settings::MirrorSettings;
-use super::state::Condition;
 use crate::charter::RefName;
 use crate::client::Result;
 use crate::id::Oid;
@@ -16,7 +16,7 @@ use crate::repo::{
 };
 
 /// The result of a request. An error is the condition that it leaves the mirror in.
-pub(super) type Reply<T> = std::result::Result<T, Condition>;
+pub(super) type Reply<T> = std::result::Result<T, MirrorCondition>;
 
 /// A connection to the forge. Nothing prompts, and nothing is forced.
 #[derive(Clone)]
@@ -64,14 +64,14 @@ impl Forge {
         }
         if let Some(PushStatus::Rejected(_)) = report.refs.get(branch.as_str()) {
             // Somebody has just moved the branch. The next visit sees where to.
-            return Err(Condition::Pending);
+            return Err(MirrorCondition::Pending);
         }
         let words = self.without_token(&words_of(&report));
         let mut results = report.refs.values();
         if results.any(|status| matches!(status, PushStatus::Unreported(_))) {
-            Err(Condition::Unreachable { words })
+            Err(MirrorCondition::Unreachable { words })
         } else {
-            Err(Condition::Refused { words })
+            Err(MirrorCondition::Refused { words })
         }
     }
 
@@ -82,7 +82,7 @@ impl Forge {
         report.map(drop).map_err(|error| self.condition_of(&error))
     }
 
-    fn condition_of(&self, error: &TransportError) -> Condition {
+    fn condition_of(&self, error: &TransportError) -> MirrorCondition {
         let text = error.to_string();
         // The first mention of the forge is ours, and its host says enough.
         let words = self.without_token(&text.replacen(&self.url, &remote_label(&self.url), 1));
@@ -91,14 +91,14 @@ impl Forge {
             | TransportError::RateLimited { .. }
             | TransportError::RemoteFailed { .. }
             | TransportError::Other(RepoError::Git(GitError::TimedOut { .. })) => {
-                Condition::Unreachable { words }
+                MirrorCondition::Unreachable { words }
             }
             TransportError::Denied { .. }
             | TransportError::PushForbidden { .. }
             | TransportError::NotTrusted { .. }
             | TransportError::NoRepository { .. }
-            | TransportError::NoRemote { .. } => Condition::Denied { words },
-            _ => Condition::Failed { words },
+            | TransportError::NoRemote { .. } => MirrorCondition::Denied { words },
+            _ => MirrorCondition::Failed { words },
         }
     }
 

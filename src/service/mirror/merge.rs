@@ -3,9 +3,9 @@
 //! The member of the mirror proposes a true merge, also where a fast-forward would do. A renewal of a
 //! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
 
+use super::condition::MirrorCondition;
 use super::landed::{Landed, rewritten_values};
-use super::state::Condition;
-use super::visit::contains;
+use super::visit::{contains, restores};
 use crate::charter::MemberName;
 use crate::client::changes::draft::expected_value;
 use crate::client::changes::proposal::ProposalView;
@@ -25,7 +25,7 @@ pub(super) struct Merger<'a> {
     member: MemberName,
     options: WriteOptions,
     /// The last conflict, with the commit that had landed and that of the forge.
-    conflict: Option<((Oid, Oid), Condition)>,
+    conflict: Option<((Oid, Oid), MirrorCondition)>,
 }
 
 impl<'a> Merger<'a> {
@@ -39,15 +39,20 @@ impl<'a> Merger<'a> {
     }
 
     /// Takes the merge of the forge's commit a step further, and returns where it stands.
-    pub fn advance(&mut self, session: &Session, landed: &Landed, forge: Oid) -> Result<Condition> {
+    pub fn advance(
+        &mut self,
+        session: &Session,
+        landed: &Landed,
+        forge: Oid,
+    ) -> Result<MirrorCondition> {
         if !session.repo.have_common_history(landed.commit, forge)? {
-            return Ok(Condition::Unrelated { forge });
+            return Ok(MirrorCondition::Unrelated { forge });
         }
         if restores_removed_commits(session, landed, forge)? {
-            return Ok(Condition::RewriteDecided { forge });
+            return Ok(MirrorCondition::RewriteDecided { forge });
         }
         if let Some(change) = merge_under_way(session, landed, forge)? {
-            return Ok(Condition::Merging { forge, change });
+            return Ok(MirrorCondition::Merging { forge, change });
         }
         let own = self.unfinished(session)?;
         if let Some(own) = &own
@@ -55,11 +60,11 @@ impl<'a> Merger<'a> {
         {
             let change = own.change_id;
             if is_rejected(own) && merged == forge {
-                return Ok(Condition::MergeRejected { forge, change });
+                return Ok(MirrorCondition::MergeRejected { forge, change });
             }
             // Later commits wait for the next merge. Otherwise a busy bot would restart the reviews.
             if goes_on(own) && contains(session.loaded.objects(), forge, merged)? {
-                return Ok(Condition::Merging { forge, change });
+                return Ok(MirrorCondition::Merging { forge, change });
             }
         }
         match &self.conflict {
@@ -100,18 +105,18 @@ impl<'a> Merger<'a> {
         landed: &Landed,
         forge: Oid,
         replaces: Option<EntryId>,
-    ) -> Result<Condition> {
+    ) -> Result<MirrorCondition> {
         let mut writer = self.writer(session)?;
         // The writer has synced, and `session` may lack a proposal of the step before.
         if let Some(change) = merge_under_way(writer.session(), landed, forge)? {
-            return Ok(Condition::Merging { forge, change });
+            return Ok(MirrorCondition::Merging { forge, change });
         }
         let (_, expected) = expected_value(&writer, &landed.branch)?;
         let onto = expected.unwrap_or(landed.commit);
         let commits = session.repo.commits_between(&[onto], forge)?;
         let title = match commits.len() {
             // A merge has just been decided.
-            0 => return Ok(Condition::Pending),
+            0 => return Ok(MirrorCondition::Pending),
             1 => "Merge 1 commit from the forge".to_owned(),
             count => format!("Merge {count} commits from the forge"),
         };
@@ -125,7 +130,7 @@ impl<'a> Merger<'a> {
             MergeOutcome::Commit(merge) => merge,
             MergeOutcome::Conflict(mut paths) => {
                 paths.truncate(SHOWN);
-                let conflict = Condition::Conflict { forge, paths };
+                let conflict = MirrorCondition::Conflict { forge, paths };
                 self.conflict = Some(((landed.commit, forge), conflict.clone()));
                 return Ok(conflict);
             }
@@ -146,7 +151,7 @@ impl<'a> Merger<'a> {
         };
         let proposed = propose_with(&mut writer, self.context, &request, &options)?;
         let change = proposed.view.proposal.change_id;
-        Ok(Condition::Merging { forge, change })
+        Ok(MirrorCondition::Merging { forge, change })
     }
 
     fn writer(&self, session: &Session) -> Result<Writer> {
@@ -158,9 +163,8 @@ impl<'a> Merger<'a> {
 /// Returns whether a merge would bring commits back that a decided rewrite has removed.
 fn restores_removed_commits(session: &Session, landed: &Landed, forge: Oid) -> Result<bool> {
     for old in rewritten_values(session, &landed.branch) {
-        let foreign = |known: &[Oid]| session.repo.commits_between(known, forge);
         if session.loaded.objects().contains(old)?
-            && foreign(&[landed.commit, old])? != foreign(&[landed.commit])?
+            && restores(&session.repo, forge, (old, landed.commit))?
         {
             return Ok(true);
         }

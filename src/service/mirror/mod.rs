@@ -4,10 +4,12 @@
 //! Each step compares the ledger with what the forge showed last, so a restart loses nothing. Only a
 //! visit uses the network, and no step waits for one.
 
+mod condition;
 mod dry_push;
 mod forge;
 mod landed;
 mod merge;
+mod removal;
 mod running;
 mod schedule;
 mod settings;
@@ -15,7 +17,8 @@ mod state;
 mod tracker;
 mod visit;
 
+pub(crate) use condition::MirrorCondition;
 pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push};
 pub(crate) use running::Mirror;
 pub(crate) use settings::MirrorSettings;
-pub(crate) use state::{Condition, MirrorState};
+pub(crate) use state::MirrorState;

@@ -19,14 +19,17 @@ pub(crate) struct Mirror<'a> {
 }
 
 impl<'a> Mirror<'a> {
-    /// Returns the mirror of a panel. If the panel has none, removes the state of an earlier one.
+    /// Returns the mirror of a panel. If the panel has none, turns an earlier one off.
     pub fn of(
         settings: Option<(&MirrorSettings, WriteOptions)>,
         directory: &Path,
         context: &'a Context,
     ) -> Option<Self> {
         let Some((settings, options)) = settings else {
-            MirrorState::remove(directory);
+            if let Err(error) = MirrorState::turn_off(directory) {
+                // The file then shows an outdated condition, and nothing is pushed.
+                tracing::warn!("{error}");
+            }
             return None;
         };
         let setup = Setup {

@@ -1,18 +1,17 @@
 //! Where the forge stands, as the file `mirror.json` in the panel's directory has it.
 
-use std::mem::discriminant;
 use std::path::Path;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::condition::MirrorCondition;
+use super::removal::ForgeMemory;
 use crate::charter::RefName;
-use crate::client::file::{load_json, save_json};
 use crate::client::{ForgeAction, ForgeStep, NextStep, Result};
 use crate::id::{EntryId, Oid};
 use crate::quote;
-
-const FILE: &str = "mirror.json";
+use crate::service::state::{StateFile, for_repair};
 
 /// What a panel knows of its forge.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -25,11 +24,13 @@ pub(crate) struct MirrorState {
     pub landed: Oid,
     /// Whether the forge has it, and why not.
     #[serde(flatten)]
-    pub condition: Condition,
+    pub condition: MirrorCondition,
     /// When the condition began, in RFC 3339 form.
     pub since: String,
     /// The last commit that had landed and that the forge held. `None` before the first contact.
     pub mirrored: Option<Oid>,
+    /// What the branch has held on the forge. Version 0.2.0 wrote only `mirrored`.
+    pub(super) memory: Option<ForgeMemory>,
     /// When the last push ended, or when a running visit began, in milliseconds since 1970.
     pub last_push: Option<i64>,
     /// The last merge of foreign commits, for a day. It may land before the owner looks.
@@ -44,59 +45,48 @@ pub(crate) struct RecentMerge {
     pub time: i64,
 }
 
-/// Whether the forge has what has landed, and why not.
-///
-/// `forge` is the commit that the branch has there. `words` are untrusted text of the forge or of git.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "state", rename_all = "kebab-case")]
-pub(crate) enum Condition {
-    /// The forge has what has landed.
-    Current,
-    /// A push is due, and nothing is known against it.
-    Pending,
-    /// The settings pause the mirror.
-    Paused,
-    /// The forge does not respond, or limits the rate of requests.
-    Unreachable { words: String },
-    /// The panel cannot log in, may not write, or does not trust the host.
-    Denied { words: String },
-    /// The forge refuses the push, for its content or because it protects the branch.
-    Refused { words: String },
-    /// The forge has foreign commits, and this change merges them.
-    Merging { forge: Oid, change: EntryId },
-    /// A reviewer or a check rejects the merge.
-    MergeRejected { forge: Oid, change: EntryId },
-    /// The foreign commits conflict with what has landed.
-    Conflict { forge: Oid, paths: Vec<String> },
-    /// The branch of the forge shares no history with what has landed.
-    Unrelated { forge: Oid },
-    /// Somebody has removed commits from the forge that it held.
-    Rewritten { forge: Oid },
-    /// A decision has removed commits that the forge still holds.
-    RewriteDecided { forge: Oid },
-    /// The forge held the branch, and has lost it.
-    Deleted,
-    /// Somebody moved the branch past the gate. Its value is not published.
-    Undecided,
-    /// Something failed on this machine.
-    Failed { words: String },
-}
-
 impl MirrorState {
     /// Reads the state from a panel's directory. Returns `None` if the panel has no mirror, or has
     /// not run yet.
-    pub fn read(directory: &Path) -> Option<Self> {
-        load_json(&directory.join(FILE))
+    pub fn read(directory: &Path) -> Result<Option<Self>> {
+        Ok(Self::stored(directory)?.filter(|it| it.condition != MirrorCondition::Off))
+    }
+
+    /// Returns `None` also for a damaged file. The tracker then takes the memory for lost.
+    pub(super) fn stored(directory: &Path) -> Result<Option<Self>> {
+        for_repair(StateFile::MIRROR.read(directory))
     }
 
     pub(super) fn write(&self, directory: &Path) -> Result<()> {
-        save_json(&directory.join(FILE), self)
+        StateFile::MIRROR.write(directory, self)
     }
 
-    /// Removes the state of a mirror that the settings no longer have.
-    pub(super) fn remove(directory: &Path) {
-        // Most panels never had the file.
-        let _ = std::fs::remove_file(directory.join(FILE));
+    /// Records that the settings have no mirror any more.
+    pub(super) fn turn_off(directory: &Path) -> Result<()> {
+        let condition = MirrorCondition::Off;
+        match Self::read(directory)? {
+            Some(state) => Self { condition, ..state }.write(directory),
+            None => Ok(()),
+        }
+    }
+
+    /// Gives the successor of a panel the memory of its mirror.
+    pub fn pass_on(old: &Path, new: &Path) -> Result<()> {
+        Self::stored(old)?.map_or(Ok(()), |state| state.write(new))
+    }
+
+    /// Returns what the mirror remembers of a branch, if its address is now `url`.
+    pub(super) fn memory_of(&self, url: &str, branch: &RefName) -> ForgeMemory {
+        let of_old_file = self.mirrored.map_or(ForgeMemory::Empty, ForgeMemory::Held);
+        match self.memory.unwrap_or(of_old_file) {
+            _ if self.branch != *branch => ForgeMemory::Empty,
+            ForgeMemory::Held(commit)
+                if self.url != url && self.condition != MirrorCondition::Deleted =>
+            {
+                ForgeMemory::HeldElsewhere(commit)
+            }
+            memory => memory,
+        }
     }
 
     /// Describes the condition. Untrusted words follow the first line, so print it with
@@ -110,83 +100,91 @@ impl MirrorState {
         };
         let foreign = format!("{branch} on the forge has commits that did not land here");
         match &self.condition {
-            Condition::Current => format!("the forge has {branch} at {}", self.landed.short()),
-            Condition::Pending => format!("a push of {branch} to the forge is due"),
-            Condition::Paused => "the mirror is paused, so nothing reaches the forge".to_owned(),
-            Condition::Unreachable { words } => quoting("the forge does not respond", words),
-            Condition::Denied { words } => quoting("the panel has no access to the forge", words),
-            Condition::Refused { words } => quoting("the forge refuses the push", words),
-            Condition::Merging { change, .. } => {
+            MirrorCondition::Current => {
+                format!("the forge has {branch} at {}", self.landed.short())
+            }
+            MirrorCondition::Pending => format!("a push of {branch} to the forge is due"),
+            MirrorCondition::Paused | MirrorCondition::Off => {
+                "the mirror is paused, so nothing reaches the forge".to_owned()
+            }
+            MirrorCondition::Unreachable { words } => quoting("the forge does not respond", words),
+            MirrorCondition::Denied { words } => {
+                quoting("the panel has no access to the forge", words)
+            }
+            MirrorCondition::Refused { words } => quoting("the forge refuses the push", words),
+            MirrorCondition::Merging { change, .. } => {
                 format!("{foreign}; {} merges them", change.short())
             }
-            Condition::MergeRejected { change, .. } => {
+            MirrorCondition::MergeRejected { change, .. } => {
                 format!("{foreign}, and their merge {} is rejected", change.short())
             }
-            Condition::Conflict { paths, .. } => {
+            MirrorCondition::Conflict { paths, .. } => {
                 format!("{foreign}, and they conflict in {}", quote::paths(paths))
             }
-            Condition::Unrelated { .. } => {
+            MirrorCondition::Unrelated { .. } => {
                 format!("{branch} on the forge shares no history with {branch} here")
             }
-            Condition::Rewritten { .. } => {
-                format!("somebody removed commits from {branch} on the forge")
+            MirrorCondition::Rewritten { .. } => {
+                format!(
+                    "somebody removed commits from {branch} on the forge, and a push restores them"
+                )
             }
-            Condition::RewriteDecided { .. } => {
+            MirrorCondition::RewriteDecided { .. } => {
                 format!("a decision rewrote {branch}, and the panel never forces a push")
             }
-            Condition::Deleted => format!("somebody deleted {branch} on the forge"),
-            Condition::Undecided => {
+            MirrorCondition::Deleted => format!("somebody deleted {branch} on the forge"),
+            MirrorCondition::Forgotten { .. } => format!(
+                "the forge lacks commits of {branch}, and the panel no longer knows whether \
+                 somebody removed them"
+            ),
+            MirrorCondition::Undecided => {
                 format!("{branch} has a value that nobody decided, which the forge does not get")
             }
-            Condition::Failed { words } => quoting("the mirror has failed", words),
+            MirrorCondition::Failed { words } => quoting("the mirror has failed", words),
         }
     }
 
     /// Returns what the owner does next, in her clone. `None` if all is well.
     pub fn next_step(&self) -> Option<NextStep> {
         let action = match self.condition {
-            Condition::Current | Condition::Pending => return None,
-            Condition::Merging { change, .. } => return Some(NextStep::Show(change)),
-            Condition::Undecided => return Some(NextStep::Verify),
-            Condition::Unreachable { .. } => ForgeAction::Connect,
-            Condition::Paused | Condition::Denied { .. } => ForgeAction::LogIn,
-            Condition::Refused { .. } | Condition::Deleted | Condition::Failed { .. } => {
-                ForgeAction::Push
+            MirrorCondition::Current | MirrorCondition::Pending | MirrorCondition::Off => {
+                return None;
             }
-            Condition::MergeRejected { forge, .. } => ForgeAction::Undo(forge),
-            Condition::Conflict { forge, .. } => ForgeAction::Merge(forge),
-            Condition::Unrelated { forge } => ForgeAction::MergeUnrelated(forge),
-            Condition::Rewritten { forge } | Condition::RewriteDecided { forge } => {
+            MirrorCondition::Merging { change, .. } => return Some(NextStep::Show(change)),
+            MirrorCondition::Undecided => return Some(NextStep::Verify),
+            MirrorCondition::Unreachable { .. } => ForgeAction::Connect,
+            MirrorCondition::Paused | MirrorCondition::Denied { .. } => ForgeAction::LogIn,
+            MirrorCondition::Refused { .. }
+            | MirrorCondition::Deleted
+            | MirrorCondition::Forgotten { .. }
+            | MirrorCondition::Failed { .. } => ForgeAction::Push,
+            MirrorCondition::MergeRejected { forge, .. } => ForgeAction::Undo(forge),
+            MirrorCondition::Conflict { forge, .. } => ForgeAction::Merge(forge),
+            MirrorCondition::Unrelated { forge } => ForgeAction::MergeUnrelated(forge),
+            MirrorCondition::Rewritten { forge } | MirrorCondition::RewriteDecided { forge } => {
                 ForgeAction::Overwrite(forge)
             }
         };
-        Some(NextStep::Forge(ForgeStep {
-            url: self.url.clone(),
-            branch: self.branch.clone(),
-            landed: self.landed,
-            action,
-        }))
+        Some(self.step(action))
     }
-}
 
-impl Condition {
-    /// Returns what the forge or git said about a failure. It is untrusted text.
-    pub fn words(&self) -> Option<&str> {
-        match self {
-            Self::Unreachable { words }
-            | Self::Denied { words }
-            | Self::Refused { words }
-            | Self::Failed { words } => Some(words),
+    /// Returns the owner's other choice if the forge has lost commits: to remove them here too.
+    pub fn other_step(&self) -> Option<NextStep> {
+        match self.condition {
+            MirrorCondition::Rewritten { forge }
+            | MirrorCondition::Forgotten { forge: Some(forge) } => {
+                Some(self.step(ForgeAction::Follow(forge)))
+            }
             _ => None,
         }
     }
 
-    /// Returns whether the condition differs from `earlier` in more than its words, which may hold a
-    /// time or the id of a request.
-    pub(super) fn is_news_after(&self, earlier: &Self) -> bool {
-        match self.words() {
-            Some(_) => discriminant(self) != discriminant(earlier),
-            None => self != earlier,
-        }
+    fn step(&self, action: ForgeAction) -> NextStep {
+        NextStep::Forge(ForgeStep {
+            url: self.url.clone(),
+            branch: self.branch.clone(),
+            landed: self.landed,
+            action,
+        })
     }
 }

@@ -4,12 +4,14 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
+use super::condition::MirrorCondition;
 use super::forge::Forge;
 use super::landed::Landed;
 use super::merge::Merger;
+use super::removal::ForgeMemory;
 use super::schedule::Schedule;
 use super::settings::MirrorSettings;
-use super::state::{Condition, MirrorState, RecentMerge};
+use super::state::{MirrorState, RecentMerge};
 use super::visit::{Finding, Report, Visit, contains};
 use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
@@ -17,6 +19,10 @@ use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
 use crate::client::{Context, NextStep, Result, WriteOptions, rfc3339};
 use crate::id::Oid;
+use crate::service::state::StateFile;
+
+/// The setting of the panel's clone which shows that its mirror has had a memory.
+const HAS_RUN_KEY: &str = "quorum.mirrored";
 
 /// For how long the state names a merge of foreign commits.
 const RECENT: Duration = Duration::from_secs(24 * 3600);
@@ -44,7 +50,7 @@ pub(super) struct Tracker<'a> {
     entries: usize,
     state: MirrorState,
     /// The state as the file has it.
-    saved: Option<MirrorState>,
+    saved: MirrorState,
     visit: Option<Receiver<Report>>,
     /// The commit that had landed when the last visit began.
     visited: Option<Oid>,
@@ -57,20 +63,33 @@ impl<'a> Tracker<'a> {
     pub fn open(setup: &Setup<'a>, session: &Session) -> Result<Self> {
         let (settings, directory, context) = (&setup.settings, &setup.directory, setup.context);
         let landed = Landed::read(session, settings)?;
-        let earlier = MirrorState::read(directory);
+        let earlier = MirrorState::stored(directory)?;
+        let has_run = session.repo.local_config(HAS_RUN_KEY)?.is_some();
+        let is_damaged = StateFile::MIRROR.path(directory).exists();
+        let memory = match &earlier {
+            Some(earlier) => earlier.memory_of(&settings.url, &landed.branch),
+            None if has_run || is_damaged || session.succession()?.is_some() => ForgeMemory::Lost,
+            None => ForgeMemory::Empty,
+        };
         // Another address may lead to the same forge.
         let last_push = earlier.as_ref().and_then(|it| it.last_push);
         let saved = earlier.filter(|it| it.url == settings.url && it.branch == landed.branch);
-        let state = saved.clone().unwrap_or_else(|| MirrorState {
+        let mut state = saved.unwrap_or_else(|| MirrorState {
             url: settings.url.clone(),
             branch: landed.branch.clone(),
             landed: landed.commit,
-            condition: Condition::Pending,
+            condition: MirrorCondition::Pending,
             since: time_of(context),
             mirrored: None,
+            memory: None,
             last_push,
             recent_merge: None,
         });
+        state.memory = Some(memory);
+        state.write(directory)?;
+        if !has_run {
+            session.repo.set_config(HAS_RUN_KEY, "true")?;
+        }
         let (polls, pushes) = (settings.poll_interval(), settings.push_interval());
         Ok(Self {
             settings: settings.clone(),
@@ -81,8 +100,8 @@ impl<'a> Tracker<'a> {
             schedule: Schedule::new(polls, pushes, last_push),
             landed,
             entries: 0,
+            saved: state.clone(),
             state,
-            saved,
             visit: None,
             visited: None,
             foreign: None,
@@ -100,7 +119,7 @@ impl<'a> Tracker<'a> {
         let (before, now) = (self.state.condition.clone(), self.context.clock.now());
         if let Err(error) = self.update(session, now) {
             let words = error.to_string();
-            self.state.condition = Condition::Failed { words };
+            self.state.condition = MirrorCondition::Failed { words };
             // A merge that the gate refuses leaves entries behind, so it is repeated seldom.
             if self.schedule.may_push(now) {
                 self.schedule.refuse(now);
@@ -108,7 +127,7 @@ impl<'a> Tracker<'a> {
         }
         if self.state.condition.is_news_after(&before) {
             self.state.since = time_of(self.context);
-            if let Condition::Merging { change, .. } = self.state.condition {
+            if let MirrorCondition::Merging { change, .. } = self.state.condition {
                 self.state.recent_merge = Some(RecentMerge { change, time: now });
             }
             // The event comes before the file. So a crash can repeat it, and cannot lose it.
@@ -151,15 +170,15 @@ impl<'a> Tracker<'a> {
         }
         has_news |= self.read_ledger(session)?;
         if self.settings.paused {
-            self.state.condition = Condition::Paused;
+            self.state.condition = MirrorCondition::Paused;
         } else if !self.landed.is_decided {
-            (self.state.condition, self.visited) = (Condition::Undecided, None);
+            (self.state.condition, self.visited) = (MirrorCondition::Undecided, None);
         } else if let Some(forge) = self.foreign {
             if has_news {
                 self.merge(session, forge, now)?;
             }
         } else if self.is_outdated() {
-            self.state.condition = Condition::Pending;
+            self.state.condition = MirrorCondition::Pending;
         }
         Ok(())
     }
@@ -181,8 +200,8 @@ impl<'a> Tracker<'a> {
     /// Returns whether the condition no longer holds, although no visit has said so.
     fn is_outdated(&self) -> bool {
         match self.state.condition {
-            Condition::Current => self.state.mirrored != Some(self.landed.commit),
-            Condition::Paused | Condition::Undecided => true,
+            MirrorCondition::Current => self.state.mirrored != Some(self.landed.commit),
+            MirrorCondition::Paused | MirrorCondition::Off | MirrorCondition::Undecided => true,
             _ => false,
         }
     }
@@ -200,6 +219,7 @@ impl<'a> Tracker<'a> {
     fn record(&mut self, session: &Session, report: Report, now: i64) -> Result<()> {
         (self.visited, self.foreign) = (Some(report.landed), None);
         self.state.mirrored = report.mirrored.or(self.state.mirrored);
+        self.state.memory = Some(report.memory);
         if report.has_pushed {
             self.schedule.last_push = Some(now);
         }
@@ -208,20 +228,20 @@ impl<'a> Tracker<'a> {
                 self.schedule.look(now);
                 self.merger.withdraw(session)?;
                 self.schedule.forget_refusals();
-                self.state.condition = Condition::Current;
+                self.state.condition = MirrorCondition::Current;
             }
             Finding::Behind => self.schedule.look(now),
             Finding::Foreign(forge) => {
                 self.schedule.look(now);
                 self.foreign = Some(forge);
             }
-            Finding::Stuck(Condition::Pending) => {
+            Finding::Stuck(MirrorCondition::Pending) => {
                 self.schedule.succeed(now);
-                (self.state.condition, self.visited) = (Condition::Pending, None);
+                (self.state.condition, self.visited) = (MirrorCondition::Pending, None);
             }
             Finding::Stuck(condition) => {
                 match condition {
-                    Condition::Refused { .. } => self.schedule.refuse(now),
+                    MirrorCondition::Refused { .. } => self.schedule.refuse(now),
                     _ if condition.words().is_some() => self.schedule.fail(now),
                     _ => self.schedule.succeed(now),
                 }
@@ -232,9 +252,9 @@ impl<'a> Tracker<'a> {
     }
 
     fn merge(&mut self, session: &Session, forge: Oid, now: i64) -> Result<()> {
-        let has_failed = matches!(self.state.condition, Condition::Failed { .. });
+        let has_failed = matches!(self.state.condition, MirrorCondition::Failed { .. });
         if contains(session.loaded.objects(), self.landed.commit, forge)? {
-            (self.state.condition, self.foreign) = (Condition::Pending, None);
+            (self.state.condition, self.foreign) = (MirrorCondition::Pending, None);
         } else if !has_failed || self.schedule.may_push(now) {
             self.state.condition = self.merger.advance(session, &self.landed, forge)?;
             self.schedule.forget_refusals();
@@ -246,10 +266,10 @@ impl<'a> Tracker<'a> {
         Visit {
             forge: self.forge.clone(),
             landed: self.landed.clone(),
-            mirrored: self.state.mirrored,
+            memory: self.state.memory.unwrap_or(ForgeMemory::Lost),
             fetched: self.foreign,
             may_push: self.schedule.may_push(now),
-            was_refused: matches!(self.state.condition, Condition::Refused { .. }),
+            was_refused: matches!(self.state.condition, MirrorCondition::Refused { .. }),
         }
     }
 
@@ -257,12 +277,12 @@ impl<'a> Tracker<'a> {
     fn event(&self, session: &Session) -> Option<Event> {
         let reason = self.state.describe();
         Some(match self.state.condition {
-            Condition::Pending => return None,
-            Condition::Current => Event::of_remote(EventKind::Mirrored, reason),
-            Condition::Merging { change, .. } => {
+            MirrorCondition::Pending => return None,
+            MirrorCondition::Current => Event::of_remote(EventKind::Mirrored, reason),
+            MirrorCondition::Merging { change, .. } => {
                 Event::of_proposal(session, change, EventKind::Diverged, reason)
             }
-            Condition::MergeRejected { change, .. } => {
+            MirrorCondition::MergeRejected { change, .. } => {
                 Event::of_proposal(session, change, EventKind::Unmirrored, reason)
             }
             _ => Event::of_remote(EventKind::Unmirrored, reason),
@@ -270,9 +290,9 @@ impl<'a> Tracker<'a> {
     }
 
     fn save(&mut self) -> Result<()> {
-        if self.saved.as_ref() != Some(&self.state) {
+        if self.saved != self.state {
             self.state.write(&self.directory)?;
-            self.saved = Some(self.state.clone());
+            self.saved = self.state.clone();
         }
         Ok(())
     }

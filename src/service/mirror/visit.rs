@@ -6,19 +6,19 @@
 use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, channel};
 
+use super::condition::MirrorCondition;
 use super::forge::{Forge, Reply};
 use super::landed::Landed;
-use super::state::Condition;
+use super::removal::{Course, ForgeMemory, ForgeTip, Sighting, course};
 use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
-use crate::repo::{Objects, RepoError};
+use crate::repo::{Objects, Repo, RepoError};
 
 /// What a visit needs to know.
 pub(super) struct Visit {
     pub forge: Forge,
     pub landed: Landed,
-    /// The last commit that had landed and that the forge held.
-    pub mirrored: Option<Oid>,
+    pub memory: ForgeMemory,
     /// The foreign commit that the last visit found, and fetched.
     pub fetched: Option<Oid>,
     pub may_push: bool,
@@ -33,6 +33,8 @@ pub(super) struct Report {
     pub landed: Oid,
     /// The commit of the forge after the visit, if that commit has landed.
     pub mirrored: Option<Oid>,
+    /// What the mirror remembers after the visit.
+    pub memory: ForgeMemory,
     pub has_pushed: bool,
     pub finding: Finding,
 }
@@ -46,10 +48,10 @@ pub(super) enum Finding {
     /// Its branch is at this commit, which has not landed.
     Foreign(Oid),
     /// Nothing can be pushed.
-    Stuck(Condition),
+    Stuck(MirrorCondition),
 }
 
-impl From<RepoError> for Condition {
+impl From<RepoError> for MirrorCondition {
     fn from(error: RepoError) -> Self {
         let words = error.to_string();
         Self::Failed { words }
@@ -64,10 +66,12 @@ impl Visit {
             let mut report = Report {
                 landed: self.landed.commit,
                 mirrored: None,
+                memory: self.memory,
                 has_pushed: false,
                 finding: Finding::Current,
             };
             report.finding = self.run(&mut report).unwrap_or_else(Finding::Stuck);
+            // Only a panel that has ended no longer listens.
             let _ = sender.send(report);
             alarm();
         });
@@ -78,12 +82,19 @@ impl Visit {
     /// have removed a secret.
     fn run(&self, report: &mut Report) -> Reply<Finding> {
         let Landed { branch, commit, .. } = &self.landed;
-        let listed = self.forge.list(branch)?;
-        match listed.get(branch.as_str()) {
-            None if self.mirrored.is_some() => return Err(Condition::Deleted),
-            None => {}
-            Some(&forge) if self.has_landed(forge)? => report.mirrored = Some(forge),
-            Some(&forge) => return Ok(Finding::Foreign(forge)),
+        let (listed, sighting) = match self.forge.list(branch) {
+            Ok(listed) => {
+                let sighting = self.compare(listed.get(branch.as_str()), &mut report.memory)?;
+                (listed, sighting)
+            }
+            Err(why) => (BTreeMap::new(), Sighting::Away(why)),
+        };
+        let (course, memory) = course(report.memory, sighting);
+        report.memory = memory;
+        match course {
+            Course::Push => report.mirrored = listed.get(branch.as_str()).copied(),
+            Course::Merge(forge) => return Ok(Finding::Foreign(forge)),
+            Course::Wait(why) => return Err(why),
         }
         let mut due = self.landed.ledger.clone();
         due.insert(branch.to_string(), *commit);
@@ -101,31 +112,48 @@ impl Visit {
         }
         report.has_pushed = true;
         self.forge.push(branch, &due)?;
-        report.mirrored = Some(*commit);
+        (report.mirrored, report.memory) = (Some(*commit), ForgeMemory::Held(*commit));
         Ok(finding)
     }
 
-    /// Returns whether the commit of the forge has landed, and fetches it if not. Fails if the forge
-    /// has lost commits.
-    fn has_landed(&self, forge: Oid) -> Reply<bool> {
+    /// Compares the commit of the forge with what has landed, and fetches it if it has not landed.
+    /// A memory is lost if this clone no longer has its commit.
+    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> Reply<Sighting> {
         let (repo, landed) = (&self.forge.repo, self.landed.commit);
-        if forge == landed {
-            return Ok(true);
-        }
-        let objects = repo.objects()?;
-        let has_landed = contains(&objects, landed, forge)?;
+        let Some(&commit) = forge else {
+            return Ok(Sighting::NoBranch);
+        };
+        let before = repo.objects()?;
+        let is_ahead = !contains(&before, landed, commit)?;
         // A fetch that was killed can leave a commit without its files.
-        if !has_landed && (self.fetched != Some(forge) || !objects.contains(forge)?) {
+        if is_ahead && (self.fetched != Some(commit) || !before.contains(commit)?) {
             self.forge.fetch(&self.landed.branch)?;
         }
-        if let Some(mirrored) = self.mirrored
-            && contains(&objects, landed, mirrored)?
-            && !repo.objects()?.is_ancestor(mirrored, forge)?
-        {
-            return Err(Condition::Rewritten { forge });
+        let objects = repo.objects()?;
+        let mut has_shrunk = false;
+        if let ForgeMemory::Held(held) | ForgeMemory::HeldElsewhere(held) = *memory {
+            if !objects.contains(held)? {
+                *memory = ForgeMemory::Lost;
+            } else if !objects.is_ancestor(held, commit)? {
+                has_shrunk = restores(repo, landed, (held, commit))?;
+            }
         }
-        Ok(has_landed)
+        Ok(Sighting::Branch(ForgeTip {
+            commit,
+            is_ahead,
+            is_behind: !objects.is_ancestor(landed, commit)?,
+            has_shrunk,
+        }))
     }
+}
+
+/// Returns whether `commit` has commits that a branch lost when it moved from `old` to `new`.
+pub(super) fn restores(
+    repo: &Repo,
+    commit: Oid,
+    (old, new): (Oid, Oid),
+) -> Result<bool, RepoError> {
+    Ok(repo.commits_between(&[new], old)? != repo.commits_between(&[new, commit], old)?)
 }
 
 /// Returns whether a commit of this clone contains another one, which may not be here.

@@ -26,6 +26,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
 use crate::repo::{Repo, remove_all};
+use crate::service::mirror::MirrorState;
 use crate::service::state::PanelHome;
 use crate::service::state::{SignedSettings, StateFile, for_repair};
 use crate::signer::new_nonce;
@@ -117,6 +118,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     for repo in [&bare, &clone] {
         succeed(repo, site.context, &switch)?;
     }
+    MirrorState::pass_on(&panel.0, &plan.draft.0)?;
     panel.retire()?;
     plan.finish(site, ledger, &owner)?;
     create_private_directory(&panel.0)?;

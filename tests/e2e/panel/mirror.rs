@@ -463,3 +463,99 @@ fn the_mirror_pushes_where_git_push_does() {
     let output = mirrors_to_the_fork(&both);
     assert!(output.contains("app.git. Update those"), "{output}");
 }
+
+/// Returns a repository in which the file `secret` has landed, and was then removed from the forge.
+fn after_a_leak() -> Solo {
+    let solo = Solo::unstarted();
+    solo.start(&PANEL[..1]);
+    solo.lands("secret");
+    solo.wait(|| state_of(&solo)["mirrored"] == solo.main());
+    solo.app.ok(&["stop"]);
+    let reset = ["update-ref", "refs/heads/main", "main~"];
+    solo.world.git(&solo.forge, &reset);
+    solo
+}
+
+fn state_of(solo: &Solo) -> Value {
+    serde_json::from_str(&read(solo.panel().join("mirror.json"))).unwrap_or_default()
+}
+
+fn forge_has(solo: &Solo, file: &str) -> bool {
+    let listed = solo.world.git(&solo.forge, &["ls-tree", "main", file]);
+    !listed.is_empty()
+}
+
+/// Waits until the mirror has visited the forge after a start, and asserts that it has paused.
+fn assert_paused(solo: &Solo, state: &str) {
+    solo.wait(|| state_of(solo)["state"] == state || forge_has(solo, "secret"));
+    assert!(!forge_has(solo, "secret"));
+}
+
+/// Runs one of the commands that `next` shows for the mirror.
+fn choose(solo: &Solo, choice: usize) {
+    let needs = solo.app.ok(&["next"])["for_owner"]["shown"].take();
+    let mut needs = needs.as_array().unwrap().iter();
+    let need = needs.find(|it| it["kind"] == "mirror").unwrap();
+    let mut shell = solo.world.command("sh", &solo.app.dir);
+    shell.env("PATH", solo.world.path_with_program());
+    shell.args(["-c", need["commands"][choice].as_str().unwrap()]);
+    let output = shell.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_removed_commit_stays_removed_through_new_settings_and_keys_until_main_is_rewritten() {
+    let solo = after_a_leak();
+    solo.start(&["--no-mirror"]);
+    solo.start(&["--mirror"]);
+    assert_paused(&solo, "rewritten");
+    solo.start(&["--again"]);
+    solo.lands("later");
+    solo.wait(|| state_of(&solo)["landed"] == solo.main());
+    assert_paused(&solo, "rewritten");
+
+    choose(&solo, 1);
+    let open = solo.app.ok(&["status"])["proposals"]["shown"].take();
+    let approve = ["approve", open[0]["id"].as_str().unwrap(), "--override"];
+    let owner = ["-m", "Yes", "--as", "owner", "--key", &solo.owner_key];
+    solo.app.ok(&[&approve[..], &owner].concat());
+    solo.wait(|| !solo.has("secret"));
+    solo.lands("last");
+    solo.wait(|| forge_has(&solo, "last"));
+    assert!(!forge_has(&solo, "secret"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn without_its_memory_the_mirror_waits_until_the_owner_pushes() {
+    let solo = after_a_leak();
+    let file = solo.panel().join("mirror.json");
+    std::fs::write(&file, "").unwrap();
+    solo.app.ok(&["start"]);
+    assert_paused(&solo, "forgotten");
+    solo.app.ok(&["stop"]);
+    std::fs::remove_file(&file).unwrap();
+    solo.app.ok(&["start"]);
+    assert_paused(&solo, "forgotten");
+
+    choose(&solo, 0);
+    solo.lands("later");
+    solo.wait(|| forge_has(&solo, "later"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_foreign_commit_that_is_removed_after_its_merge_stays_removed() {
+    let mirrored = Mirrored::new("");
+    let panel = &mirrored.panel;
+    let _serving = mirrored.serve();
+    mirrored.has("readme");
+    let refuse = r#"read old new name; [ -z "$(git ls-tree $old secret)" ]"#;
+    panel.world.script("forge.git/hooks/pre-receive", refuse);
+    push_foreign(&mirrored.bot(), "secret", "from the bot");
+    mirrored.until("refused");
+    mirrored.on_forge(&["update-ref", "refs/heads/main", "main~"]);
+    mirrored.until("rewritten");
+    assert_eq!(mirrored.on_forge(&["ls-tree", "main", "secret"]), "");
+}

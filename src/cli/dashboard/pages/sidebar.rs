@@ -6,7 +6,7 @@ use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, counted, duration, line, seconds};
 use crate::service::dashboard::board::Board;
-use crate::service::mirror::{Condition, MirrorState};
+use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Health, ReviewerHealth, ReviewerState, Usage};
 use crate::wording::with_commas;
 
@@ -84,9 +84,9 @@ fn usage(today: &Usage) -> String {
 
 fn mirror(mirror: &MirrorState, now: u64) -> Markup {
     let (tone, words) = match mirror.condition {
-        Condition::Current => (Tone::Good, "The forge is up to date"),
-        Condition::Pending => (Tone::Waiting, "A push is due"),
-        Condition::Paused => (Tone::Quiet, "It is paused"),
+        MirrorCondition::Current => (Tone::Good, "The forge is up to date"),
+        MirrorCondition::Pending => (Tone::Waiting, "A push is due"),
+        MirrorCondition::Paused => (Tone::Quiet, "It is paused"),
         _ => (Tone::Attention, "The forge is out of step"),
     };
     html! {
