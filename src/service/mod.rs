@@ -8,6 +8,7 @@ pub(crate) mod daemon;
 pub(crate) mod dashboard;
 pub(crate) mod mirror;
 pub(crate) mod panel;
+pub(crate) mod restore;
 pub(crate) mod reviewer;
 pub(crate) mod start;
 pub(crate) mod state;

@@ -21,6 +21,7 @@ use crate::service::panel::settings::Settings;
 use crate::service::panel::{
     Link, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
 };
+use crate::service::restore::ensure_may_sign;
 use crate::service::state::StateFile;
 use crate::service::state::signed::{SignedSettings, unsigned};
 
@@ -139,6 +140,12 @@ impl Keeper<'_> {
         let mut settings = Settings::parse(signed.text(), &self.file, user)?;
         settings.name.clone_from(&self.name);
         self.prove(&signed, &settings, report)?;
+        ensure_may_sign(
+            self.directory(),
+            settings.mirror.as_ref(),
+            &self.context,
+            &self.serve.git,
+        )?;
         if let (Some(mirror), Some(DryPush::Denied { .. })) =
             (&mut settings.mirror, &report.proof.mirror)
         {

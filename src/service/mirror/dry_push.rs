@@ -70,3 +70,18 @@ fn rehearse(forge: &Forge, landed: &Landed) -> Reply<ForgeBranch> {
         },
     )
 }
+
+/// Returns whether the forge has commits that have not landed, or entries that the ledger lacks. A
+/// forge that cannot be read shows neither.
+pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
+    let forge = Forge::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    let (landed, loaded) = (Landed::read(session, settings)?, &session.loaded);
+    let listed = forge.list(&landed.branch).unwrap_or_default();
+    if let Some(&commit) = listed.get(landed.branch.as_str())
+        && !contains(loaded.objects(), landed.commit, commit)?
+    {
+        return Ok(true);
+    }
+    let mut lanes = listed.iter().filter(|it| loaded.refs.owner(it.0).is_some());
+    Ok(lanes.any(|(_, tip)| loaded.tally.dag().find_oid(*tip).is_none()))
+}

@@ -18,7 +18,7 @@ mod tracker;
 mod visit;
 
 pub(crate) use condition::MirrorCondition;
-pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push};
+pub(crate) use dry_push::{DryPush, ForgeBranch, dry_push, is_forge_ahead};
 pub(crate) use running::Mirror;
 pub(crate) use settings::MirrorSettings;
 pub(crate) use state::MirrorState;

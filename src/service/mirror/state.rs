@@ -70,6 +70,15 @@ impl MirrorState {
         }
     }
 
+    /// Records that the memory may be outdated.
+    pub fn forget(directory: &Path) -> Result<()> {
+        let memory = Some(ForgeMemory::Lost);
+        match Self::stored(directory)? {
+            Some(state) => Self { memory, ..state }.write(directory),
+            None => Ok(()),
+        }
+    }
+
     /// Gives the successor of a panel the memory of its mirror.
     pub fn pass_on(old: &Path, new: &Path) -> Result<()> {
         Self::stored(old)?.map_or(Ok(()), |state| state.write(new))

@@ -9,6 +9,7 @@ use super::detect::{self, FORGE};
 use super::document::Document;
 use super::instructions;
 use super::locate::DRAFT_KEY;
+use super::lost_entries::recover;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
@@ -27,6 +28,7 @@ use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
 use crate::repo::{Repo, remove_all};
 use crate::service::mirror::MirrorState;
+use crate::service::restore::Gap;
 use crate::service::state::PanelHome;
 use crate::service::state::{SignedSettings, StateFile, for_repair};
 use crate::signer::new_nonce;
@@ -69,6 +71,10 @@ pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Vec<St
 /// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
 pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Result<EntryId> {
     let panel = site.home.panel(old);
+    if panel.repository().exists() && panel.clone_directory().exists() {
+        // This clone follows only a successor that has all the decisions which it knows.
+        recover(site, &panel, Gap::Behind)?;
+    }
     let source = match panel.repository() {
         bare if bare.exists() => site.open(&bare)?,
         _ => site.repo.clone(),

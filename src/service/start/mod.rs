@@ -14,6 +14,7 @@ mod document;
 mod forge_address;
 mod instructions;
 mod locate;
+mod lost_entries;
 mod owner;
 mod request;
 mod running;

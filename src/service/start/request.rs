@@ -11,8 +11,9 @@ use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions};
 use crate::repo::Repo;
 use crate::service::daemon::Service;
 use crate::service::panel::context_of_panel;
+use crate::service::panel::settings::Settings;
 use crate::service::reviewer::isolation::Host;
-use crate::service::state::{Home, PanelHome};
+use crate::service::state::{Home, PanelHome, SignedSettings, for_repair};
 
 /// The options of `start`. What they leave out stays as it is. Paths are absolute.
 #[derive(Debug, Clone, Default)]
@@ -97,6 +98,21 @@ impl Site<'_> {
         let clone = self.open(&panel.clone_directory())?;
         let session = Session::open(clone, &context_of_panel(self.context, &panel.0))?;
         Ok(Participant::observe(session, &WriteOptions::default())?.into_session())
+    }
+
+    /// Returns the settings of a panel. `None` unless the owner has signed them for this ledger.
+    pub(super) fn signed_settings(
+        &self,
+        panel: &PanelHome,
+        session: &Session,
+    ) -> Result<Option<Settings>> {
+        let (file, user) = (panel.settings(), self.host.variable("HOME").map(Path::new));
+        match for_repair(SignedSettings::read(&file))? {
+            Some(signed) if signed.check(session, true).is_ok() => {
+                Settings::parse(signed.text(), &file, user).map(Some)
+            }
+            _ => Ok(None),
+        }
     }
 
     /// Opens another repository, without the variables and settings of this command.

@@ -3,6 +3,7 @@
 use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
 use super::document::{Document, difference};
+use super::lost_entries::{ensure_may_vote, recover};
 use super::owner::Owner;
 use super::request::{Site, Start, usage};
 use super::running::save_settings;
@@ -21,6 +22,7 @@ use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::reader::read_text;
 use crate::service::panel::{Report, context_of_panel};
+use crate::service::restore::Gap;
 use crate::service::state::{Label, PanelHome};
 use crate::service::state::{SignedSettings, for_repair};
 
@@ -54,6 +56,7 @@ pub(super) fn update(
     is_new: bool,
 ) -> Result<Updated> {
     let panel = site.home.panel(ledger);
+    recover(site, &panel, Gap::Forked)?;
     let session = site.session_of(&panel)?;
     let charter = session.charter()?.1.clone();
     let branch = protected_branch(&charter, request)?;
@@ -168,6 +171,7 @@ fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
 ///
 /// The service may not be able to cast them: its settings can name a program that is gone.
 fn amend(site: &Site<'_>, panel: &PanelHome, owner: &Owner, next: NextCharter) -> Result<()> {
+    ensure_may_vote(site, panel)?;
     let session = site.session_of(panel)?;
     let clone = session.repo.clone();
     let voters = Vec::from_iter(session.charter()?.1.voters().map(|it| it.name.clone()));

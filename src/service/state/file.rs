@@ -81,6 +81,7 @@ files! {
     REJECTIONS "rejections.json" 1 Json NeedsOwner("the count of rejected versions starts again");
     /// It is in the directory of one reviewer's run on one change.
     VERDICT "verdict.json" 1 Json NeedsOwner("the reviewer reads the change again");
+    CLONES "clones.json" 1 Json NeedsStart("the panel does not run");
     MIRROR "mirror.json" 1 Json NeedsOwner("the mirror forgets what the forge has held");
 }
 

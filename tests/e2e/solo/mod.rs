@@ -3,6 +3,7 @@
 mod agent;
 mod lazy_agent;
 mod life_cycle;
+mod restore;
 mod server;
 mod start;
 mod terminal;
