@@ -1,6 +1,6 @@
 //! Connects a clone to its panel, and disconnects it.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::charter::{AUTHOR, OWNER, key_in};
 use super::detect::FORGE;
@@ -18,7 +18,7 @@ use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
 use crate::quote;
-use crate::repo::Repo;
+use crate::repo::{Repo, remove_all};
 use crate::service::state::Address;
 
 /// The remote that leads to the service.
@@ -28,13 +28,34 @@ pub(super) const REMOTE: &str = "quorum";
 /// write there.
 const AUTHORS: &str = "quorum-author";
 
+/// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.
+const NEW_KEYS: &str = "new";
+
 /// Returns the key file of an author that `--author` has added. `None` is the clone's own author.
 pub(super) fn author_key(repo: &Repo, name: Option<&MemberName>) -> PathBuf {
-    let file = name.map_or("key".to_owned(), |name| format!("others/{name}"));
-    repo.git_dir().join(AUTHORS).join(file)
+    key_below(&repo.git_dir().join(AUTHORS), name)
 }
 
-/// Returns the authors of this clone, its own first. Creates missing keys.
+fn key_below(directory: &Path, name: Option<&MemberName>) -> PathBuf {
+    directory.join(name.map_or("key".to_owned(), |name| format!("others/{name}")))
+}
+
+fn new_keys(repo: &Repo) -> PathBuf {
+    repo.git_dir().join(AUTHORS).join(NEW_KEYS)
+}
+
+/// Returns whether a charter lists the key that waits for a new ledger.
+fn lists_new_key(repo: &Repo, charter: &Charter) -> Result<bool> {
+    let file = key_below(&new_keys(repo), None);
+    if !file.exists() {
+        return Ok(false);
+    }
+    let key = key_in(&file)?;
+    Ok(charter.members().iter().any(|member| member.key == key))
+}
+
+/// Returns the authors of this clone, its own first. Creates missing keys. Without a charter, all
+/// keys are new, because the present ones may be stolen.
 ///
 /// Each clone has a key of its own, because two sign states for one key could contradict each other.
 pub(super) fn authors(
@@ -42,7 +63,16 @@ pub(super) fn authors(
     charter: Option<&Charter>,
     others: &[MemberName],
 ) -> Result<Vec<(MemberName, PublicKey)>> {
-    let key = key_in(&author_key(repo, None))?;
+    let directory = match charter {
+        Some(charter) if lists_new_key(repo, charter)? => new_keys(repo),
+        Some(_) => repo.git_dir().join(AUTHORS),
+        None => {
+            // The person of a failed run may have been somebody else.
+            remove_directory(&new_keys(repo))?;
+            new_keys(repo)
+        }
+    };
+    let key = key_in(&key_below(&directory, None))?;
     let members = charter.map_or(&[][..], Charter::members);
     let removed = charter.map_or(&[][..], Charter::removed);
     let mut name = parse_name(AUTHOR)?;
@@ -55,16 +85,36 @@ pub(super) fn authors(
     }
     let mut authors = vec![(name.clone(), key)];
     for other in others.iter().filter(|other| **other != name) {
-        authors.push((other.clone(), key_in(&author_key(repo, Some(other)))?));
+        authors.push((other.clone(), key_in(&key_below(&directory, Some(other)))?));
     }
     Ok(authors)
 }
 
-/// Deletes the keys of this clone's authors, because they may be stolen. A new ledger gets new ones.
-pub(super) fn forget_authors(repo: &Repo) {
-    let own = author_key(repo, None);
-    let _ = std::fs::remove_dir_all(own.with_file_name("others"));
-    let _ = std::fs::remove_file(own);
+/// Replaces the keys of this clone's authors by the new ones, if the charter lists those.
+fn adopt_new_keys(repo: &Repo, charter: &Charter) -> Result<()> {
+    if !lists_new_key(repo, charter)? {
+        return Ok(());
+    }
+    let (new, present) = (new_keys(repo), repo.git_dir().join(AUTHORS));
+    // While the new public key waits, no earlier run has moved the new keys of other authors.
+    if new.join("key.pub").exists() {
+        remove_directory(&present.join("others"))?;
+    }
+    // The private key moves last, so an interrupted run is completed by the next one.
+    for name in ["key.pub", "others", "key"] {
+        let file = new.join(name);
+        if file.exists() {
+            std::fs::rename(&file, present.join(name)).map_err(|it| Error::file(&file, it))?;
+        }
+    }
+    remove_directory(&new)
+}
+
+fn remove_directory(path: &Path) -> Result<()> {
+    if !path.exists() {
+        return Ok(());
+    }
+    remove_all(path).map_err(|error| Error::file(path, error))
 }
 
 /// Fails if the name of our remote is taken.
@@ -102,6 +152,8 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
         };
         succeed(repo, site.context, &switch)?;
     }
+    let session = site.session_of(&site.home.panel(link.ledger))?;
+    adopt_new_keys(repo, session.charter()?.1)?;
     let request = Join {
         genesis: Some(link.ledger.to_string()),
         ..Join::default()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use super::attach::{authors, check_remote_is_free, forget_authors};
+use super::attach::{authors, check_remote_is_free};
 use super::charter::{OWNER, Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::Document;
@@ -216,7 +216,6 @@ impl Plan {
     /// Creates the keys and the first charter.
     fn charter(&self, site: &Site<'_>) -> Result<(Owner, Init)> {
         let (owner, key) = Owner::create(site, &self.draft)?;
-        forget_authors(site.repo);
         let wishes = Wishes {
             panel: &self.draft,
             document: &self.document,

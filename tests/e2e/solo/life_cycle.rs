@@ -92,6 +92,27 @@ fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_successor_that_fails_leaves_the_keys_as_they_were() {
+    let solo = Solo::unstarted();
+    solo.start(&[PANEL[0], "--author=helper"]);
+    let directory = solo.app.dir.join(".git/quorum-author");
+    let keys = || ["key", "others/helper"].map(|name| fs::read(directory.join(name)).ok());
+    let before = keys();
+    // The name fails only when the charter is put together, after the keys were made.
+    let again = solo.start_args(&["--again", "--reviewer=tests=../review.sh"]);
+    solo.app.no(2, "USAGE", &again);
+    assert_eq!(keys(), before);
+    solo.app.ok(&["start"]);
+    solo.lands("one");
+
+    solo.start(&["--again", "--author=helper"]);
+    let after = keys();
+    assert!((0..2).all(|index| after[index].is_some() && after[index] != before[index]));
+    solo.lands("two");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_moved_clone_and_a_second_clone_find_the_same_panel() {
     let mut solo = Solo::new();
     let panel = solo.panel();
