@@ -12,3 +12,4 @@ pub(crate) mod restore;
 pub(crate) mod reviewer;
 pub(crate) mod start;
 pub(crate) mod state;
+pub(crate) mod takeover;

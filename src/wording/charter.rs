@@ -60,6 +60,9 @@ fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
         .filter(|m| after.member(&m.name).is_none());
     let changed = after.members().iter().filter_map(|new| {
         let old = before.member(&new.name).filter(|old| *old != new)?;
+        if describe(old) == describe(new) {
+            return Some(format!("{} has a new key", new.name));
+        }
         Some(format!(
             "{} is {} instead of {}",
             new.name,

@@ -142,7 +142,8 @@ impl Listed {
         let open = session.open_proposals(usize::MAX)?.shown;
         let ledger = session.loaded.tally.dag().ledger();
         let directory = environment::home().ok().map(|home| home.panel(ledger).0);
-        let needs = attention(session, &open, directory.as_deref())?;
+        let mut needs = Vec::from_iter(needs::takeover(session)?);
+        needs.extend(attention(session, &open, directory.as_deref())?);
         if self.member == *owner {
             self.tasks = Bounded::first(Vec::new(), 0);
         }

@@ -6,10 +6,11 @@ use serde::Serialize;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
-use crate::client::{Answer, Bounded, SHOWN};
+use crate::client::{Answer, Bounded, SHOWN, Session};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -53,6 +54,9 @@ struct WithPending<V> {
     view: V,
     /// What is pending from whom, the longest wait first.
     owed: Bounded<Owed>,
+    /// What `start --again` has replaced. Absent a week later.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    takeover: Option<ListedNeed>,
 }
 
 pub const DATA: Data = Data::either::<WithPending<Overview>, WithPending<ProposalStatus>>();
@@ -63,7 +67,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
-        return reply_with_pending(answer, owed, proposal_status_text);
+        return reply_with_pending(&session, answer, owed, proposal_status_text);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let text = if args.mine {
@@ -73,15 +77,18 @@ pub fn run(args: StatusArgs) -> CommandResult {
     };
     let answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
-    reply_with_pending(answer, owed, text)
+    reply_with_pending(&session, answer, owed, text)
 }
 
 fn reply_with_pending<V: Serialize>(
+    session: &Session,
     found: Answer<V>,
     owed: Bounded<Owed>,
     text: fn(&V) -> Text,
 ) -> CommandResult {
-    let mut lines = vec![text(&found.view)];
+    let takeover = needs::takeover(session)?.map(ListedNeed::from);
+    let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
+    lines.push(text(&found.view));
     lines.extend(owed.shown.iter().map(pending_line));
     if owed.more > 0 {
         lines.push(Text::of(Role::Faint, format!("… and {} more", owed.more)));
@@ -89,6 +96,7 @@ fn reply_with_pending<V: Serialize>(
     let answer = Answer::yes(WithPending {
         view: found.view,
         owed,
+        takeover,
     });
     reply(
         answer.next(found.next).notes(found.notes),

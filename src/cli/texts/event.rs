@@ -65,7 +65,9 @@ pub fn event_text(event: &Event) -> String {
             "needs the person: {title} ({}); `git quorum next` says what to do",
             quote::line(reason)
         ),
-        EventKind::Red | EventKind::Green => quote::continued(reason),
+        EventKind::Red | EventKind::Green | EventKind::Replacing | EventKind::Removing => {
+            quote::continued(reason)
+        }
         EventKind::Mirrored | EventKind::Diverged => quote::line(reason),
         EventKind::Unmirrored => format!("not mirrored: {}", quote::continued(reason)),
         EventKind::Recovered => "works again".to_owned(),

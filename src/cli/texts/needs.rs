@@ -3,12 +3,13 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::hints;
 use crate::cli::style::{Role, Text};
-use crate::client::Bounded;
+use crate::cli::{environment, hints, shell};
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::client::changes::next::start_of;
+use crate::client::{Bounded, Result, Session};
 use crate::quote;
+use crate::service::takeover::notice_in_clone;
 
 /// The longest title, in characters.
 const TITLE_CHARS: usize = 60;
@@ -30,6 +31,13 @@ impl From<Need> for ListedNeed {
     }
 }
 
+/// Returns the notice that `start --again` has replaced the ledger of this clone within a week.
+pub fn takeover(session: &Session) -> Result<Option<Need>> {
+    // Without a data directory, this user has no panels.
+    let home = environment::home().ok();
+    notice_in_clone(session, home.as_ref(), &shell::context())
+}
+
 pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
     let mut lines = vec![Text::of(
         Role::Pending,
@@ -43,10 +51,10 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
     Text::lines(lines)
 }
 
-fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
+pub fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
     let title = quote::line(&start_of(&need.title, TITLE_CHARS));
     let (role, what) = match need.kind {
-        NeedKind::Stopped => (Role::Bad, title),
+        NeedKind::Takeover | NeedKind::Stopped => (Role::Bad, title),
         NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
         NeedKind::Login => (Role::Bad, format!("log {title} in")),
         NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),

@@ -93,6 +93,10 @@ pub enum EventKind {
     Diverged,
     /// The forge does not get what has landed. The reason says why.
     Unmirrored,
+    /// `start --again` is about to replace the ledger and all keys. The reason says what changes.
+    Replacing,
+    /// `stop --remove` is about to remove the panel.
+    Removing,
 }
 
 impl Event {

@@ -55,7 +55,8 @@ impl Reader {
         let session = &self.session;
         let (_, charter) = session.charter()?;
         let mut views = session.open_proposals(usize::MAX)?.shown;
-        let needs = attention(session, &views, self.panel_directory.as_deref())?;
+        let mut needs = Vec::from_iter(self.takeover.clone());
+        needs.extend(attention(session, &views, self.panel_directory.as_deref())?);
         views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
         views.sort_by_cached_key(|it| (Reverse(self.time_of(it.change_id)), it.change_id));
         let Bounded { shown, more } = Bounded::first(views, CHANGES);

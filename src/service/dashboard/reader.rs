@@ -3,12 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use crate::charter::MemberName;
+use crate::client::changes::attention::Need;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::{Context, Result, Session};
 use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::service::panel::Report;
 use crate::service::state::{Health, RunningJob};
+use crate::service::takeover;
 
 /// A ledger as it was at one moment, with what its panel said about itself then.
 pub(crate) struct Reader {
@@ -17,6 +19,7 @@ pub(crate) struct Reader {
     pub(super) panel_directory: Option<PathBuf>,
     /// `None` also if that panel does not run.
     pub(super) health: Option<Health>,
+    pub(super) takeover: Option<Need>,
 }
 
 impl Reader {
@@ -28,8 +31,10 @@ impl Reader {
         {
             health = Health::read(directory)?;
         }
+        let session = Session::open(repo, context)?;
         Ok(Self {
-            session: Session::open(repo, context)?,
+            takeover: takeover::notice(&session, context)?,
+            session,
             panel_directory: panel_directory.map(Path::to_owned),
             health,
         })

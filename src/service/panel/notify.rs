@@ -23,7 +23,7 @@ const QUEUED: usize = 1000;
 const OUTPUT_BYTES: usize = 1 << 20;
 
 /// The user's own command, so it runs unconfined and with her variables.
-pub(super) struct Notifier {
+pub(crate) struct Notifier {
     queue: SyncSender<String>,
     failures: Receiver<String>,
 }
@@ -56,6 +56,12 @@ impl Notifier {
     /// Queues an event. If the command has fallen too far behind, only the log has the event.
     pub fn send(&self, event: String) {
         let _ = self.queue.try_send(event);
+    }
+
+    /// Waits until the command has got all events, and returns the failures.
+    pub fn finish(self) -> Vec<String> {
+        drop(self.queue);
+        self.failures.iter().collect()
     }
 
     /// Returns the first failure of each series since the last call.

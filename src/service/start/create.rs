@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 use std::fs;
+use std::sync::Arc;
 
+use super::announce::announce;
 use super::attach::{authors, check_remote_is_free};
 use super::charter::{OWNER, Wishes, check_of};
 use super::detect::{self, FORGE};
-use super::document::Document;
+use super::document::{Document, changed_names};
 use super::instructions;
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
@@ -16,13 +18,14 @@ use super::running::{rule_text, save_settings};
 use crate::charter::RefPattern;
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
+use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
-use crate::client::{Error, Result, parse_name};
+use crate::client::{Context, Error, Result, SystemClock, parse_name};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
@@ -31,8 +34,10 @@ use crate::service::mirror::MirrorState;
 use crate::service::restore::Gap;
 use crate::service::state::PanelHome;
 use crate::service::state::{SignedSettings, StateFile, for_repair};
+use crate::service::takeover::{notice, successor_text};
 use crate::signer::new_nonce;
 use crate::store::find_ledgers;
+use crate::wording::charter_changes;
 
 /// What is about to be created.
 struct Plan {
@@ -103,6 +108,12 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
 
     let (owner, init) = plan.charter(site)?;
+    let mut changes = charter_changes(charter, &init.charter);
+    let old_settings = signed.as_ref().map_or("", SignedSettings::text);
+    changes.extend(changed_names(old_settings, &plan.document.text()));
+    let why = successor_text(changes, notice(&session, site.context)?);
+    announce(site, &session, EventKind::Replacing, why.clone())?;
+
     let clone = plan.repositories(site, &source, commit, ledger_refspecs(&source)?)?;
     let bare = site.open(&plan.draft.repository())?;
     remember(&bare, old, None)?;
@@ -111,10 +122,12 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
         ..Join::default()
     };
     join(&clone, site.context, &request)?;
-    let why = "The owner has replaced all keys.";
-    let ledger = found_successor(&clone, site.context, &init, why)?
-        .view
-        .ledger;
+    // `GIT_QUORUM_TIME` must not backdate the genesis, because the notice ends a week after it.
+    let context = Context {
+        clock: Arc::new(SystemClock::default()),
+        ..site.context.clone()
+    };
+    let ledger = found_successor(&clone, &context, &init, &why)?.view.ledger;
     let switch = Succeed {
         ledger: ledger.to_string(),
         accept: true,

@@ -1,5 +1,6 @@
 //! Applies the options of `start` to the text of a panel's settings. The owner's own lines stay.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
@@ -284,6 +285,15 @@ pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
     let removed = removed.map(|line| format!("- {line}"));
     removed
         .chain(added.map(|line| format!("+ {line}")))
+        .collect()
+}
+
+/// Names the settings that differ between two texts. Their values may be secret.
+pub(super) fn changed_names(old: &str, new: &str) -> BTreeSet<String> {
+    let lines = difference(old, new);
+    let names = lines.iter().filter_map(|line| line.split(' ').nth(1));
+    names
+        .map(|name| format!("the setting {name} changes"))
         .collect()
 }
 

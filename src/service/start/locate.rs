@@ -10,7 +10,8 @@ use crate::client::session::{Session, pinned_ledger};
 use crate::client::{Code, Error, NextStep, Result, parse_name};
 use crate::id::EntryId;
 use crate::repo::Repo;
-use crate::service::state::{Home, PanelHome, SignedSettings, StateFile};
+use crate::service::state::{Home, PanelHome, SignedSettings};
+use crate::service::takeover::latest;
 
 /// The setting that names the directory of an unfinished first run.
 pub(super) const DRAFT_KEY: &str = "quorum.draft";
@@ -48,17 +49,6 @@ impl Situation {
         }
         Ok(Self::Team(ledger))
     }
-}
-
-/// Follows the ledgers that `start --again` has put in a panel's place.
-fn latest(home: &Home, mut ledger: EntryId) -> Result<EntryId> {
-    for _ in 0..1000 {
-        match StateFile::SUCCESSOR.read(&home.panel(ledger).0)? {
-            Some(successor) => ledger = successor,
-            None => break,
-        }
-    }
-    Ok(ledger)
 }
 
 /// Returns the panel that mirrors to this clone's forge. Two of them would fight over its branch.

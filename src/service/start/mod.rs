@@ -4,6 +4,7 @@
 //! `create.rs` builds a new ledger in a draft directory, which one rename makes a panel. Every later
 //! step compares what is wanted with what exists. So an interrupted run can be repeated.
 
+mod announce;
 mod attach;
 mod charter;
 mod command;

@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
+use super::charter::OWNER;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::participant::Participant;
-use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions};
+use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions, parse_name};
 use crate::repo::Repo;
 use crate::service::daemon::Service;
 use crate::service::panel::context_of_panel;
@@ -107,8 +108,9 @@ impl Site<'_> {
         session: &Session,
     ) -> Result<Option<Settings>> {
         let (file, user) = (panel.settings(), self.host.variable("HOME").map(Path::new));
+        let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         match for_repair(SignedSettings::read(&file))? {
-            Some(signed) if signed.check(session, true).is_ok() => {
+            Some(signed) if signed.check(session, has_owner).is_ok() => {
                 Settings::parse(signed.text(), &file, user).map(Some)
             }
             _ => Ok(None),

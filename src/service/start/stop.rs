@@ -5,12 +5,14 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::announce::announce;
 use super::attach::detach;
 use super::instructions;
 use super::locate::Situation;
 use super::owner::require_key_or_word;
 use super::request::{Site, Start, usage};
 use super::update::protected_branch;
+use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
 use crate::client::{Answer, Result};
 use crate::service::daemon::Service;
@@ -53,7 +55,10 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
         }
         Situation::Team(ledger) if SignedSettings::exists(&site.home.panel(ledger).settings()) => {
             site.require_owner("remove the panel")?;
-            site.confirm(&["The reviewers stop. They stay in the team's charter.".to_owned()])?;
+            let plan = ["The reviewers stop. They stay in the team's charter.".to_owned()];
+            site.confirm(&plan)?;
+            let session = Session::open(site.repo.clone(), site.context)?;
+            announce(site, &session, EventKind::Removing, plan.concat())?;
             ledger
         }
         _ => {
@@ -88,6 +93,7 @@ fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<Stri
         "{short} will no longer be protected. The ledger stays."
     )];
     require_key_or_word(site, (&panel, charter), "remove the panel", &plan)?;
+    announce(site, &session, EventKind::Removing, plan.concat())?;
     if has_home && find_ledgers(site.repo)?.contains(&ledger) {
         // By its path, because the service may be down.
         let path = crate::client::error::path_setting(&panel.repository())?;

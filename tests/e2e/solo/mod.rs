@@ -6,6 +6,7 @@ mod life_cycle;
 mod restore;
 mod server;
 mod start;
+mod takeover;
 mod terminal;
 
 use std::path::PathBuf;

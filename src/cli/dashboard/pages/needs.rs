@@ -33,6 +33,7 @@ pub fn cards(board: &Board) -> Vec<Card<'_>> {
 impl<'a> Card<'a> {
     pub fn of_need(need: &'a Need) -> Self {
         let (tone, label) = match need.kind {
+            NeedKind::Takeover => (Tone::Bad, "New keys"),
             NeedKind::RedMain => (Tone::Bad, "Red branch"),
             NeedKind::Login => (Tone::Attention, "Log in"),
             NeedKind::Charter => (Tone::Attention, "New rules"),

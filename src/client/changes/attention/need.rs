@@ -29,6 +29,8 @@ pub(crate) struct Need {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum NeedKind {
+    /// `start --again` has replaced the ledger within the last week.
+    Takeover,
     /// The service cannot run the panel.
     Stopped,
     /// A check fails on the main branch.
