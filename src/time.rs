@@ -28,6 +28,11 @@ pub fn rfc3339(seconds: u64) -> String {
     )
 }
 
+/// Writes a reading of the clock, in milliseconds since 1970. An earlier time counts as 1970.
+pub(crate) fn rfc3339_of_millis(millis: i64) -> String {
+    rfc3339(u64::try_from(millis / 1000).unwrap_or(0))
+}
+
 /// Reads a day such as `2026-01-31`, or a time such as `2026-01-31T12:00:00Z`. Returns its first
 /// and its last second since 1970. `None` for any other text, and for years before 1970.
 pub fn parse_date(text: &str) -> Option<(u64, u64)> {

@@ -19,11 +19,12 @@ use crate::client::session::participant::Participant;
 use crate::client::session::service::with_limits_for;
 use crate::client::session::watch_mark::{Mark, given_up_path, is_watching};
 use crate::client::session::{Session, choose_remote};
-use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer, rfc3339};
+use crate::client::{Code, Context, GitRemote, MemberClone, Retry, WriteOptions, Writer};
 use crate::consensus::{Slot, Tally, Waiting};
 use crate::id::Oid;
 use crate::repo::Repo;
 use crate::store::{LedgerStamps, shown_refs};
+use crate::time::rfc3339_of_millis;
 
 /// How often a sleeping loop looks at its jobs, and at the times of files on this machine: after an
 /// eighth of the time that it has slept, within these limits. Most news follows other news closely.
@@ -216,7 +217,7 @@ impl<'a> CloneNode<'a> {
             member: self,
             tick,
             outage: ticker.outage.as_ref().map(|outage| Outage {
-                since: rfc3339(u64::try_from(outage.since / 1000).unwrap_or(0)),
+                since: rfc3339_of_millis(outage.since),
                 reason: outage.message.clone(),
             }),
             not_landed: ticker.landing.as_ref().map(|it| it.message.clone()),

@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::condition::MirrorCondition;
-use super::forge::{Forge, Reply};
-use super::landed::Landed;
+use super::forge::{ForgeRemote, ForgeResult};
+use super::landed::LandedBranch;
 use super::settings::MirrorSettings;
 use super::visit::contains;
 use crate::client::Result;
@@ -48,17 +48,19 @@ pub(crate) enum ForgeBranch {
 /// A forge applies its rules for branches only to a push that sends something. So it stays unknown
 /// whether they admit the panel, and whether they refuse others.
 pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<DryPush> {
-    let forge = Forge::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
-    Ok(match rehearse(&forge, &Landed::read(session, settings)?) {
-        Ok(branch) => DryPush::Possible { branch },
-        Err(MirrorCondition::Denied { words }) => DryPush::Denied { words },
-        Err(failure) => DryPush::Failed {
-            words: failure.words().unwrap_or_default().to_owned(),
+    let forge = ForgeRemote::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    Ok(
+        match rehearse(&forge, &LandedBranch::read(session, settings)?) {
+            Ok(branch) => DryPush::Possible { branch },
+            Err(MirrorCondition::Denied { words }) => DryPush::Denied { words },
+            Err(failure) => DryPush::Failed {
+                words: failure.words().unwrap_or_default().to_owned(),
+            },
         },
-    })
+    )
 }
 
-fn rehearse(forge: &Forge, landed: &Landed) -> Reply<ForgeBranch> {
+fn rehearse(forge: &ForgeRemote, landed: &LandedBranch) -> ForgeResult<ForgeBranch> {
     forge.rehearse_push(&landed.branch, landed.commit)?;
     let objects = forge.repo.objects()?;
     Ok(
@@ -74,8 +76,8 @@ fn rehearse(forge: &Forge, landed: &Landed) -> Reply<ForgeBranch> {
 /// Returns whether the forge has commits that have not landed, or entries that the ledger lacks. A
 /// forge that cannot be read shows neither.
 pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
-    let forge = Forge::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
-    let (landed, loaded) = (Landed::read(session, settings)?, &session.loaded);
+    let forge = ForgeRemote::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    let (landed, loaded) = (LandedBranch::read(session, settings)?, &session.loaded);
     let listed = forge.list(&landed.branch).unwrap_or_default();
     if let Some(&commit) = listed.get(landed.branch.as_str())
         && !contains(loaded.objects(), landed.commit, commit)?

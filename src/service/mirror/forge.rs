@@ -16,18 +16,18 @@ use crate::repo::{
 };
 
 /// The result of a request. An error is the condition that it leaves the mirror in.
-pub(super) type Reply<T> = std::result::Result<T, MirrorCondition>;
+pub(super) type ForgeResult<T> = std::result::Result<T, MirrorCondition>;
 
 /// A connection to the forge. Nothing prompts, and nothing is forced.
 #[derive(Clone)]
-pub(super) struct Forge {
+pub(super) struct ForgeRemote {
     /// The clone of the panel, which logs in to the forge.
     pub repo: Repo,
     url: String,
     token_file: Option<PathBuf>,
 }
 
-impl Forge {
+impl ForgeRemote {
     pub fn new(clone: &Repo, settings: &MirrorSettings) -> Result<Self> {
         Ok(Self {
             repo: clone.unattended(&settings.url, settings.login())?,
@@ -42,20 +42,20 @@ impl Forge {
     }
 
     /// Returns the values of the branch and of all ledgers.
-    pub fn list(&self, branch: &RefName) -> Reply<BTreeMap<String, Oid>> {
+    pub fn list(&self, branch: &RefName) -> ForgeResult<BTreeMap<String, Oid>> {
         let patterns = [branch.as_str(), "refs/quorum/*"];
         let listed = self.repo.ls_remote(&self.url, &patterns);
         listed.map_err(|error| self.condition_of(&error))
     }
 
     /// Fetches the commits of the branch. No ref gets them, so a crash leaves no lock behind.
-    pub fn fetch(&self, branch: &RefName) -> Reply<()> {
+    pub fn fetch(&self, branch: &RefName) -> ForgeResult<()> {
         let fetched = self.repo.fetch(&self.url, &[branch.to_string()]);
         fetched.map_err(|error| self.condition_of(&error))
     }
 
     /// Moves refs forward in one push, which need not be atomic.
-    pub fn push(&self, branch: &RefName, refs: &BTreeMap<String, Oid>) -> Reply<()> {
+    pub fn push(&self, branch: &RefName, refs: &BTreeMap<String, Oid>) -> ForgeResult<()> {
         let pushes = Vec::from_iter(refs.iter().map(|(name, value)| forward(name, *value)));
         let pushed = self.repo.push(&self.url, &pushes, false);
         let report = pushed.map_err(|error| self.condition_of(&error))?;
@@ -76,7 +76,7 @@ impl Forge {
     }
 
     /// Logs in as for a push, and sends nothing.
-    pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> Reply<()> {
+    pub fn rehearse_push(&self, branch: &RefName, commit: Oid) -> ForgeResult<()> {
         let pushed = forward(branch.as_str(), commit);
         let report = self.repo.rehearse_push(&self.url, &pushed);
         report.map(drop).map_err(|error| self.condition_of(&error))

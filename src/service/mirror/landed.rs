@@ -13,7 +13,7 @@ use crate::ledger::LaneRef;
 
 /// The protected branch at the home of the ledger.
 #[derive(Debug, Clone)]
-pub(super) struct Landed {
+pub(super) struct LandedBranch {
     pub branch: RefName,
     pub commit: Oid,
     /// Whether a decision leads to the commit, or the decisions begin there.
@@ -22,7 +22,7 @@ pub(super) struct Landed {
     pub ledger: BTreeMap<String, Oid>,
 }
 
-impl Landed {
+impl LandedBranch {
     pub fn read(session: &Session, settings: &MirrorSettings) -> Result<Self> {
         let branch = choose_ref(session, settings.branch.as_deref())?;
         let Some(commit) = session.ref_value(branch.as_str())? else {

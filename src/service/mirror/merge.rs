@@ -4,7 +4,7 @@
 //! single commit is a cherry-pick, and the forge's branch would never become an ancestor.
 
 use super::condition::MirrorCondition;
-use super::landed::{Landed, rewritten_values};
+use super::landed::{LandedBranch, rewritten_values};
 use super::visit::{contains, restores};
 use crate::charter::MemberName;
 use crate::client::changes::draft::expected_value;
@@ -20,7 +20,7 @@ use crate::quote;
 use crate::repo::{Ident, MergeOutcome};
 
 /// The member that proposes merges.
-pub(super) struct Merger<'a> {
+pub(super) struct ForgeMerger<'a> {
     context: &'a Context,
     member: MemberName,
     options: WriteOptions,
@@ -28,7 +28,7 @@ pub(super) struct Merger<'a> {
     conflict: Option<((Oid, Oid), MirrorCondition)>,
 }
 
-impl<'a> Merger<'a> {
+impl<'a> ForgeMerger<'a> {
     pub fn new(context: &'a Context, member: MemberName, options: WriteOptions) -> Self {
         Self {
             context,
@@ -42,7 +42,7 @@ impl<'a> Merger<'a> {
     pub fn advance(
         &mut self,
         session: &Session,
-        landed: &Landed,
+        landed: &LandedBranch,
         forge: Oid,
     ) -> Result<MirrorCondition> {
         if !session.repo.have_common_history(landed.commit, forge)? {
@@ -102,7 +102,7 @@ impl<'a> Merger<'a> {
     fn propose(
         &mut self,
         session: &Session,
-        landed: &Landed,
+        landed: &LandedBranch,
         forge: Oid,
         replaces: Option<EntryId>,
     ) -> Result<MirrorCondition> {
@@ -161,7 +161,7 @@ impl<'a> Merger<'a> {
 }
 
 /// Returns whether a merge would bring commits back that a decided rewrite has removed.
-fn restores_removed_commits(session: &Session, landed: &Landed, forge: Oid) -> Result<bool> {
+fn restores_removed_commits(session: &Session, landed: &LandedBranch, forge: Oid) -> Result<bool> {
     for old in rewritten_values(session, &landed.branch) {
         if session.loaded.objects().contains(old)?
             && restores(&session.repo, forge, (old, landed.commit))?
@@ -173,7 +173,11 @@ fn restores_removed_commits(session: &Session, landed: &Landed, forge: Oid) -> R
 }
 
 /// Returns a change of any member that brings the forge's commit, such as a merge by hand.
-fn merge_under_way(session: &Session, landed: &Landed, forge: Oid) -> Result<Option<EntryId>> {
+fn merge_under_way(
+    session: &Session,
+    landed: &LandedBranch,
+    forge: Oid,
+) -> Result<Option<EntryId>> {
     let objects = session.loaded.objects();
     for view in session.open_proposals(usize::MAX)?.shown {
         if let Some(to) = view.to

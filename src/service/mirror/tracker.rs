@@ -5,21 +5,22 @@ use std::sync::mpsc::{Receiver, TryRecvError};
 use std::time::Duration;
 
 use super::condition::MirrorCondition;
-use super::forge::Forge;
-use super::landed::Landed;
-use super::merge::Merger;
+use super::forge::ForgeRemote;
+use super::landed::LandedBranch;
+use super::merge::ForgeMerger;
 use super::removal::ForgeMemory;
 use super::schedule::Schedule;
 use super::settings::MirrorSettings;
 use super::state::{MirrorState, RecentMerge};
-use super::visit::{Finding, Report, Visit, contains};
+use super::visit::{ForgeStanding, Visit, VisitReport, contains};
 use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
-use crate::client::{Context, NextStep, Result, WriteOptions, rfc3339};
+use crate::client::{Context, NextStep, Result, WriteOptions};
 use crate::id::Oid;
 use crate::service::state::StateFile;
+use crate::time::rfc3339_of_millis;
 
 /// The setting of the panel's clone which shows that its mirror has had a memory.
 const HAS_RUN_KEY: &str = "quorum.mirrored";
@@ -42,16 +43,16 @@ pub(super) struct Tracker<'a> {
     settings: MirrorSettings,
     context: &'a Context,
     directory: PathBuf,
-    forge: Forge,
-    merger: Merger<'a>,
+    forge: ForgeRemote,
+    merger: ForgeMerger<'a>,
     schedule: Schedule,
-    landed: Landed,
+    landed: LandedBranch,
     /// How many entries the ledger had when `landed` was read.
     entries: usize,
     state: MirrorState,
     /// The state as the file has it.
     saved: MirrorState,
-    visit: Option<Receiver<Report>>,
+    visit: Option<Receiver<VisitReport>>,
     /// The commit that had landed when the last visit began.
     visited: Option<Oid>,
     /// The foreign commit at which the last visit found the branch.
@@ -62,7 +63,7 @@ impl<'a> Tracker<'a> {
     /// Takes up the state in the panel's directory.
     pub fn open(setup: &Setup<'a>, session: &Session) -> Result<Self> {
         let (settings, directory, context) = (&setup.settings, &setup.directory, setup.context);
-        let landed = Landed::read(session, settings)?;
+        let landed = LandedBranch::read(session, settings)?;
         let earlier = MirrorState::stored(directory)?;
         let has_run = session.repo.local_config(HAS_RUN_KEY)?.is_some();
         let is_damaged = StateFile::MIRROR.path(directory).exists();
@@ -79,7 +80,7 @@ impl<'a> Tracker<'a> {
             branch: landed.branch.clone(),
             landed: landed.commit,
             condition: MirrorCondition::Pending,
-            since: time_of(context),
+            since: rfc3339_of_millis(context.clock.now()),
             mirrored: None,
             memory: None,
             last_push,
@@ -95,8 +96,8 @@ impl<'a> Tracker<'a> {
             settings: settings.clone(),
             context,
             directory: directory.clone(),
-            forge: Forge::new(&session.repo, settings)?,
-            merger: Merger::new(context, settings.member.clone(), setup.options.clone()),
+            forge: ForgeRemote::new(&session.repo, settings)?,
+            merger: ForgeMerger::new(context, settings.member.clone(), setup.options.clone()),
             schedule: Schedule::new(polls, pushes, last_push),
             landed,
             entries: 0,
@@ -126,7 +127,7 @@ impl<'a> Tracker<'a> {
             }
         }
         if self.state.condition.is_news_after(&before) {
-            self.state.since = time_of(self.context);
+            self.state.since = rfc3339_of_millis(now);
             if let MirrorCondition::Merging { change, .. } = self.state.condition {
                 self.state.recent_merge = Some(RecentMerge { change, time: now });
             }
@@ -192,7 +193,7 @@ impl<'a> Tracker<'a> {
         if is_unchanged || session.is_fetch_incomplete() {
             return Ok(false);
         }
-        self.landed = Landed::read(session, &self.settings)?;
+        self.landed = LandedBranch::read(session, &self.settings)?;
         (self.state.landed, self.entries) = (self.landed.commit, entries);
         Ok(true)
     }
@@ -206,7 +207,7 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    fn take_report(&mut self) -> Option<Report> {
+    fn take_report(&mut self) -> Option<VisitReport> {
         match self.visit.as_ref()?.try_recv() {
             Err(TryRecvError::Empty) => None,
             ended => {
@@ -216,30 +217,30 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    fn record(&mut self, session: &Session, report: Report, now: i64) -> Result<()> {
+    fn record(&mut self, session: &Session, report: VisitReport, now: i64) -> Result<()> {
         (self.visited, self.foreign) = (Some(report.landed), None);
         self.state.mirrored = report.mirrored.or(self.state.mirrored);
         self.state.memory = Some(report.memory);
         if report.has_pushed {
             self.schedule.last_push = Some(now);
         }
-        match report.finding {
-            Finding::Current => {
+        match report.standing {
+            ForgeStanding::Current => {
                 self.schedule.look(now);
                 self.merger.withdraw(session)?;
                 self.schedule.forget_refusals();
                 self.state.condition = MirrorCondition::Current;
             }
-            Finding::Behind => self.schedule.look(now),
-            Finding::Foreign(forge) => {
+            ForgeStanding::Behind => self.schedule.look(now),
+            ForgeStanding::Foreign(forge) => {
                 self.schedule.look(now);
                 self.foreign = Some(forge);
             }
-            Finding::Stuck(MirrorCondition::Pending) => {
+            ForgeStanding::Stuck(MirrorCondition::Pending) => {
                 self.schedule.succeed(now);
                 (self.state.condition, self.visited) = (MirrorCondition::Pending, None);
             }
-            Finding::Stuck(condition) => {
+            ForgeStanding::Stuck(condition) => {
                 match condition {
                     MirrorCondition::Refused { .. } => self.schedule.refuse(now),
                     _ if condition.words().is_some() => self.schedule.fail(now),
@@ -296,8 +297,4 @@ impl<'a> Tracker<'a> {
         }
         Ok(())
     }
-}
-
-fn time_of(context: &Context) -> String {
-    rfc3339(u64::try_from(context.clock.now() / 1000).unwrap_or(0))
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::mpsc::{Receiver, channel};
 
 use super::condition::MirrorCondition;
-use super::forge::{Forge, Reply};
-use super::landed::Landed;
+use super::forge::{ForgeRemote, ForgeResult};
+use super::landed::LandedBranch;
 use super::removal::{Course, ForgeMemory, ForgeTip, Sighting, course};
 use crate::client::runtime::jobs::Alarm;
 use crate::id::Oid;
@@ -16,8 +16,8 @@ use crate::repo::{Objects, Repo, RepoError};
 
 /// What a visit needs to know.
 pub(super) struct Visit {
-    pub forge: Forge,
-    pub landed: Landed,
+    pub forge: ForgeRemote,
+    pub landed: LandedBranch,
     pub memory: ForgeMemory,
     /// The foreign commit that the last visit found, and fetched.
     pub fetched: Option<Oid>,
@@ -28,7 +28,7 @@ pub(super) struct Visit {
 }
 
 /// What came of a visit.
-pub(super) struct Report {
+pub(super) struct VisitReport {
     /// The commit that had landed when the visit began.
     pub landed: Oid,
     /// The commit of the forge after the visit, if that commit has landed.
@@ -36,11 +36,11 @@ pub(super) struct Report {
     /// What the mirror remembers after the visit.
     pub memory: ForgeMemory,
     pub has_pushed: bool,
-    pub finding: Finding,
+    pub standing: ForgeStanding,
 }
 
 /// Where the forge stands after a visit.
-pub(super) enum Finding {
+pub(super) enum ForgeStanding {
     /// It has everything.
     Current,
     /// It lacks something that this visit was not to push.
@@ -60,17 +60,17 @@ impl From<RepoError> for MirrorCondition {
 
 impl Visit {
     /// Starts the visit. `alarm` is called when the report is there.
-    pub fn start(self, alarm: Alarm) -> Receiver<Report> {
+    pub fn start(self, alarm: Alarm) -> Receiver<VisitReport> {
         let (sender, receiver) = channel();
         std::thread::spawn(move || {
-            let mut report = Report {
+            let mut report = VisitReport {
                 landed: self.landed.commit,
                 mirrored: None,
                 memory: self.memory,
                 has_pushed: false,
-                finding: Finding::Current,
+                standing: ForgeStanding::Current,
             };
-            report.finding = self.run(&mut report).unwrap_or_else(Finding::Stuck);
+            report.standing = self.run(&mut report).unwrap_or_else(ForgeStanding::Stuck);
             // Only a panel that has ended no longer listens.
             let _ = sender.send(report);
             alarm();
@@ -80,8 +80,8 @@ impl Visit {
 
     /// Looks before it pushes. A push alone would undo a deletion or a reset, with which somebody may
     /// have removed a secret.
-    fn run(&self, report: &mut Report) -> Reply<Finding> {
-        let Landed { branch, commit, .. } = &self.landed;
+    fn run(&self, report: &mut VisitReport) -> ForgeResult<ForgeStanding> {
+        let LandedBranch { branch, commit, .. } = &self.landed;
         let (listed, sighting) = match self.forge.list(branch) {
             Ok(listed) => {
                 let sighting = self.compare(listed.get(branch.as_str()), &mut report.memory)?;
@@ -93,32 +93,32 @@ impl Visit {
         report.memory = memory;
         match course {
             Course::Push => report.mirrored = listed.get(branch.as_str()).copied(),
-            Course::Merge(forge) => return Ok(Finding::Foreign(forge)),
+            Course::Merge(forge) => return Ok(ForgeStanding::Foreign(forge)),
             Course::Wait(why) => return Err(why),
         }
         let mut due = self.landed.ledger.clone();
         due.insert(branch.to_string(), *commit);
         due.retain(|name, value| listed.get(name) != Some(value));
         if due.is_empty() {
-            return Ok(Finding::Current);
+            return Ok(ForgeStanding::Current);
         }
         if !self.may_push {
-            return Ok(Finding::Behind);
+            return Ok(ForgeStanding::Behind);
         }
-        let mut finding = Finding::Current;
+        let mut standing = ForgeStanding::Current;
         if self.was_refused && due.len() > 1 && due.contains_key(branch.as_str()) {
             due = BTreeMap::from([(branch.to_string(), *commit)]);
-            finding = Finding::Behind;
+            standing = ForgeStanding::Behind;
         }
         report.has_pushed = true;
         self.forge.push(branch, &due)?;
         (report.mirrored, report.memory) = (Some(*commit), ForgeMemory::Held(*commit));
-        Ok(finding)
+        Ok(standing)
     }
 
     /// Compares the commit of the forge with what has landed, and fetches it if it has not landed.
     /// A memory is lost if this clone no longer has its commit.
-    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> Reply<Sighting> {
+    fn compare(&self, forge: Option<&Oid>, memory: &mut ForgeMemory) -> ForgeResult<Sighting> {
         let (repo, landed) = (&self.forge.repo, self.landed.commit);
         let Some(&commit) = forge else {
             return Ok(Sighting::NoBranch);

@@ -15,9 +15,10 @@ use super::planner::Load;
 use super::queue::{Queue, Wake, Waker};
 use crate::client::note::Note;
 use crate::client::runtime::events::Event;
-use crate::client::{Context, Error, Result, rfc3339};
+use crate::client::{Context, Error, Result};
 use crate::repo::Environment;
 use crate::service::reviewer::isolation::Host;
+use crate::time::rfc3339_of_millis;
 
 /// What to serve.
 pub(crate) struct Serve {
@@ -49,7 +50,7 @@ impl PanelEvent {
     pub(crate) fn now(panel: &str, context: &Context, event: Event) -> Self {
         Self {
             panel: panel.to_owned(),
-            time: rfc3339(u64::try_from(context.clock.now() / 1000).unwrap_or(0)),
+            time: rfc3339_of_millis(context.clock.now()),
             event,
         }
     }
