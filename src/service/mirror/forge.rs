@@ -105,6 +105,7 @@ impl ForgeRemote {
     /// Removes the token from a text, because a forge can repeat what it was sent.
     fn without_token(&self, text: &str) -> String {
         let file = self.token_file.as_ref();
+        // If the file cannot be read, git has not sent its token either.
         let saved = file.and_then(|it| std::fs::read_to_string(it).ok());
         let line = saved.as_deref().and_then(|it| it.lines().next());
         let line = line.unwrap_or_default().trim();

@@ -17,7 +17,7 @@ use crate::backoff::time_between;
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::runtime::jobs::Alarm;
 use crate::client::session::Session;
-use crate::client::{Context, NextStep, Result, WriteOptions};
+use crate::client::{Context, Error, NextStep, Result, WriteOptions};
 use crate::id::Oid;
 use crate::service::state::StateFile;
 use crate::time::rfc3339_of_millis;
@@ -145,11 +145,17 @@ impl<'a> Tracker<'a> {
         } else if self.visit.is_none() {
             self.state.last_push = self.schedule.last_push;
         }
-        let saved = self.save();
+        if let Err(error) = self.save() {
+            // A push that no file remembers could be repeated after a removal.
+            if is_due {
+                self.schedule.fail(now);
+            }
+            return Err(error);
+        }
         if is_due {
             self.visit = Some(self.next_visit(now).start(alarm.clone()));
         }
-        saved
+        Ok(())
     }
 
     /// Returns how long it takes until the next visit is due. `None` if no timer leads to one.
@@ -164,7 +170,7 @@ impl<'a> Tracker<'a> {
 
     /// Brings the state up to date with the ledger, and with a visit that has ended.
     fn update(&mut self, session: &Session, now: i64) -> Result<()> {
-        let report = self.take_report();
+        let report = self.take_report()?;
         let mut has_news = report.is_some();
         if let Some(report) = report {
             self.record(session, report, now)?;
@@ -207,14 +213,14 @@ impl<'a> Tracker<'a> {
         }
     }
 
-    fn take_report(&mut self) -> Option<VisitReport> {
-        match self.visit.as_ref()?.try_recv() {
-            Err(TryRecvError::Empty) => None,
-            ended => {
-                self.visit = None;
-                ended.ok()
-            }
-        }
+    fn take_report(&mut self) -> Result<Option<VisitReport>> {
+        let received = match self.visit.as_ref().map(Receiver::try_recv) {
+            None | Some(Err(TryRecvError::Empty)) => return Ok(None),
+            Some(received) => received,
+        };
+        self.visit = None;
+        let crashed = |_| Error::internal("The visit to the forge crashed.");
+        received.map(Some).map_err(crashed)
     }
 
     fn record(&mut self, session: &Session, report: VisitReport, now: i64) -> Result<()> {

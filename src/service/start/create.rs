@@ -144,7 +144,10 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     StateFile::SUCCESSOR.write(&panel.0, &ledger)?;
     for kept in ["homes", "forge"] {
         // Logins must move, because a copy of one would end the other. A missing one is made again.
-        let _ = fs::rename(panel.0.join(kept), site.home.panel(ledger).0.join(kept));
+        let (from, to) = (panel.0.join(kept), site.home.panel(ledger).0.join(kept));
+        if from.exists() {
+            fs::rename(&from, to).map_err(|error| Error::file(&from, error))?;
+        }
     }
     Ok(ledger)
 }
