@@ -4,7 +4,6 @@ use std::io::Write as _;
 use std::path::Path;
 
 use serde::Serialize;
-use serde::de::DeserializeOwned;
 
 use super::error::{Error, Result};
 use super::{Code, NextStep};
@@ -68,16 +67,6 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     file.write_all(bytes).map_err(failed)?;
     file.persist(path).map_err(|it| failed(it.error))?;
     Ok(())
-}
-
-/// Replaces a file with a value as JSON.
-pub(crate) fn save_json(path: &Path, value: &impl Serialize) -> Result<()> {
-    replace(path, json_line(value)?.as_bytes())
-}
-
-/// Reads what [`save_json`] wrote. Returns `None` if the file is missing or damaged.
-pub(crate) fn load_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
-    serde_json::from_slice(&std::fs::read(path).ok()?).ok()
 }
 
 /// Removes a file, unless it is missing.
