@@ -2,6 +2,7 @@
 
 pub(crate) mod binding;
 pub(crate) mod close_lane;
+mod exchange;
 pub(crate) mod identity;
 pub(crate) mod missing_refs;
 pub(crate) mod own_branch;
@@ -15,7 +16,6 @@ pub(crate) mod workspace;
 pub(crate) mod writer;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use crate::audit::{known_values, missing_entry};
 use crate::charter::{Charter, MemberName, RefName};
@@ -26,24 +26,13 @@ use crate::client::note::Note;
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
-use crate::install::complete_refspecs;
 use crate::ledger::{Succession, parse_again};
 use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
-use crate::store::{
-    Exchange, KeptRemotes, LoadError, Loaded, Trust, exchange, find_ledgers, load, resettle,
-};
+use crate::store::{KeptRemotes, LoadError, Loaded, Trust, find_ledgers, load, resettle};
 use crate::wording::with_commas;
 
 /// The setting that names the remote to sync with.
 pub(crate) const REMOTE_KEY: &str = "quorum.remote";
-
-/// Pauses before each retry of a sync that raced with another process.
-const PAUSES: [Duration; 4] = [
-    Duration::from_millis(50),
-    Duration::from_millis(150),
-    Duration::from_millis(400),
-    Duration::from_millis(1000),
-];
 
 /// How many ids an error names if digits are ambiguous.
 const CANDIDATES_SHOWN: usize = 4;
@@ -550,67 +539,6 @@ impl Session {
         let raw = self.loaded.objects().expect(genesis, ObjectKind::Commit)?;
         let entry = parse_again(&raw).map_err(|reject| Error::internal(reject.to_string()))?;
         Ok(entry.genesis().and_then(|genesis| genesis.succeeds.clone()))
-    }
-
-    /// Syncs with a remote, and notes what needs attention. Returns the refs that the
-    /// remote shows.
-    pub(crate) fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
-        // The new fetch reports everything that is still missing.
-        self.notes.retain(|note| !note.is_not_fetched());
-        let found = self.exchange_with(remote)?;
-        let events = found.events.into_iter().map(|event| Note::Remote {
-            remote: remote.to_owned(),
-            event,
-        });
-        let broken_slot = self.loaded.tally.broken_slots().next();
-        let broken = broken_slot.map(|slot| Note::AgreementBroken(slot.subject.clone()));
-        // A command can fetch several times. Each fetch notes things in the same order, so one walk
-        // finds the duplicates. This stays linear even if a remote causes very many notes.
-        let mut noted = self.notes.iter();
-        let new: Vec<_> = events
-            .chain(broken)
-            .filter(|note| !noted.any(|earlier| earlier == note))
-            .collect();
-        self.notes.extend(new);
-        Ok(found.remote_refs)
-    }
-
-    /// Syncs with a remote. Notes changes in how this clone sees its remotes.
-    pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
-        let exchanged = self.exchange_with_retries(remote);
-        let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
-        let resettled = std::mem::take(&mut found.resettled).into_iter();
-        self.notes.extend(resettled.map(Note::Resettled));
-        let untracked = std::mem::take(&mut found.untracked).into_iter();
-        self.notes.extend(untracked.map(Note::NotTracked));
-        // Locked settings must not stop a sync. The next one tries again, and `doctor` reports
-        // what is missing.
-        let _ = complete_refspecs(&self.repo, &self.loaded.tally, remote);
-        match self.loaded.tally.upgrade_needed() {
-            Some(version) => Err(LoadError::UpgradeNeeded(version).into()),
-            None => Ok(found),
-        }
-    }
-
-    /// Syncs with a remote. Tries again if another process moves the same refs of this
-    /// repository, such as a `watch` of another member in a linked worktree.
-    fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
-        let repo = service::with_limits_for(&self.repo, remote);
-        for pause in PAUSES {
-            let error = match exchange(&repo, &mut self.loaded, remote) {
-                Ok(found) => return Ok(found),
-                Err(error) => Error::from(error),
-            };
-            // `git fetch` reports a ref that moved only in its message.
-            let is_race = matches!(error.code, Code::RefMoved | Code::Locked)
-                || error.message.contains("cannot lock ref");
-            if !is_race {
-                return Err(error);
-            }
-            self.repo.pause(pause);
-            self.reload()?;
-        }
-        Ok(exchange(&repo, &mut self.loaded, remote)?)
     }
 
     /// Forgets what former remotes showed.

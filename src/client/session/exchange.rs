@@ -1,0 +1,82 @@
+//! Fetches the entries of a remote into a session, and notes what needs attention.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::Session;
+use super::service::with_limits_for;
+use crate::client::{Code, Error, Note, Result};
+use crate::id::Oid;
+use crate::install::complete_refspecs;
+use crate::store::{Exchange, LoadError, exchange};
+
+/// Pauses before each retry of a sync that raced with another process.
+const PAUSES: [Duration; 4] = [
+    Duration::from_millis(50),
+    Duration::from_millis(150),
+    Duration::from_millis(400),
+    Duration::from_millis(1000),
+];
+
+impl Session {
+    /// Syncs with a remote, and notes what needs attention. Returns the refs that the
+    /// remote shows.
+    pub(crate) fn fetch(&mut self, remote: &str) -> Result<BTreeMap<String, Oid>> {
+        // The new fetch reports everything that is still missing.
+        self.notes.retain(|note| !note.is_not_fetched());
+        let found = self.exchange_with(remote)?;
+        let events = found.events.into_iter().map(|event| Note::Remote {
+            remote: remote.to_owned(),
+            event,
+        });
+        let broken_slot = self.loaded.tally.broken_slots().next();
+        let broken = broken_slot.map(|slot| Note::AgreementBroken(slot.subject.clone()));
+        // A command can fetch several times. Each fetch notes things in the same order, so one walk
+        // finds the duplicates. This stays linear even if a remote causes very many notes.
+        let mut noted = self.notes.iter();
+        let new: Vec<_> = events
+            .chain(broken)
+            .filter(|note| !noted.any(|earlier| earlier == note))
+            .collect();
+        self.notes.extend(new);
+        Ok(found.remote_refs)
+    }
+
+    /// Syncs with a remote. Notes changes in how this clone sees its remotes.
+    pub(crate) fn exchange_with(&mut self, remote: &str) -> Result<Exchange> {
+        let exchanged = self.exchange_with_retries(remote);
+        let mut found = exchanged.map_err(|error| self.or_service_down(remote, error))?;
+        let resettled = std::mem::take(&mut found.resettled).into_iter();
+        self.notes.extend(resettled.map(Note::Resettled));
+        let untracked = std::mem::take(&mut found.untracked).into_iter();
+        self.notes.extend(untracked.map(Note::NotTracked));
+        // Locked settings must not stop a sync. The next one tries again, and `doctor` reports
+        // what is missing.
+        let _ = complete_refspecs(&self.repo, &self.loaded.tally, remote);
+        match self.loaded.tally.upgrade_needed() {
+            Some(version) => Err(LoadError::UpgradeNeeded(version).into()),
+            None => Ok(found),
+        }
+    }
+
+    /// Syncs with a remote. Tries again if another process moves the same refs of this
+    /// repository, such as a `watch` of another member in a linked worktree.
+    fn exchange_with_retries(&mut self, remote: &str) -> Result<Exchange> {
+        let repo = with_limits_for(&self.repo, remote);
+        for pause in PAUSES {
+            let error = match exchange(&repo, &mut self.loaded, remote) {
+                Ok(found) => return Ok(found),
+                Err(error) => Error::from(error),
+            };
+            // `git fetch` reports a ref that moved only in its message.
+            let is_race = matches!(error.code, Code::RefMoved | Code::Locked)
+                || error.message.contains("cannot lock ref");
+            if !is_race {
+                return Err(error);
+            }
+            self.repo.pause(pause);
+            self.reload()?;
+        }
+        Ok(exchange(&repo, &mut self.loaded, remote)?)
+    }
+}
