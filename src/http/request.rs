@@ -28,6 +28,12 @@ impl Request {
         self.inner.uri().path()
     }
 
+    /// Returns the first segment of the path, and what follows its slash.
+    pub fn split_path(&self) -> (&str, &str) {
+        let path = self.path().strip_prefix('/').unwrap_or_default();
+        path.split_once('/').unwrap_or((path, ""))
+    }
+
     /// Returns the value of a parameter of the query, as it was sent.
     pub fn parameter(&self, name: &str) -> Option<&str> {
         let mut pairs = self.inner.uri().query()?.split('&');

@@ -18,6 +18,15 @@ use crate::ledger::RefProposal;
 use crate::lines;
 use crate::repo::{Carried, ChangedFile, Objects, RepoError, TreeFile};
 
+/// How a change fits on the value of a ref.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Fit {
+    Clean,
+    Conflicts,
+    /// The ref has all of its edits already, so a renewal would change no file.
+    NothingLeft,
+}
+
 /// A file that keeps a change from being carried over.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FileConflict {
@@ -94,11 +103,16 @@ impl<'a> Carrier<'a> {
         Ok(self.plan(change)?.conflicts)
     }
 
-    /// Returns whether the ref has all edits of a change already, so that a renewal would change no
-    /// file.
-    pub(crate) fn finds_nothing_left(mut self, change: &RefProposal) -> Result<bool, RepoError> {
+    /// Returns how a change fits on the ref.
+    pub(crate) fn fit(mut self, change: &RefProposal) -> Result<Fit, RepoError> {
         let plan = self.plan(change)?;
-        Ok(plan.conflicts.is_empty() && plan.has_nothing_left())
+        Ok(if !plan.conflicts.is_empty() {
+            Fit::Conflicts
+        } else if plan.has_nothing_left() {
+            Fit::NothingLeft
+        } else {
+            Fit::Clean
+        })
     }
 
     /// Carries a change in memory. Returns `false` if it conflicts.

@@ -54,6 +54,7 @@ pub use binding::{
 };
 pub use budget::Budget;
 pub use cache::Trust;
+pub(crate) use carrier::Fit;
 pub use carrier::{Carrier, FileConflict};
 pub use changed_paths::ChangedPaths;
 #[allow(deprecated)]

@@ -114,8 +114,7 @@ fn bind(port: u16) -> Result<Server, Error> {
 }
 
 fn respond(site: &Site, token: &Token, request: &Request) -> Response {
-    let path = request.path().trim_start_matches('/');
-    let (shown, rest) = path.split_once('/').unwrap_or((path, ""));
+    let (shown, rest) = request.split_path();
     if !token.matches(shown) {
         return Response::text(403, "Open the address that `git quorum dashboard` printed.");
     }

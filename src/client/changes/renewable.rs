@@ -10,7 +10,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
 use crate::store::Claim;
-use crate::store::{Carrier, FileConflict};
+use crate::store::{Carrier, FileConflict, Fit};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,7 +72,7 @@ impl Session {
         };
         if self.lacks_answer_for(id).is_some() {
             Some(Blocker::MissingAnswer)
-        } else if self.conflicts_with_decisions(id, slot.base) {
+        } else if self.fit(id) == Some(Fit::Conflicts) {
             Some(Blocker::Conflict)
         } else if next_move(tally, &base.name, value) != Some(as_decided)
             || matches!(self.history_permits_renewal(id, base), Ok(false))
@@ -87,30 +87,8 @@ impl Session {
     /// Returns whether a renewal is due, and the decisions since have made each of its edits.
     fn has_nothing_left(&self, id: EntryId) -> bool {
         let tally = &self.loaded.tally;
-        let (first, charter) = (tally.first_version(id), tally.charter_in_force());
-        if !tally.dag().version(charter).merges_equal_edits {
-            return false;
-        }
-        let (Some(slot), Some(change)) = (tally.slot_for_renewal(id), tally.ref_change(first))
-        else {
-            return false;
-        };
-        let claim = Claim::NothingLeft {
-            first,
-            base: slot.base,
-            charter,
-        };
-        if let Some(known) = self.loaded.recall(claim) {
-            return known;
-        }
-        let Ok(Ok(found)) = self
-            .carrier(slot.base)
-            .map(|it| it.finds_nothing_left(change))
-        else {
-            return false;
-        };
-        self.loaded.remember(claim, found);
-        found
+        let version = tally.dag().version(tally.charter_in_force());
+        version.merges_equal_edits && self.fit(id) == Some(Fit::NothingLeft)
     }
 
     /// Returns whether the commits are here that it takes to carry a change into a slot.
@@ -136,22 +114,39 @@ impl Session {
         Ok(objects.is_ancestor(from, decided)? && !objects.is_ancestor(to, decided)?)
     }
 
-    /// Returns whether a proposal conflicts with the decisions up to `base`.
-    fn conflicts_with_decisions(&self, id: EntryId, base: EntryId) -> bool {
+    /// Returns how a change fits on the latest decision. Later runs remember the result, because
+    /// merges take time. `None` if no renewal is due, or if commits are not here.
+    fn fit(&self, id: EntryId) -> Option<Fit> {
         let tally = &self.loaded.tally;
-        let claim = Claim::Conflicts {
-            first: tally.first_version(id),
+        let (first, charter) = (tally.first_version(id), tally.charter_in_force());
+        let base = tally.slot_for_renewal(id)?.base;
+        let conflicts = Claim::Conflicts {
+            first,
             base,
-            charter: tally.charter_in_force(),
+            charter,
         };
-        if let Some(known) = self.loaded.recall(claim) {
-            return known;
+        let nothing_left = Claim::NothingLeft {
+            first,
+            base,
+            charter,
+        };
+        match (
+            self.loaded.recall(conflicts),
+            self.loaded.recall(nothing_left),
+        ) {
+            (Some(true), _) => return Some(Fit::Conflicts),
+            (_, Some(true)) => return Some(Fit::NothingLeft),
+            (Some(false), Some(false)) => return Some(Fit::Clean),
+            _ => {}
         }
-        let Some(conflicts) = self.conflicts_since(id) else {
-            return false;
-        };
-        self.loaded.remember(claim, !conflicts.is_empty());
-        !conflicts.is_empty()
+        let fit = self
+            .carrier(base)
+            .ok()?
+            .fit(tally.ref_change(first)?)
+            .ok()?;
+        self.loaded.remember(conflicts, fit == Fit::Conflicts);
+        self.loaded.remember(nothing_left, fit == Fit::NothingLeft);
+        Some(fit)
     }
 
     /// Returns the files that keep a proposal from being renewed. `None` if no renewal is due, or if

@@ -34,11 +34,10 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     let wakers = Wakers::default();
     let on_push = wakers.clone();
     let handler = move |request: Request| {
-        let path = request.path().to_owned();
-        let path = path.strip_prefix('/').unwrap_or_default();
-        let (first, rest) = path.split_once('/').unwrap_or((path, ""));
+        let (first, rest) = request.split_path();
         if first == "git" {
-            git_server::respond((&own, &on_push), &git, rest, request)
+            let rest = rest.to_owned();
+            git_server::respond((&own, &on_push), &git, &rest, request)
                 .unwrap_or_else(|refusal| refusal)
         } else if address.token.matches(first) {
             pages(rest, &request)
