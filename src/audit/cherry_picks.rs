@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use super::decisions::{DecisionAudit, ObjectCheck};
-use crate::charter::History;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::repo::{Objects, RepoError};
+use crate::store::picked_versions;
 
 /// A commit that a tool made for one change: a merge or a cherry-pick.
 #[derive(Debug, Clone, Copy)]
@@ -29,11 +29,12 @@ pub(crate) fn tool_commits(
     let Some(proposal) = tally.ref_change(id) else {
         return commits;
     };
-    let Some(mut commit) = proposal.to else {
+    let Some(last) = proposal.to else {
         return commits;
     };
-    for change in proposal.renews.iter().chain(&proposal.carries).rev() {
-        let parents = objects.parents(commit).unwrap_or_default();
+    let changes = proposal.renews.iter().chain(&proposal.carries).rev();
+    let readable = objects.first_parent_line(last).map_while(Result::ok);
+    for (change, (commit, parents)) in changes.zip(readable) {
         let Some(&onto) = parents.first() else {
             break;
         };
@@ -46,7 +47,6 @@ pub(crate) fn tool_commits(
                 is_merge,
             },
         );
-        commit = onto;
     }
     commits
 }
@@ -57,10 +57,7 @@ pub(crate) fn cherry_picks(
     objects: &Objects,
     id: EntryId,
 ) -> BTreeMap<EntryId, ToolCommit> {
-    let made_under = tally
-        .proposal(id)
-        .and_then(|it| tally.dag().charter(it.charter));
-    if made_under.is_none_or(|node| node.charter.policy().history != History::Linear) {
+    if picked_versions(tally, id).is_empty() {
         return BTreeMap::new();
     }
     let mut commits = tool_commits(tally, objects, id);

@@ -131,13 +131,15 @@ pub fn merged_paths(
     carrying: &RefProposal,
     first: EntryId,
 ) -> Result<Vec<Vec<u8>>, RepoError> {
-    let (Some(change), Some(mut merge)) = (tally.ref_change(first), carrying.to) else {
+    let (Some(change), Some(last)) = (tally.ref_change(first), carrying.to) else {
         return Ok(Vec::new());
     };
-    for _ in carrying.carries.iter().filter(|part| **part > first) {
-        merge = objects.parents(merge)?.first().copied().unwrap_or(merge);
+    let later = carrying.carries.iter().filter(|part| **part > first);
+    let (mut before, mut merge) = (None, last);
+    for step in objects.first_parent_line(last).take(later.count() + 1) {
+        let (commit, parents) = step?;
+        (before, merge) = (parents.first().copied(), commit);
     }
-    let before = objects.parents(merge)?.first().copied();
     let brought = ChangedPaths::between(objects, before, Some(merge))?;
     let mut paths = Vec::new();
     for file in objects.changed_files(change.from, change.to)? {

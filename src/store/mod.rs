@@ -75,7 +75,9 @@ pub(crate) use merge_cache::Claim;
 pub use other_copy::{OtherCopy, read_other_copy};
 pub use portable::portable_refs;
 pub(crate) use probe::{GateProbe, probe_gate};
-pub(crate) use proposal_refs::{Purpose, holds_first_versions, is_exempt_from_ref, purpose_of_ref};
+pub(crate) use proposal_refs::{
+    Purpose, holds_first_versions, is_exempt_from_ref, picked_versions, purpose_of_ref,
+};
 pub(crate) use push::push_kept;
 pub use push::{RefUpdate, push_others, push_own};
 pub use push_outcome::{Detour, PushOutcome};

@@ -65,7 +65,7 @@ fn can_still_come(tally: &Tally, first: &Proposal) -> bool {
 
 /// Returns the first versions of a renewal or batch under linear history. Its commits need not
 /// build on theirs. The list is empty for every other proposal.
-pub(super) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
+pub(crate) fn picked_versions(tally: &Tally, id: EntryId) -> &[EntryId] {
     let made_under = tally
         .proposal(id)
         .and_then(|proposal| tally.dag().charter(proposal.charter));

@@ -95,6 +95,20 @@ pub fn charter_with_steps(members: &[&str]) -> Charter {
     edited(&with_design, "/rules/checks", json!([tests]))
 }
 
+/// Returns the charter with one requirement: `member` must approve each change of the charter.
+pub fn guarded_by(charter: &Charter, member: &str) -> Charter {
+    let guard = json!([{
+        "by": {"member": member},
+        "charter": true,
+        "count": 1,
+        "name": "guard",
+        "not_author": false,
+        "paths": [],
+        "refs": [],
+    }]);
+    edited(charter, "/rules/requirements", guard)
+}
+
 /// Returns the charter with another value at a JSON pointer.
 pub fn edited(charter: &Charter, pointer: &str, value: Value) -> Charter {
     let mut whole = json!(charter);

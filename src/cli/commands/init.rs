@@ -15,6 +15,7 @@ use crate::client::charter::file::{
     CharterFile, RulesInput, assemble, broken_rule, in_version, parse_pattern,
 };
 use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
+use crate::client::charter::policy::parse_kind;
 use crate::client::charter::policy::{inherited_policy, note_on_lists};
 use crate::client::charter::workflow::parse_paths;
 use crate::client::setup::init::{Founded, Init, init};
@@ -270,15 +271,6 @@ fn members(args: &InitArgs) -> std::result::Result<Vec<Member>, Failure> {
 }
 
 const KINDS: &str = "a kind is human, agent or ci";
-
-pub(super) fn parse_kind(text: &str) -> Option<MemberKind> {
-    match text {
-        "human" => Some(MemberKind::Human),
-        "agent" => Some(MemberKind::Agent),
-        "ci" => Some(MemberKind::Ci),
-        _ => None,
-    }
-}
 
 /// Parses `NAME=KEY.pub[,kind=K][,vote=no][,role=R]...[,domain=D]`.
 fn parse_member(text: &str) -> std::result::Result<Member, Failure> {

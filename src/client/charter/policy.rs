@@ -9,17 +9,26 @@ use crate::client::note::Note;
 
 /// Parses `NAME`, `member=NAME`, `role=ROLE` or `kind=KIND`.
 pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
+    let unknown = || {
+        let message = format!("{text:?} names no member, role or kind.");
+        let remedy = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
+        Error::new(Code::Usage, message).remedied(Some(remedy.to_owned()))
+    };
     match text.split_once('=').unwrap_or(("member", text)) {
         ("member", name) => Ok(Holders::Member(parse_name(name)?)),
         ("role", role) => Ok(Holders::Role(parse_name(role)?)),
-        ("kind", "human") => Ok(Holders::Kind(MemberKind::Human)),
-        ("kind", "agent") => Ok(Holders::Kind(MemberKind::Agent)),
-        ("kind", "ci") => Ok(Holders::Kind(MemberKind::Ci)),
-        _ => {
-            let message = format!("{text:?} names no member, role or kind.");
-            let remedy = "write a member's name, role=ROLE, or kind=human, kind=agent or kind=ci";
-            Err(Error::new(Code::Usage, message).remedied(Some(remedy.to_owned())))
-        }
+        ("kind", kind) => parse_kind(kind).map(Holders::Kind).ok_or_else(unknown),
+        _ => Err(unknown()),
+    }
+}
+
+/// Parses the name of a kind of member.
+pub(crate) fn parse_kind(text: &str) -> Option<MemberKind> {
+    match text {
+        "human" => Some(MemberKind::Human),
+        "agent" => Some(MemberKind::Agent),
+        "ci" => Some(MemberKind::Ci),
+        _ => None,
     }
 }
 

@@ -1,5 +1,7 @@
 //! Overrides, overrulings and standing objections, as the record of a decision names them.
 
+use std::cell::OnceCell;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -47,52 +49,76 @@ pub struct ObjectionFact {
     pub entry: EntryId,
 }
 
-pub(super) fn override_facts(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<AmendmentFact> {
-    let mut facts = Vec::new();
-    for entry in overrides(tally, charter, id) {
-        let mut opinions = tally.opinions(id);
-        opinions.retain(|it| it.verdict == Verdict::Reject && it.member != entry.member);
-        let over = opinions.into_iter().map(|it| it.member).collect();
-        facts.push(amendment(tally, id, entry, over));
-    }
-    facts
+/// Finds these facts about one change.
+pub(super) struct Amendments<'a> {
+    tally: &'a Tally,
+    id: EntryId,
+    /// Most changes have no such fact, so the votes are looked up on first use.
+    votes: OnceCell<DecidingVotes<'a>>,
 }
 
-pub(super) fn overruling_facts(tally: &Tally, id: EntryId) -> Vec<AmendmentFact> {
-    let mut facts = Vec::new();
-    for overruling in tally.overrulings(id) {
-        let entry = tally.dag().entry(overruling.place.entry);
-        facts.push(amendment(tally, id, entry, vec![overruling.member]));
+impl<'a> Amendments<'a> {
+    pub(super) fn of(tally: &'a Tally, id: EntryId) -> Self {
+        let votes = OnceCell::new();
+        Self { tally, id, votes }
     }
-    // The tally has them in the order of their arrival, which differs between clones.
-    facts.sort_by(|a, b| (&a.member, &a.over, a.entry).cmp(&(&b.member, &b.over, b.entry)));
-    facts
-}
 
-fn amendment(tally: &Tally, id: EntryId, entry: &Entry, over: Vec<MemberName>) -> AmendmentFact {
-    AmendmentFact {
-        member: entry.member.clone(),
-        over,
-        reason: approval_in(tally, entry, id).map_or(String::new(), |it| it.text.clone()),
-        known_to_votes: DecidingVotes::of(tally, id).know(entry),
-        time: rfc3339(entry.time),
-        entry: entry.id,
+    fn votes(&self) -> &DecidingVotes<'a> {
+        self.votes
+            .get_or_init(|| DecidingVotes::of(self.tally, self.id))
     }
-}
 
-/// `charter` is the one of the decision, so that a later charter hides no objection.
-pub(super) fn objection_facts(tally: &Tally, charter: EntryId, id: EntryId) -> Vec<ObjectionFact> {
-    let mut facts = Vec::new();
-    for objection in tally.objections_under(charter, id) {
-        let entry = tally.dag().entry(objection.place.entry);
-        facts.push(ObjectionFact {
-            reason: reasons_of(tally, &objection).to_owned(),
-            member: objection.member,
-            rejected: objection.rejected,
-            known_to_votes: DecidingVotes::of(tally, id).know(entry),
+    pub(super) fn overrides(&self, charter: EntryId) -> Vec<AmendmentFact> {
+        let Self { tally, id, .. } = *self;
+        let mut facts = Vec::new();
+        for entry in overrides(tally, charter, id) {
+            let mut opinions = tally.opinions(id);
+            opinions.retain(|it| it.verdict == Verdict::Reject && it.member != entry.member);
+            let over = opinions.into_iter().map(|it| it.member).collect();
+            facts.push(self.amendment(entry, over));
+        }
+        facts
+    }
+
+    pub(super) fn overrulings(&self) -> Vec<AmendmentFact> {
+        let Self { tally, id, .. } = *self;
+        let mut facts = Vec::new();
+        for overruling in tally.overrulings(id) {
+            let entry = tally.dag().entry(overruling.place.entry);
+            facts.push(self.amendment(entry, vec![overruling.member]));
+        }
+        // The tally has them in the order of their arrival, which differs between clones.
+        facts.sort_by(|a, b| (&a.member, &a.over, a.entry).cmp(&(&b.member, &b.over, b.entry)));
+        facts
+    }
+
+    fn amendment(&self, entry: &Entry, over: Vec<MemberName>) -> AmendmentFact {
+        AmendmentFact {
+            member: entry.member.clone(),
+            over,
+            reason: approval_in(self.tally, entry, self.id)
+                .map_or(String::new(), |it| it.text.clone()),
+            known_to_votes: self.votes().know(entry),
             time: rfc3339(entry.time),
             entry: entry.id,
-        });
+        }
     }
-    facts
+
+    /// `charter` is the one of the decision, so that a later charter hides no objection.
+    pub(super) fn objections(&self, charter: EntryId) -> Vec<ObjectionFact> {
+        let Self { tally, id, .. } = *self;
+        let mut facts = Vec::new();
+        for objection in tally.objections_under(charter, id) {
+            let entry = tally.dag().entry(objection.place.entry);
+            facts.push(ObjectionFact {
+                reason: reasons_of(tally, &objection).to_owned(),
+                member: objection.member,
+                rejected: objection.rejected,
+                known_to_votes: self.votes().know(entry),
+                time: rfc3339(entry.time),
+                entry: entry.id,
+            });
+        }
+        facts
+    }
 }

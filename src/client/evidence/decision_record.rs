@@ -5,9 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::amendments::{
-    AmendmentFact, ObjectionFact, objection_facts, override_facts, overruling_facts,
-};
+use super::amendments::{AmendmentFact, Amendments, ObjectionFact};
 use crate::audit::cherry_picks::cherry_picks;
 use crate::audit::grounds::grounds;
 use crate::audit::judgements::judging;
@@ -275,6 +273,7 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         conditions.retain(|condition| condition.kind != ConditionKind::Check);
         conditions.extend(of_batch.filter(|condition| condition.kind == ConditionKind::Check));
     }
+    let amendments = Amendments::of(tally, id);
     let mut dossier = Dossier {
         proposal: id,
         subject: proposal.slot.subject.clone(),
@@ -293,10 +292,10 @@ pub(crate) fn dossier(tally: &Tally, objects: &Objects, id: EntryId) -> Option<D
         checks: Vec::new(),
         conditions,
         merges: merges(tally, objects, id),
-        overrides: override_facts(tally, charter, id),
-        overrulings: overruling_facts(tally, id),
+        overrides: amendments.overrides(charter),
+        overrulings: amendments.overrulings(),
         objections: match decision {
-            Some(_) => objection_facts(tally, charter, id),
+            Some(_) => amendments.objections(charter),
             None => Vec::new(),
         },
         decision,

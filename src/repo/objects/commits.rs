@@ -76,6 +76,21 @@ impl Objects {
         to
     }
 
+    /// Walks along first parents, and yields each commit with its parents. Ends after an error.
+    pub(crate) fn first_parent_line(
+        &self,
+        start: Oid,
+    ) -> impl Iterator<Item = Result<(Oid, Vec<Oid>), RepoError>> {
+        let mut next = Some(start);
+        std::iter::from_fn(move || {
+            let commit = next.take()?;
+            Some(self.parents(commit).map(|parents| {
+                next = parents.first().copied();
+                (commit, parents)
+            }))
+        })
+    }
+
     /// Returns the parents of a commit, from its raw bytes.
     pub fn parents(&self, commit: Oid) -> Result<Vec<Oid>, RepoError> {
         Ok(self.links(commit)?.parents)

@@ -20,7 +20,7 @@ use sha2::{Digest as _, Sha512};
 
 use super::craft::{Craft, sign_with_nonce};
 use crate::lab::{
-    NONCE, approve, charter_with_steps, comment_on, edited, in_version_3, name, oid_of,
+    NONCE, approve, charter_with_steps, comment_on, edited, guarded_by, in_version_3, name, oid_of,
     override_of, overrule, prevote, public_key, sign, signing_key, voter,
 };
 
@@ -1129,20 +1129,7 @@ fn add_version_3(valid: &mut Valid) {
         "objections": true,
         "override": {"member": "alice"},
     });
-    let guard = json!([{
-        "by": {"member": "alice"},
-        "charter": true,
-        "count": 1,
-        "name": "guard",
-        "not_author": false,
-        "paths": [],
-        "refs": [],
-    }]);
-    let first = edited(
-        &edited(&plain, "/policy", policy),
-        "/rules/requirements",
-        guard,
-    );
+    let first = guarded_by(&edited(&plain, "/policy", policy), "alice");
     let about = "a genesis with every field of a policy, whose charter one member guards";
     valid.found((GENESIS, about), "alice", first);
 

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use super::propose::{DraftArgs, propose_next};
 use crate::charter::{Condition, Holders, MemberKind, MemberName, PublicKey};
-use crate::cli::commands::init::parse_kind;
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure};
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::ConditionTable;
+use crate::client::charter::policy::parse_kind;
 use crate::client::charter::propose::NextCharter;
 use crate::client::charter::workflow::parse_names;
 use crate::client::{Code, parse_key, parse_name, public_key};

@@ -10,8 +10,8 @@ use super::renewal::renewal;
 use super::story::{ALONE, BROKEN, FIVE, FOUR, KEPT, MAIN, Named, Story, THREE, known};
 use super::version_2::{make, pass, prevote_in_vain, propose};
 use crate::lab::{
-    UNKNOWN_VERSION, approve, charter, charter_with_steps, edited, in_version_3, override_of,
-    overrule, pass_tests, prevote, review, withdraw, without_member,
+    UNKNOWN_VERSION, approve, charter, charter_with_steps, edited, guarded_by, in_version_3,
+    override_of, overrule, pass_tests, prevote, review, withdraw, without_member,
 };
 
 const UPGRADE: &str = "version 3, upgrade";
@@ -420,17 +420,7 @@ fn overrides_and_charters() -> Vec<Named> {
         vectors.push(story.shows(OVERRIDE, kept, variant, &about));
     }
 
-    let guard = json!([{
-        "by": {"member": "erin"},
-        "charter": true,
-        "count": 1,
-        "name": "guard",
-        "not_author": false,
-        "paths": [],
-        "refs": [],
-    }]);
-    let guarded = edited(&led_by("erin"), "/rules/requirements", guard);
-    let mut story = Story::under(guarded);
+    let mut story = Story::under(guarded_by(&led_by("erin"), "erin"));
     let x = story.propose_charter("alice", known(without_member(&team(), "erin")));
     story.approvals(&THREE, &[x]);
     prevote_in_vain(&mut story, x);
