@@ -119,6 +119,7 @@ fn fetched_since(
                 continue;
             };
             let is_old = match shown.value {
+                // A value that cannot be compared is audited.
                 Some(on_remote) => objects.is_ancestor(value, on_remote).unwrap_or(false),
                 None => false,
             };

@@ -183,7 +183,8 @@ fn withdrawals(tally: &Tally) -> HashMap<EntryId, Vec<EntryIndex>> {
 }
 
 /// Finds the decided changes that a later one reverts. The later change is the exact inverse, or
-/// its last commit says `This reverts commit` about the last commit of the earlier one.
+/// its last commit says `This reverts commit` about the last commit of the earlier one. Skips
+/// commits that cannot be read: the measures decide nothing, and `verify` reports such commits.
 fn reverted(tally: &Tally, objects: &Objects) -> HashSet<EntryId> {
     let mut reverted = HashSet::new();
     for subject in tally.subjects() {

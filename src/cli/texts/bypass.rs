@@ -52,15 +52,20 @@ pub fn outcome(moved: &UnexplainedMove) -> String {
     format!("{name} was {value}, and decision {id} {verb} that")
 }
 
-/// Returns a line for each commit, and one for the files.
-pub fn content_lines(MoveContent { commits, files }: &MoveContent) -> Vec<String> {
+/// Returns a line for each commit, one for the files, and one for what could not be read.
+pub fn content_lines(content: &MoveContent) -> Vec<String> {
+    let MoveContent { commits, files, .. } = content;
     let mut lines = Vec::new();
     for commit in commits.shown.iter().take(NAMED) {
         lines.push(format!(
             "commit {} by {}, {}: {}",
             commit.commit.short(),
             quote::line(&commit.author),
-            commit.time,
+            if commit.time.is_empty() {
+                "time unknown"
+            } else {
+                &commit.time
+            },
             quote::line(&commit.title)
         ));
     }
@@ -75,6 +80,9 @@ pub fn content_lines(MoveContent { commits, files }: &MoveContent) -> Vec<String
         };
         let paths = quote::paths(files.shown.iter().take(NAMED));
         lines.push(format!("differs from the decided value in {paths}{more}"));
+    }
+    if let Some(why) = &content.unreadable {
+        lines.push(format!("not all of it could be read: {}", quote::line(why)));
     }
     lines
 }

@@ -363,21 +363,19 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
     let decision = tally.decision(batch.unwrap_or(id))?;
     let dag = tally.dag();
     let charter = &dag.charter(decision.charter)?.charter;
-    let time_of = |entry| dag.find(entry).map_or(0, |index| dag.entry(index).time);
-    let mut times: Vec<_> = decision
-        .precommits
-        .values()
-        .map(|id| time_of(*id))
-        .collect();
+    let (mut votes, mut times) = (Vec::new(), Vec::new());
+    for (member, entry) in &decision.precommits {
+        let time = dag.entry(dag.find(*entry)?).time;
+        times.push(time);
+        votes.push(VoteFact {
+            member: signer(tally, decision.charter, member),
+            time: rfc3339(time),
+            entry: *entry,
+        });
+    }
     times.sort_unstable();
     let quorum = charter.threshold().q;
-    let time_of_quorum = times.get(quorum.saturating_sub(1)).or(times.last());
-    let time = time_of_quorum.copied().unwrap_or_default();
-    let votes = decision.precommits.iter().map(|(member, entry)| VoteFact {
-        member: signer(tally, decision.charter, member),
-        time: rfc3339(time_of(*entry)),
-        entry: *entry,
-    });
+    let time = *times.get(quorum.saturating_sub(1)).or(times.last())?;
     let grounds = grounds(tally, decision.charter, id);
     Some(DecisionFact {
         batch,
@@ -392,7 +390,7 @@ fn decision(tally: &Tally, id: EntryId, proposed: u64) -> Option<DecisionFact> {
         overridden_by: grounds.overriders,
         approved_later: grounds.late,
         round: decision.round,
-        votes: votes.collect(),
+        votes,
         time: rfc3339(time),
         seconds: i64::try_from(i128::from(time) - i128::from(proposed)).unwrap_or_default(),
     })

@@ -9,7 +9,7 @@ use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
-use crate::repo::{Ancestry, Objects};
+use crate::repo::{Ancestry, Objects, RepoError};
 use crate::time::rfc3339;
 
 /// A protected ref had another value than the one decided last.
@@ -30,7 +30,7 @@ pub struct UnexplainedMove {
     pub content: MoveContent,
 }
 
-/// How an undecided value differs from the decided one. Both lists are empty if commits are missing.
+/// How an undecided value differs from the decided one.
 #[derive(Debug, Clone, Default, Serialize, JsonSchema)]
 #[non_exhaustive]
 pub struct MoveContent {
@@ -38,6 +38,9 @@ pub struct MoveContent {
     pub commits: Bounded<UndecidedCommit>,
     /// The paths in which the two values differ.
     pub files: Bounded<String>,
+    /// Why commits or paths are missing in the lists. Absent if everything could be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unreadable: Option<String>,
 }
 
 /// A commit that came in without a decision. Nothing proves its author and its time.
@@ -48,7 +51,7 @@ pub struct UndecidedCommit {
     pub commit: Oid,
     /// The author, as the commit names it.
     pub author: String,
-    /// When it was committed, as the commit claims.
+    /// When it was committed, as the commit claims. Empty if the commit names no valid time.
     pub time: String,
     /// The first line of its message.
     pub title: String,
@@ -56,31 +59,42 @@ pub struct UndecidedCommit {
 
 impl MoveContent {
     pub(super) fn of(objects: &Objects, decided: Option<Oid>, found: Option<Oid>) -> Self {
-        let (new, more) = match found {
-            Some(found) => Ancestry::new(objects)
-                .latest_new(found, decided, SHOWN)
-                .unwrap_or_default(),
-            None => Default::default(),
-        };
-        let commits = new.into_iter().map(|commit| {
-            let head = objects.commit_head(commit).unwrap_or_default();
-            UndecidedCommit {
-                commit,
-                author: head.author,
-                time: rfc3339(objects.commit_time(commit).unwrap_or_default()),
-                title: head.title,
-            }
-        });
-        let paths = objects.changed_paths(decided, found).unwrap_or_default();
-        let files = paths.iter().map(|path| String::from_utf8_lossy(path));
+        let commits = new_commits(objects, decided, found);
+        let paths = objects.changed_paths(decided, found);
+        let error = commits.as_ref().err().or(paths.as_ref().err());
+        let unreadable = error.map(RepoError::to_string);
+        let files = paths.iter().flatten().map(|it| String::from_utf8_lossy(it));
         Self {
-            commits: Bounded {
-                shown: commits.collect(),
-                more,
-            },
+            commits: commits.unwrap_or_default(),
             files: Bounded::first(files.map(String::from).collect(), SHOWN),
+            unreadable,
         }
     }
+}
+
+fn new_commits(
+    objects: &Objects,
+    decided: Option<Oid>,
+    found: Option<Oid>,
+) -> std::result::Result<Bounded<UndecidedCommit>, RepoError> {
+    let Some(found) = found else {
+        return Ok(Bounded::default());
+    };
+    let (new, more) = Ancestry::new(objects).latest_new(found, decided, SHOWN)?;
+    let mut shown = Vec::new();
+    for commit in new {
+        let head = objects.commit_head(commit)?;
+        shown.push(UndecidedCommit {
+            commit,
+            author: head.author,
+            time: match objects.commit_time(commit) {
+                Err(RepoError::Malformed { .. }) => String::new(),
+                time => rfc3339(time?),
+            },
+            title: head.title,
+        });
+    }
+    Ok(Bounded { shown, more })
 }
 
 /// Finds decisions that start at another value than the one decided before them.
@@ -107,4 +121,58 @@ pub(super) fn unexplained_moves(session: &Session) -> Result<Vec<UnexplainedMove
         }
     }
     Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::Repo;
+    use crate::repo::testing::Sandbox;
+
+    /// Writes a child of `parent` with any tree and any text in the place of the time.
+    fn child(sandbox: &Sandbox, repo: &Repo, parent: Oid, tree: &str, time: &str) -> Oid {
+        let who = format!("Eve <eve@example.org> {time}");
+        let text = format!("tree {tree}\nparent {parent}\nauthor {who}\ncommitter {who}\n\nSlip\n");
+        let write = [
+            "hash-object",
+            "-t",
+            "commit",
+            "-w",
+            "--literally",
+            "--stdin",
+        ];
+        let id = sandbox.git_bytes(repo.git_dir(), &write, text.as_bytes());
+        String::from_utf8(id).unwrap().trim().parse().unwrap()
+    }
+
+    #[test]
+    fn a_commit_without_a_valid_time_is_listed_without_one() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let decided = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        let objects = repo.objects().unwrap();
+        let tree = objects.tree_of(decided).unwrap().to_string();
+        for (claimed, shown) in [("86400 +0000", "1970-01-02T00:00:00Z"), ("soon +0000", "")] {
+            let found = child(&sandbox, &repo, decided, &tree, claimed);
+            let content = MoveContent::of(&objects, Some(decided), Some(found));
+            assert_eq!(content.commits.shown[0].time, shown);
+            assert_eq!(content.commits.shown[0].title, "Slip");
+            assert_eq!(content.unreadable, None);
+        }
+    }
+
+    #[test]
+    fn a_move_that_cannot_be_read_does_not_look_like_one_that_brings_nothing() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let decided = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        let objects = repo.objects().unwrap();
+        let absent = "1".repeat(decided.to_string().len());
+        let without_tree = child(&sandbox, &repo, decided, &absent, "1 +0000");
+        for (found, commits) in [(without_tree, 1), (absent.parse().unwrap(), 0)] {
+            let content = MoveContent::of(&objects, Some(decided), Some(found));
+            assert_eq!(content.commits.shown.len(), commits);
+            assert!(content.unreadable.unwrap().contains(&absent));
+        }
+    }
 }

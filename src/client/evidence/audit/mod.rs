@@ -319,6 +319,7 @@ fn reaches_into(
     };
     let base = tally.ref_change(moved.before).map(|change| change.base);
     let decided = base.and_then(moment_of).map(|moment| moment.time);
+    // Without the time of the commit, the move can date back to the decision before it.
     let committed = moved.found.and_then(|it| objects.commit_time(it).ok());
     let time = decided.max(committed).unwrap_or(end.time).min(end.time);
     period.overlaps(Moment { time, ..end }, end)
@@ -392,7 +393,7 @@ fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
         }
         found.push(CharterPeriod {
             charter: id,
-            since: rfc3339(since.map_or(0, |moment| moment.time)),
+            since: since.map_or(String::new(), |moment| rfc3339(moment.time)),
             title: change.map(|change| change.title.clone()),
             quorum: charter.threshold().q,
             voters: charter.threshold().n,
