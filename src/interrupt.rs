@@ -25,6 +25,7 @@ pub(crate) use usage::Usage;
 /// Makes this process independent of the terminal and the process group that started it.
 pub(crate) fn leave_session() {
     #[cfg(unix)]
+    // This fails only in a process that already leads a group of its own.
     let _ = rustix::process::setsid();
 }
 

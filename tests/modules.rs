@@ -494,6 +494,46 @@ fn directories_of_the_client_and_of_the_service_import_each_other_in_no_circle()
     assert!(lines.is_empty(), "\n{}\n", lines.join("\n"));
 }
 
+/// In these modules an error that vanishes can give a wrong verdict.
+const JUDGING: [&str; 7] = [
+    "audit",
+    "client/evidence",
+    "confine",
+    "doctor",
+    "gate",
+    "install",
+    "signer",
+];
+
+#[test]
+fn code_that_judges_says_why_it_discards_a_result() {
+    let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let mut files = Vec::new();
+    for module in JUDGING {
+        list(&source.join(module), &mut files);
+    }
+    let mut silent = Vec::new();
+    for file in files {
+        if file.ends_with("testing.rs") || file.to_string_lossy().ends_with("tests.rs") {
+            continue;
+        }
+        let text = std::fs::read_to_string(&file).unwrap();
+        let lines = text.lines().map(str::trim);
+        let code: Vec<_> = lines.take_while(|line| *line != "mod tests {").collect();
+        for (at, line) in code.iter().enumerate() {
+            let discards_call = line.starts_with("let _ =") && line.contains('(');
+            let above = &code[at.saturating_sub(3)..at];
+            if discards_call && !above.iter().any(|line| line.starts_with("// ")) {
+                silent.push(format!("{}:{}", file.display(), at + 1));
+            }
+        }
+    }
+    assert!(
+        silent.is_empty(),
+        "handle the error, or say above why it is harmless: {silent:#?}"
+    );
+}
+
 #[cfg(test)]
 mod proofs_that_the_test_can_fail {
     use super::*;

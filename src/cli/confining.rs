@@ -78,6 +78,7 @@ fn secrets(repo: &Repo, key: Option<&Path>) -> Result<Vec<PathBuf>> {
 
 /// Returns the paths of the sign state and of the passphrase file.
 pub fn secrets_of_user() -> Vec<PathBuf> {
+    // This fails only if no variable names a place for the sign state.
     let state = environment::state_root().ok();
     state
         .into_iter()

@@ -33,7 +33,7 @@ pub fn start(verbosity: u8) {
     }
     // A log that cannot be set up must not stop the command.
     let Some(filter) = Filter::parse(&directives) else {
-        let _ = output::note(format!(
+        output::note_if_possible(format!(
             "{VARIABLE} is {directives:?}, which names no level, so nothing is logged. Use info, \
              debug, or a list such as info,repo=debug."
         ));
@@ -93,6 +93,7 @@ impl Subscriber for Logger {
             fields.0
         );
         progress::clear();
+        // A closed standard error must not stop the command.
         let _ = std::io::stderr().write_all(line.as_bytes());
     }
 

@@ -96,6 +96,7 @@ pub fn main(args: impl IntoIterator<Item = OsString>) -> ExitCode {
     // This comes first: the helper must have one thread, and each job waits for it.
     if let Some(result) = confine::run_as_helper(&args) {
         return ExitCode::from(result.unwrap_or_else(|error| {
+            // The exit status reports the failure too.
             let _ = writeln!(std::io::stderr(), "error: {}", clean(&error.to_string()));
             confine::NOT_STARTED
         }));

@@ -230,6 +230,11 @@ pub fn note(text: String) -> std::io::Result<()> {
     print_notes(&[text])
 }
 
+/// The same as [`note`], for a command that must go on if standard error is closed.
+pub fn note_if_possible(text: String) {
+    let _ = note(text);
+}
+
 /// Prints lines while a command is still running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Printer {

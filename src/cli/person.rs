@@ -94,6 +94,7 @@ impl Person for Terminal {
 
     fn tell(&self, line: &str) {
         progress::clear();
+        // A closed standard error must not stop the command.
         let _ = writeln!(io::stderr(), "{}", quote::line(line));
     }
 }

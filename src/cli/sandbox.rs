@@ -86,6 +86,7 @@ fn written_directories() -> Vec<PathBuf> {
     let Ok(repo) = shell::open_repo() else {
         return Vec::from_iter(environment::state_root());
     };
+    // This only words a hint about another error, so the usual place will do.
     let state = own_sign_state(&repo).unwrap_or_default();
     let mut directories = Vec::from_iter(state.or_else(|| environment::state_root().ok()));
     directories.retain(|state| !state.starts_with(repo.git_dir()));

@@ -165,6 +165,7 @@ impl Readable<'_> {
         if !self.contains_hidden(&path) {
             return self.push(path);
         }
+        // What cannot be listed gets no rule, and so stays unreadable.
         for entry in fs::read_dir(&path).into_iter().flatten().flatten() {
             // A link needs no rule, and a rule would open its target.
             if entry.file_type().is_ok_and(|kind| !kind.is_symlink()) {

@@ -66,16 +66,15 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
         findings.add(check, Weight::Needed, Status::Missing, found, mend);
         return;
     }
-    match why_not_run(repo) {
-        Ok(None) => {
-            let here = is_installed(repo).unwrap_or(false);
+    match is_installed(repo).and_then(|here| Ok((here, why_not_run(repo)?))) {
+        Ok((here, None)) => {
             let wording = Wording {
                 holds: "the hooks are installed",
                 missing: "no hooks are installed in this clone",
             };
             findings.judge(check, Weight::Needed, here, wording, INSTALL);
         }
-        Ok(Some(why)) => findings.add(check, Weight::Needed, Status::Missing, why, INSTALL),
+        Ok((_, Some(why))) => findings.add(check, Weight::Needed, Status::Missing, why, INSTALL),
         Err(error) => findings.add(
             check,
             Weight::Needed,

@@ -154,4 +154,10 @@ impl Findings {
         let (weight, status) = (Weight::Needed, Status::NotTestable);
         self.add(check, weight, status, why.to_owned(), mend);
     }
+
+    /// Adds a protection of which nothing is known, because a file could not be read.
+    pub(super) fn not_read(&mut self, check: &'static str, weight: Weight, why: impl ToString) {
+        let mend = "repair it, or run this as a user that can read it";
+        self.add(check, weight, Status::NotTestable, why.to_string(), mend);
+    }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::findings::{Findings, Weight, Wording};
 use crate::quote::shell_path;
-use crate::repo::Repo;
+use crate::repo::{Repo, RepoError, list_directory};
 
 /// The most files that a finding names. The next examination names the rest.
 const MAX_NAMED: usize = 5;
@@ -44,23 +44,6 @@ pub(super) fn examine_stray_files(repo: &Repo, findings: &mut Findings) {
 /// which only take space.
 pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     let git_dir = repo.git_dir();
-    let mut locks = Vec::new();
-    add_locks_below(&git_dir.join("refs"), &mut locks);
-    add_matching(git_dir, |name| name.ends_with(".lock"), &mut locks);
-    let tables = git_dir.join("reftable");
-    add_matching(&tables, |name| name.ends_with(".lock"), &mut locks);
-
-    let mut others = Vec::new();
-    let objects = git_dir.join("objects");
-    add_matching(&objects, is_quarantine, &mut others);
-    let packs = objects.join("pack");
-    add_matching(&packs, |name| name.starts_with("tmp_"), &mut others);
-    let mut ours = Vec::new();
-    add_matching(&git_dir.join("quorum"), is_our_temporary_file, &mut ours);
-    // The next push removes them. They only stay where nobody pushes.
-    ours.retain(|it| it.age >= ABANDONED);
-    others.append(&mut ours);
-
     let git_processes = git_processes_in(git_dir);
     let wording = Wording {
         holds: "no lock file is left, so none holds up pushes",
@@ -69,7 +52,7 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     report(
         "left-locks",
         Weight::Needed,
-        locks,
+        locks_in(git_dir),
         git_processes.as_deref(),
         wording,
         findings,
@@ -81,11 +64,34 @@ pub(super) fn examine_leftovers(repo: &Repo, findings: &mut Findings) {
     report(
         "left-files",
         Weight::Advised,
-        others,
+        unused_files_in(git_dir),
         git_processes.as_deref(),
         wording,
         findings,
     );
+}
+
+fn locks_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
+    let mut locks = locks_below(&git_dir.join("refs"))?;
+    locks.extend(matching(git_dir, is_lock)?);
+    locks.extend(matching(&git_dir.join("reftable"), is_lock)?);
+    Ok(locks)
+}
+
+fn unused_files_in(git_dir: &Path) -> Result<Vec<Leftover>, RepoError> {
+    let mut files = matching(&git_dir.join("quorum"), is_our_temporary_file)?;
+    // The next push removes them. They only stay where nobody pushes.
+    files.retain(|it| it.age >= ABANDONED);
+    let objects = git_dir.join("objects");
+    files.extend(matching(&objects, is_quarantine)?);
+    files.extend(matching(&objects.join("pack"), |it| {
+        it.starts_with("tmp_")
+    })?);
+    Ok(files)
+}
+
+fn is_lock(name: &str) -> bool {
+    name.ends_with(".lock")
 }
 
 /// Whether this directory is where Git keeps the objects of a push until it accepts the push.
@@ -102,11 +108,15 @@ fn is_our_temporary_file(name: &str) -> bool {
 fn report(
     check: &'static str,
     weight: Weight,
-    mut left: Vec<Leftover>,
+    left: Result<Vec<Leftover>, RepoError>,
     git_processes: Option<&[u32]>,
     wording: Wording<'_>,
     findings: &mut Findings,
 ) {
+    let mut left = match left {
+        Ok(left) => left,
+        Err(error) => return findings.not_read(check, weight, error),
+    };
     let is_known_idle = matches!(git_processes, Some([]));
     if !is_known_idle {
         // They can belong to a push that is not over.
@@ -165,21 +175,24 @@ fn in_words(age: Duration) -> String {
     }
 }
 
-fn add_locks_below(directory: &Path, found: &mut Vec<Leftover>) {
-    add_matching(directory, |name| name.ends_with(".lock"), found);
-    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+fn locks_below(directory: &Path) -> Result<Vec<Leftover>, RepoError> {
+    let mut found = matching(directory, is_lock)?;
+    for entry in list_directory(directory)? {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
-            add_locks_below(&entry.path(), found);
+            found.extend(locks_below(&entry.path())?);
         }
     }
+    Ok(found)
 }
 
-/// Adds what a directory holds under names that `is_wanted` accepts.
-fn add_matching(directory: &Path, is_wanted: impl Fn(&str) -> bool, found: &mut Vec<Leftover>) {
-    for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+/// Returns what a directory holds under names that `is_wanted` accepts.
+fn matching(directory: &Path, is_wanted: fn(&str) -> bool) -> Result<Vec<Leftover>, RepoError> {
+    let mut found = Vec::new();
+    for entry in list_directory(directory)? {
         if !is_wanted(&entry.file_name().to_string_lossy()) {
             continue;
         }
+        // A file that has just gone, or that claims a later time, counts as new.
         let modified = entry.metadata().and_then(|metadata| metadata.modified());
         let age = modified.ok().and_then(|time| time.elapsed().ok());
         found.push(Leftover {
@@ -187,6 +200,7 @@ fn add_matching(directory: &Path, is_wanted: impl Fn(&str) -> bool, found: &mut 
             age: age.unwrap_or_default(),
         });
     }
+    Ok(found)
 }
 
 /// Returns the git processes that work in a git directory, without those that run this examination.
@@ -205,6 +219,7 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
         let Ok(process) = entry.file_name().to_string_lossy().parse::<u32>() else {
             continue;
         };
+        // A process that cannot be read has ended, or belongs to another user.
         let command = fs::read_to_string(entry.path().join("comm")).unwrap_or_default();
         let directory = fs::read_link(entry.path().join("cwd"));
         let is_git = command.starts_with("git");
@@ -217,7 +232,7 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
     Some(found)
 }
 
-/// Returns the parent of a process, the parent's parent, and so on.
+/// Returns the parent of a process, the parent's parent, and so on, as far as they can be read.
 fn ancestors_of(process: u32) -> Vec<u32> {
     let mut found = Vec::new();
     let mut current = process;
@@ -231,5 +246,30 @@ fn ancestors_of(process: u32) -> Vec<u32> {
             }
             _ => return found,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::doctor::Status;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_directory_that_cannot_be_listed_proves_nothing() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let statuses = || {
+            let mut findings = Findings::default();
+            examine_leftovers(&repo, &mut findings);
+            Vec::from_iter(findings.0.iter().map(|finding| finding.status))
+        };
+        assert_eq!(statuses(), [Status::Proven, Status::Proven]);
+        // Permissions do not stop root, but nobody can list a file.
+        fs::write(repo.git_dir().join("quorum"), "").unwrap();
+        assert_eq!(statuses(), [Status::Proven, Status::NotTestable]);
+        fs::remove_dir_all(repo.git_dir().join("refs")).unwrap();
+        fs::write(repo.git_dir().join("refs"), "").unwrap();
+        assert_eq!(statuses(), [Status::NotTestable, Status::NotTestable]);
     }
 }

@@ -1,5 +1,7 @@
 //! Tests the gate of a server, with real pushes from the repository to itself.
 
+use std::path::Path;
+
 use super::attempt::{Alias, Attempt, AttemptOutcome, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Status, Weight, Wording};
 use super::leftovers::examine_leftovers;
@@ -135,10 +137,7 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
         INSTALL,
     );
     let elsewhere = match repo.config("core.hooksPath")? {
-        Some(path) => {
-            repo.git_dir().join(path).canonicalize().ok()
-                != repo.git_dir().join("hooks").canonicalize().ok()
-        }
+        Some(path) => !is_same_directory(&repo.git_dir().join(path), &repo.git_dir().join("hooks")),
         None => false,
     };
     let wording = Wording {
@@ -153,6 +152,14 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
         "git config --unset core.hooksPath",
     );
     Ok(())
+}
+
+/// Whether two paths lead to one directory. A path that leads nowhere equals only itself.
+fn is_same_directory(one: &Path, other: &Path) -> bool {
+    match (one.canonicalize(), other.canonicalize()) {
+        (Ok(one), Ok(other)) => one == other,
+        _ => one == other,
+    }
 }
 
 fn examine_ledger(
@@ -563,5 +570,19 @@ impl ServerTests<'_> {
         };
         let mend = "git quorum verify shows more; move the refs back to a decided value with git update-ref";
         findings.expect_none("values", Weight::Needed, &names, wording, mend);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_paths_that_lead_nowhere_are_not_one_directory() {
+        let top = tempfile::tempdir().unwrap();
+        let (hooks, other) = (top.path().join("hooks"), top.path().join("other"));
+        assert!(!is_same_directory(&other, &hooks));
+        std::fs::create_dir(&hooks).unwrap();
+        assert!(is_same_directory(&hooks.join("../hooks"), &hooks));
     }
 }

@@ -60,12 +60,19 @@ pub(super) fn examine_repository(
         "git replace --convert-graft-file, or remove the file",
     );
 
-    let alternates = repo
-        .git_dir()
-        .join("objects")
-        .join("info")
-        .join("alternates");
-    let borrowed = std::fs::read(alternates).is_ok_and(|bytes| !bytes.trim_ascii().is_empty());
+    let alternates = repo.git_dir().join("objects/info/alternates");
+    let borrowed = match std::fs::read(&alternates) {
+        Ok(bytes) => !bytes.trim_ascii().is_empty(),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => false,
+        Err(source) => {
+            let error = RepoError::Io {
+                path: alternates,
+                source,
+            };
+            findings.not_read("no-alternates", Weight::Advised, error);
+            return Ok(());
+        }
+    };
     let wording = Wording {
         holds: "the repository has all its objects itself",
         missing: "the repository borrows objects from another repository, which may lose them",
@@ -246,5 +253,16 @@ mod tests {
         for value in ["!refs/quorum", "refs/heads", "refs/quo"] {
             assert!(!hides_ledger(value), "{value}");
         }
+    }
+
+    #[test]
+    fn alternates_that_cannot_be_read_prove_nothing() {
+        let sandbox = crate::repo::testing::Sandbox::new();
+        let repo = sandbox.bare("r");
+        std::fs::create_dir_all(repo.git_dir().join("objects/info/alternates")).unwrap();
+        let mut findings = Findings::default();
+        examine_repository(&repo, Weight::Needed, &mut findings).unwrap();
+        let found = findings.0.iter().find(|it| it.check == "no-alternates");
+        assert_eq!(found.unwrap().status, crate::doctor::Status::NotTestable);
     }
 }

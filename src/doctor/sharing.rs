@@ -94,6 +94,7 @@ fn paths_below(directory: &Path) -> Vec<PathBuf> {
             continue;
         }
         if path.is_dir() {
+            // A directory that cannot be listed is still examined itself.
             let entries = std::fs::read_dir(&path).into_iter().flatten().flatten();
             open.extend(entries.map(|entry| entry.path()));
         }

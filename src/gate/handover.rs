@@ -59,16 +59,13 @@ pub(super) struct Moves {
 }
 
 impl HandOver {
-    /// Writes the file for the push that this process receives. Ignores failures.
+    /// Writes the file for the push that this process receives. Without the file, the second hook
+    /// judges the push again.
     pub fn save(&self, repo: &Repo, receiver: u32, push: &Push) {
         let directory = directory(repo.git_dir());
         remove_abandoned(&directory);
         if let Some(bytes) = self.to_bytes(push) {
-            let _ = write(
-                repo,
-                &directory.join(format!("{FILE_PREFIX}{receiver}")),
-                &bytes,
-            );
+            repo.write_cache(&directory.join(format!("{FILE_PREFIX}{receiver}")), &bytes);
         }
     }
 
@@ -125,16 +122,12 @@ fn seal(push: &Push, body: &[u8]) -> Digest {
     Digest::of(&bytes)
 }
 
-fn write(repo: &Repo, path: &Path, bytes: &[u8]) -> std::io::Result<()> {
-    let sharing = repo.sharing().map_err(std::io::Error::other)?;
-    sharing.write(path, bytes)
-}
-
-/// Removes files of pushes that ended between the two hooks. Ignores errors.
+/// Removes files of pushes that ended between the two hooks.
 fn remove_abandoned(directory: &Path) {
     for file in fs::read_dir(directory).into_iter().flatten().flatten() {
         let is_ours = file.file_name().to_string_lossy().starts_with(FILE_PREFIX);
         if is_ours && age(&file.path()).is_some_and(|age| age >= ABANDONED) {
+            // The next push tries again.
             let _ = fs::remove_file(file.path());
         }
     }

@@ -44,7 +44,9 @@ pub(super) fn check_like_git(
         return Err(refuse("Git does not accept a ref of this name"));
     }
     if let Some(new) = pushed.new
-        && !objects.contains(new).unwrap_or(false)
+        && !objects
+            .contains(new)
+            .map_err(|error| refuse(error.to_string()))?
     {
         return Err(refuse(format!("object {new} is missing here")));
     }

@@ -87,6 +87,7 @@ fn end_as_foreseen(
     }
     fault::point("gate.judged");
     fault::point("gate.marked");
+    // The caller then judges the push again, and reports a failure that lasts.
     transact(repo, &moves.edits).ok()?;
     let rulings = vec![Ruling::Allow; push.refs.len()];
     Some(ReceiveReport {

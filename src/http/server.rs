@@ -94,6 +94,7 @@ impl Server {
         }
         for connection in open {
             connection.task.abort();
+            // The task reports that it was aborted.
             let _ = connection.task.await;
         }
         Ok(())

@@ -164,6 +164,7 @@ impl HookFile {
     /// whether it did.
     fn drop_copy_of_original(&self) -> Result<bool, InstallError> {
         let (hook, original) = (self.hook(), self.original());
+        // The original stays if one of the files cannot be read.
         let same = fs::read(&hook)
             .ok()
             .zip(fs::read(&original).ok())

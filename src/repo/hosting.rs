@@ -106,6 +106,7 @@ impl RunningCall {
 
 impl Drop for RunningCall {
     fn drop(&mut self) {
+        // This only collects the process. Git has reported to the client.
         let _ = self.0.wait();
     }
 }

@@ -9,6 +9,7 @@
 
 mod branches;
 mod caller;
+mod directory;
 mod discover;
 mod error;
 mod hook_repository;
@@ -28,6 +29,7 @@ mod way_back;
 mod work_tree;
 mod working_trees;
 
+pub(crate) use directory::list_directory;
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;

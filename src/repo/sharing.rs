@@ -41,6 +41,14 @@ impl Repo {
             .config(KEY)?
             .map_or(Sharing::Umask, |value| Sharing::of_setting(&value)))
     }
+
+    /// Replaces a file that only saves work. A failure costs time, so it is only logged.
+    pub(crate) fn write_cache(&self, path: &Path, bytes: &[u8]) {
+        let sharing = self.sharing().map_err(io::Error::other);
+        if let Err(error) = sharing.and_then(|sharing| sharing.write(path, bytes)) {
+            tracing::debug!(file = ?path.file_name(), kind = %error.kind(), "not saved");
+        }
+    }
 }
 
 impl Sharing {

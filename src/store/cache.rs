@@ -112,12 +112,14 @@ impl VerifiedCache {
         if self.fresh.is_empty() || !self.trust.writes() {
             return;
         }
-        if let Ok(sharing) = repo.sharing() {
-            let _ = self.write(sharing);
+        let sharing = repo.sharing().map_err(std::io::Error::other);
+        if let Err(error) = sharing.and_then(|sharing| self.write(sharing)) {
+            tracing::debug!(kind = %error.kind(), "the verified signatures were not saved");
         }
     }
 
-    /// Deletes all digests, because the snapshot now covers these entries.
+    /// Deletes all digests, because the snapshot now covers these entries. They stay true, so a
+    /// file that cannot be deleted does no harm.
     pub(super) fn clear(&mut self) {
         let _ = fs::remove_file(&self.path);
         self.cached = OnceCell::from(CachedDigests::default());

@@ -138,6 +138,7 @@ fn extend(
     // Tools that work at the same time then make the same commits.
     lacking.sort_by_key(|id| chain.seq(*id));
     for decision in lacking {
+        // The first versions of a decision that is not added keep their own refs.
         if let Ok(link) = chain.add(tip, decision) {
             tip = Some(link);
             kept.insert(decision);
@@ -164,6 +165,7 @@ pub(crate) fn kept_on_remote(
             member: &member,
             budget: &mut Budget::default(),
         };
+        // If the chain cannot be read, the refs stay.
         for decision in chain.find(here.copied(), &due).unwrap_or_default() {
             firsts.extend(picked_versions(&loaded.tally, decision));
         }

@@ -70,6 +70,7 @@ pub(super) fn first_versions_to_push(
         let name = loaded.refs.proposal(*first);
         if !remote_refs.contains_key(&name)
             && let Some(commit) = loaded.tally.ref_change(*first).and_then(|change| change.to)
+            // An unreadable commit cannot be pushed. The gate then says what it lacks.
             && loaded.objects().contains(commit).unwrap_or(false)
         {
             lacking.insert(name, commit);

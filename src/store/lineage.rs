@@ -39,7 +39,7 @@ impl Loaded {
     }
 
     /// Returns the commits on which an author may go on after a proposal: the one that it merges into
-    /// the ref, if it is such a merge, and its own.
+    /// the ref, if it is such a merge that can be read, and its own.
     pub(crate) fn last_commits(&self, change: &RefProposal) -> Vec<Oid> {
         let Some(to) = change.to else {
             return Vec::new();
@@ -94,7 +94,8 @@ impl Loaded {
     }
 
     /// Returns the first versions among `others` whose edits a proposal makes too. Looks only under
-    /// linear history, where one commit hides those that it was made of.
+    /// linear history, where one commit hides those that it was made of. Leaves out changes that
+    /// cannot be compared: the result only tells reviewers where to look.
     fn squashed_into(
         &self,
         id: EntryId,
@@ -166,6 +167,7 @@ impl Loaded {
         let commit = objects.peel(change.to?).ok()?;
         let others = || tally.proposed_refs().filter(|name| **name != change.name);
         let is_commit = |value| objects.peel(value).is_ok_and(|peeled| peeled == commit);
+        // A history that cannot be read vouches for no commit.
         let has_commit = |value| objects.is_ancestor(commit, value).unwrap_or(false);
         let decided_for = others().find(|name| self.decided_values(name).any(is_commit));
         let in_history_of = others()

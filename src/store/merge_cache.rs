@@ -93,14 +93,13 @@ impl Loaded {
 
     /// Remembers whether a claim holds. Ignores failures: then it is computed again.
     pub(crate) fn remember(&self, claim: Claim, holds: bool) {
-        let (Some(path), Ok(sharing)) = (self.findings_path(), self.objects().repo().sharing())
-        else {
+        let Some(path) = self.findings_path() else {
             return;
         };
         let known = std::fs::read_to_string(&path).unwrap_or_default();
         let mut text = format!("{claim} {holds}\n");
         text.extend(known.split_inclusive('\n').take(KEPT - 1));
-        let _ = sharing.write(&path, text.as_bytes());
+        self.objects().repo().write_cache(&path, text.as_bytes());
     }
 
     /// `None` if no renewal under the charter reads lines. Then findings are cheap.

@@ -177,7 +177,11 @@ pub(super) fn save(
     // Joining layers reads them. Damage is found again, and dealt with, when the ledger is used.
     let written = catch_unwind(AssertUnwindSafe(|| write(repo, tips, tally, stored)));
     match written {
-        Ok(written) => written.ok(),
+        Ok(Ok(snapshot)) => Some(snapshot),
+        Ok(Err(error)) => {
+            tracing::debug!(kind = %error.kind(), "the snapshot was not saved");
+            None
+        }
         Err(cause) if cause.is::<SnapshotDamaged>() => None,
         Err(cause) => resume_unwind(cause),
     }

@@ -344,6 +344,7 @@ impl Loaded {
             if seen.len() > FEW {
                 return true;
             }
+            // This only estimates. The walk itself reports an unreadable commit.
             let parents = self.objects.parents(commit).unwrap_or_default();
             for parent in parents {
                 if seen.insert(parent) {

@@ -94,7 +94,8 @@ impl Program {
 struct Running(Child);
 
 impl Drop for Running {
-    /// Sends SIGTERM. After SIGKILL the program could not end its own children.
+    /// Sends SIGTERM. After SIGKILL the program could not end its own children. Fails only if
+    /// the program has ended.
     #[cfg(unix)]
     fn drop(&mut self) {
         use rustix::process::{Pid, Signal, kill_process};

@@ -9,7 +9,7 @@ use std::sync::atomic::AtomicBool;
 use sha2::{Digest as _, Sha256};
 
 use crate::charter::MemberName;
-use crate::cli::output::note;
+use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{TIMEOUT, check_options};
@@ -251,7 +251,7 @@ fn run_command(
         lacking => format!("The check ran without {lacking}."),
     };
     if !lacking.is_empty() {
-        let _ = note(lacking.clone());
+        note_if_possible(lacking.clone());
         // Better now than after a long run.
         let longest = limits::TEXT_BYTES.saturating_sub(lacking.len() + 1);
         if report.text.len() > longest {
@@ -302,7 +302,7 @@ fn run_command(
         run_log.append_end(&mut report.text);
     }
     if has_failed_once && let Some(path) = run_log.keep(outcome.log) {
-        let _ = note(format!("The log of the failure is {}", quote::path(path)));
+        note_if_possible(format!("The log of the failure is {}", quote::path(path)));
     }
     Ok(())
 }

@@ -46,6 +46,7 @@ pub fn run(args: KeygenArgs) -> CommandResult {
 
 /// Warns if Git would commit the private key with everything else.
 fn working_tree_warning(directory: &Path, key: &NewKey) -> Option<String> {
+    // Git adds no file to a repository that it cannot open.
     let repo = Repo::discover(directory).ok()?;
     if repo.is_bare() {
         return None;

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::cli::output::{Printer, note};
+use crate::cli::output::{Printer, note_if_possible};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -190,7 +190,7 @@ pub fn run(args: NextArgs) -> CommandResult {
         let polling = Session::open(session.repo.polling(), &context)?;
         match Participant::observe(polling, &WriteOptions::default()) {
             Ok(observer) => *session = observer.into_session(),
-            Err(error) => drop(note(format!("This may be out of date. {error}"))),
+            Err(error) => note_if_possible(format!("This may be out of date. {error}")),
         }
     }
     let (limit, room) = if args.all {

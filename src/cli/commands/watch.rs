@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::ops::ControlFlow;
 use std::time::Duration;
 
-use crate::cli::output::{note, print_one};
+use crate::cli::output::{note, note_if_possible, print_one};
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
@@ -80,7 +80,7 @@ pub fn run(args: WatchArgs) -> CommandResult {
     };
     if !args.once && interrupt::expect_end() {
         let text = "SIGHUP does not end this command, because it was started so. SIGTERM ends it.";
-        let _ = note(text.to_owned());
+        note_if_possible(text.to_owned());
     }
     let repo = shell::open_repo()?;
     let options = WriteOptions::from(args.write);

@@ -80,7 +80,8 @@ pub(super) fn is_current(repo: &Repo) -> bool {
     read(repo).is_some() && stale_since(repo).is_none()
 }
 
-/// Returns when entries last came after the list was written. `None` if none came.
+/// Returns when entries last came after the list was written. `None` if none came. If the
+/// directory cannot be read, the list cannot be read either.
 pub(super) fn stale_since(repo: &Repo) -> Option<SystemTime> {
     fs::metadata(mark(repo))
         .and_then(|meta| meta.modified())

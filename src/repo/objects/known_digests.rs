@@ -35,10 +35,7 @@ impl Repo {
         let new = format!("{blob} {digest}");
         let lines = known.lines().chain([new.as_str()]);
         let text: String = lines.map(|line| format!("{line}\n")).collect();
-        // `sharing` gives the file the permissions that the repository is configured for.
-        if let Ok(sharing) = self.sharing() {
-            let _ = sharing.write(&path, text.as_bytes());
-        }
+        self.write_cache(&path, text.as_bytes());
     }
 
     fn digests_path(&self) -> PathBuf {

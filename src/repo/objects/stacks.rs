@@ -24,6 +24,7 @@ impl<K: Ord> Stacks<K> {
         let mut ancestry = Ancestry::new(objects);
         let mut stacks = BTreeMap::new();
         for (key, from, to) in moves {
+            // A change whose commits cannot be read is built on no other one.
             let mut below = ancestry
                 .new_among(&tips, to, Some(from))
                 .unwrap_or_default();

@@ -397,6 +397,7 @@ impl GitCommand {
         };
         let mut output = child.wait_with_output()?;
         if let Some(listener) = listener {
+            // Only the messages can be lost here. The exit status decides.
             output.stderr = listener.join().unwrap_or_default();
         }
         if let Some(writer) = writer {

@@ -61,6 +61,7 @@ impl Repo {
     }
 
     fn head_of(&self, git_dir: &Path) -> Result<Option<String>, RepoError> {
+        // Git also takes a HEAD that it cannot read for one that holds no branch.
         let text = fs::read_to_string(git_dir.join("HEAD")).unwrap_or_default();
         let branch = text.strip_prefix("ref:").map(str::trim);
         if branch != Some(NOT_A_BRANCH) {

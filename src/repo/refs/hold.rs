@@ -68,6 +68,7 @@ impl Repo {
 impl Drop for Held {
     fn drop(&mut self) {
         if let Some(mut stdin) = self.stdin.take() {
+            // Git also aborts when its input ends, so errors change nothing.
             let _ = stdin.write_all(b"abort\0");
         }
         let _ = self.child.wait();

@@ -27,6 +27,7 @@ impl Repo {
 
 /// Adds the stray files of a directory, in the order of their names.
 fn add_stray(git_dir: &Path, directory: &str, found: &mut Vec<PathBuf>) {
+    // Git also skips a directory that it cannot read.
     let Ok(listing) = fs::read_dir(git_dir.join(directory)) else {
         return;
     };

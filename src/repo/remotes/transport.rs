@@ -199,6 +199,7 @@ impl Repo {
         {
             return GitError::Owner { folder }.into();
         }
+        // This only words another error.
         let is_configured = self.remote_exists(remote).unwrap_or(true);
         let remote = remote.to_owned();
         let message = quoted_lines(&message);

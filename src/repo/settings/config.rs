@@ -11,7 +11,7 @@ use crate::fault;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::refs::transaction::PAUSES;
 use crate::repo::text::clean_text;
-use crate::repo::{GitError, Repo, RepoError};
+use crate::repo::{GitError, Repo, RepoError, list_directory};
 
 /// The exit status of `git config` if there is nothing to unset.
 const NOTHING_TO_UNSET: i32 = 5;
@@ -120,7 +120,7 @@ impl Repo {
     /// remote.
     pub fn is_partial(&self) -> Result<bool, RepoError> {
         let settings = self.settings()?;
-        Ok(settings.iter().any(|(key, _)| marks_partial_clone(key)) || self.has_promisor_pack())
+        Ok(settings.iter().any(|(key, _)| marks_partial_clone(key)) || self.has_promisor_pack()?)
     }
 
     /// Returns all settings, in git's order.
@@ -129,10 +129,10 @@ impl Repo {
             .get_or_read(|| all_settings(self.git("config")))
     }
 
-    fn has_promisor_pack(&self) -> bool {
-        let packs = fs::read_dir(self.git_dir().join("objects").join("pack"));
-        let mut files = packs.into_iter().flatten().flatten();
-        files.any(|file| file.path().extension().is_some_and(|e| e == "promisor"))
+    fn has_promisor_pack(&self) -> Result<bool, RepoError> {
+        let files = list_directory(&self.git_dir().join("objects").join("pack"))?;
+        let mut paths = files.iter().map(|file| file.path());
+        Ok(paths.any(|path| path.extension().is_some_and(|e| e == "promisor")))
     }
 
     fn change_config(&self, args: &[&str]) -> Result<(), RepoError> {

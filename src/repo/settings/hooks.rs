@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::sharing::{FileKind, Sharing};
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Repo, RepoError, list_directory};
 
 /// The setting that names another directory for hooks.
 pub const HOOKS_PATH: &str = "core.hooksPath";
@@ -102,17 +102,8 @@ impl Repo {
 
     /// Returns the git directories of all working trees, the main one first.
     pub(in crate::repo) fn worktrees(&self) -> Result<Vec<PathBuf>, RepoError> {
-        let directory = self.git_dir().join("worktrees");
-        let read = match std::fs::read_dir(&directory) {
-            Ok(entries) => entries.map(|entry| Ok(entry?.path())).collect(),
-            // Without the directory there are no linked working trees.
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Vec::new()),
-            Err(error) => Err(error),
-        };
-        let mut linked: Vec<_> = read.map_err(|source| RepoError::Io {
-            path: directory,
-            source,
-        })?;
+        let entries = list_directory(&self.git_dir().join("worktrees"))?;
+        let mut linked: Vec<_> = entries.iter().map(|entry| entry.path()).collect();
         linked.retain(|path| path.join("HEAD").exists());
         linked.sort();
         let mut all = vec![self.git_dir().to_owned()];

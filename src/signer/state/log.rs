@@ -237,7 +237,10 @@ impl Log {
 
     /// Returns the error for the line that begins at `offset`.
     fn corrupt(&self, offset: u64, problem: String) -> StateError {
-        let line = self.lines_before(offset).unwrap_or_default() + 1;
+        let line = match self.lines_before(offset) {
+            Ok(before) => before + 1,
+            Err(error) => return StateError::io("read", &self.path)(error),
+        };
         StateError::Corrupt {
             path: self.path.clone(),
             line,

@@ -126,6 +126,7 @@ fn run_panel(keep: bool) -> CommandResult {
                     "",
                     "Open it, and then press Enter to remove the directory.",
                 )?;
+                // An input that cannot be read ends the wait too.
                 let _ = std::io::stdin().read_line(&mut String::new());
             }
             play.run(&cue::Cue::quorum("", &["stop"]))?;

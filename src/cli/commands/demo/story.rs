@@ -2,7 +2,6 @@
 //! result of each step. Its first part, a change without rivals, is in `first_change`.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use serde_json::{Value, json};
 
@@ -15,6 +14,7 @@ use super::values::{id, items, member, number};
 use crate::cli::Failure;
 use crate::id::EntryId;
 use crate::ledger::Statement;
+use crate::repo::list_directory;
 
 /// The reader, who verifies at the end.
 const READER: &str = "reader";
@@ -356,7 +356,7 @@ fn convict(play: &mut Play) -> Result<(), Failure> {
         json!(rules),
         rules == BTreeSet::from(["equivocation".to_owned()]),
     )?;
-    let signed = fs::read_dir(play.stage.state(FAULTY)).map_or(0, Iterator::count);
+    let signed = list_directory(&play.stage.state(FAULTY))?.len();
     play.fact(
         "ledgers_in_which_daves_own_agent_signed",
         json!(signed),

@@ -49,9 +49,10 @@ pub(super) fn pushed_value(repo: &Repo, remote: &str, branch: &RefPattern) -> Re
         "This clone has not seen {branch} on {}, so the members have nothing to start from.",
         quote::line(remote)
     );
-    let listing = repo.ls_remote(remote, &[name]).unwrap_or_default();
+    // A remote that does not answer may have the branch, and `git fetch` shows why it fails.
+    let listing = repo.ls_remote(remote, &[name]);
     let remote = quote::shell_word(remote);
-    let remedy = if !listing.contains_key(name) {
+    let remedy = if listing.is_ok_and(|refs| !refs.contains_key(name)) {
         format!(
             "name another branch with --protect, or commit and push this one: git push {remote} {}",
             quote::shell_word(name)
@@ -100,4 +101,21 @@ pub(super) fn no_remote(repo: &Repo, asked: Option<&str>) -> Result<Error> {
          {branch} {path} && git remote add origin {path} && git push origin {branch}"
     );
     Ok(Error::new(Code::NoRemote, message).remedied(Some(remedy)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_remote_that_does_not_answer_is_not_said_to_lack_the_branch() {
+        let sandbox = Sandbox::new();
+        let clone = sandbox.with_worktree("clone");
+        sandbox.git(clone.work_dir(), &["remote", "add", "origin", "../gone"]);
+        let repo = Repo::discover_with(clone.work_dir(), sandbox.env()).unwrap();
+        let main = parse_pattern("refs/heads/main").unwrap();
+        let error = format!("{:?}", pushed_value(&repo, "origin", &main).unwrap_err());
+        assert!(error.contains("git fetch origin"), "{error}");
+    }
 }
