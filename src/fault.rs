@@ -56,7 +56,7 @@ mod armed {
     const MAX_WAIT: Duration = Duration::from_secs(300);
 
     /// What a test asked for.
-    enum Fault {
+    enum Injection {
         Trace(PathBuf),
         Kill { name: String, at: usize },
         Fail(String),
@@ -65,47 +65,47 @@ mod armed {
 
     pub(super) fn reach(name: &str) -> io::Result<()> {
         // Process-wide on purpose: the test that sets the variable starts a process of its own.
-        static FAULT: OnceLock<Option<Fault>> = OnceLock::new();
+        static FAULT: OnceLock<Option<Injection>> = OnceLock::new();
         static TIMES: AtomicUsize = AtomicUsize::new(0);
         let fault = FAULT.get_or_init(|| {
             let text = std::env::var("GIT_QUORUM_FAULT").ok()?;
             Some(parse(&text))
         });
         match fault {
-            Some(Fault::Trace(file)) => {
+            Some(Injection::Trace(file)) => {
                 let mut file = OpenOptions::new().append(true).create(true).open(file)?;
                 writeln!(file, "{name}")
             }
-            Some(Fault::Kill { name: asked, at }) if asked == name => {
+            Some(Injection::Kill { name: asked, at }) if asked == name => {
                 let times = TIMES.fetch_add(1, Ordering::Relaxed) + 1;
                 if times == *at {
                     die();
                 }
                 Ok(())
             }
-            Some(Fault::Fail(asked)) if asked == name => Err(io::ErrorKind::StorageFull.into()),
-            Some(Fault::Wait { name: asked, file }) if asked == name => wait(file),
+            Some(Injection::Fail(asked)) if asked == name => Err(io::ErrorKind::StorageFull.into()),
+            Some(Injection::Wait { name: asked, file }) if asked == name => wait(file),
             _ => Ok(()),
         }
     }
 
-    fn parse(text: &str) -> Fault {
+    fn parse(text: &str) -> Injection {
         if let Some((name, file)) = text.split_once('@') {
             let file = file.into();
             return if name == "trace" {
-                Fault::Trace(file)
+                Injection::Trace(file)
             } else {
-                Fault::Wait {
+                Injection::Wait {
                     name: name.to_owned(),
                     file,
                 }
             };
         }
         if let Some(name) = text.strip_suffix("=error") {
-            return Fault::Fail(name.to_owned());
+            return Injection::Fail(name.to_owned());
         }
         let (name, at) = text.split_once(':').unwrap_or((text, "1"));
-        Fault::Kill {
+        Injection::Kill {
             name: name.to_owned(),
             at: at.parse().unwrap_or(1),
         }

@@ -41,16 +41,16 @@ pub struct Arrivals {
 }
 
 /// The history of a ref: its decisions, the latest first, and the commits that they name.
-pub struct History<'a> {
+pub struct RefHistory<'a> {
     tally: &'a Tally,
     name: RefName,
     ancestry: Ancestry<'a>,
     /// The decisions that were read ahead.
-    latest: Vec<Step<'a>>,
-    earlier: Box<dyn Iterator<Item = Step<'a>> + Send + 'a>,
+    latest: Vec<DecidedMove<'a>>,
+    earlier: Box<dyn Iterator<Item = DecidedMove<'a>> + Send + 'a>,
 }
 
-impl<'a> History<'a> {
+impl<'a> RefHistory<'a> {
     /// Creates the history of a ref. Decisions and commits are read on demand.
     pub fn new(tally: &'a Tally, objects: &'a Objects, name: &RefName) -> Self {
         Self {
@@ -86,8 +86,8 @@ impl<'a> History<'a> {
 /// Looks up the decisions that name the commits. For the others it begins with the latest decision,
 /// and ends when all are found. So the time it takes depends on the age of the commits, not on the
 /// length of the history.
-pub fn arrivals(history: History<'_>, commits: impl IntoIterator<Item = Oid>) -> Arrivals {
-    let History {
+pub fn arrivals(history: RefHistory<'_>, commits: impl IntoIterator<Item = Oid>) -> Arrivals {
+    let RefHistory {
         tally,
         name,
         ancestry,
@@ -118,14 +118,17 @@ pub fn arrivals(history: History<'_>, commits: impl IntoIterator<Item = Oid>) ->
 }
 
 /// A decided move of a ref.
-struct Step<'a> {
+struct DecidedMove<'a> {
     proposal: &'a Proposal,
     change: &'a RefProposal,
 }
 
 /// Returns the decisions about a ref, the latest first: those of the present chain, and then all
 /// others. Looks each one up only when it is needed.
-fn latest_first<'a>(tally: &'a Tally, name: &RefName) -> impl Iterator<Item = Step<'a>> + use<'a> {
+fn latest_first<'a>(
+    tally: &'a Tally,
+    name: &RefName,
+) -> impl Iterator<Item = DecidedMove<'a>> + use<'a> {
     let subject = Subject::Ref(name.clone());
     let mut present = tally.decisions_back(&subject).into_iter().flatten();
     let mut passed = HashSet::new();
@@ -142,7 +145,7 @@ fn latest_first<'a>(tally: &'a Tally, name: &RefName) -> impl Iterator<Item = St
         others.pop()
     });
     proposals.filter_map(|proposal| {
-        Some(Step {
+        Some(DecidedMove {
             proposal,
             change: tally.content(proposal).as_ref_change()?,
         })
@@ -171,7 +174,7 @@ impl Search<'_> {
     }
 
     /// Looks for the wanted commits in these decisions, the latest of which comes first.
-    fn through<'a>(mut self, steps: impl Iterator<Item = Step<'a>>) -> Arrivals {
+    fn through<'a>(mut self, steps: impl Iterator<Item = DecidedMove<'a>>) -> Arrivals {
         let mut steps = steps.peekable();
         while let Some(step) = steps.next() {
             self.arrivals.has_decisions |= step.change.from.or(step.change.to).is_some();

@@ -31,7 +31,7 @@ pub enum Backing {
 
 /// Where a value of a protected ref was found. In JSON and in text it is one string.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Place {
+pub enum Location {
     /// The ref of this repository.
     Here,
     /// The ref of a remote, as the last sync showed it. Holds the remote's name.
@@ -42,7 +42,7 @@ pub enum Place {
     Named(String),
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for Location {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Here => "here",
@@ -51,7 +51,7 @@ impl fmt::Display for Place {
     }
 }
 
-impl Serialize for Place {
+impl Serialize for Location {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)
     }
@@ -65,7 +65,7 @@ pub struct RefAudit {
     pub name: RefName,
     /// Where the value was found.
     #[schemars(with = "String")]
-    pub place: Place,
+    pub place: Location,
     /// The value. `None` if the ref is absent there.
     pub value: Option<Oid>,
     /// How the decisions relate to the value.
@@ -86,7 +86,7 @@ pub struct RefAudit {
 pub fn audit_ref(
     tally: &Tally,
     name: &RefName,
-    place: Place,
+    place: Location,
     value: Option<Oid>,
 ) -> Option<RefAudit> {
     let progress = tally.ref_progress(name, value)?;

@@ -1,7 +1,7 @@
 //! Lists the known values of protected refs: those of this repository, those that remotes showed,
 //! and those that Git fetched. Reads refs; judges nothing.
 
-use super::backing::Place;
+use super::backing::Location;
 use crate::charter::{RefName, RefPattern};
 use crate::consensus::Subject;
 use crate::id::Oid;
@@ -14,7 +14,7 @@ pub struct ProtectedValue {
     /// The ref.
     pub name: RefName,
     /// Where the value was found.
-    pub place: Place,
+    pub place: Location,
     /// The value. `None` if the ref is absent there.
     pub value: Option<Oid>,
 }
@@ -34,8 +34,8 @@ pub fn known_values(
     let fetched = fetched_since(loaded, &found)?;
     found.extend(fetched);
     let place = match remote {
-        Some(remote) if kept.holds(remote) => Place::Remote(remote.to_owned()),
-        _ => Place::Here,
+        Some(remote) if kept.holds(remote) => Location::Remote(remote.to_owned()),
+        _ => Location::Here,
     };
     let absent = absent_values(loaded, &place, &found);
     found.extend(absent);
@@ -50,7 +50,7 @@ pub fn values_of(known: &[ProtectedValue], name: &RefName) -> Vec<ProtectedValue
     }
     vec![ProtectedValue {
         name: name.clone(),
-        place: Place::Here,
+        place: Location::Here,
         value: None,
     }]
 }
@@ -82,10 +82,10 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
     for (full_name, oid) in loaded.objects().repo().list(&places)? {
         let (place, name) = match loaded.refs.read_incoming(&full_name) {
             Some(fetched) => match kept.present(&fetched.remote) {
-                Some(remote) => (Place::Remote(remote.to_owned()), fetched.name),
+                Some(remote) => (Location::Remote(remote.to_owned()), fetched.name),
                 None => continue,
             },
-            None => (Place::Here, full_name),
+            None => (Location::Here, full_name),
         };
         let Ok(name) = name.parse::<RefName>() else {
             continue;
@@ -111,7 +111,7 @@ fn fetched_since(
     let objects = loaded.objects();
     let mut found = Vec::new();
     for shown in known {
-        let Place::Remote(remote) = &shown.place else {
+        let Location::Remote(remote) = &shown.place else {
             continue;
         };
         for tracking in objects.repo().tracking_refs(remote, shown.name.as_str())? {
@@ -126,7 +126,7 @@ fn fetched_since(
             if !is_old {
                 found.push(ProtectedValue {
                     name: shown.name.clone(),
-                    place: Place::Tracking(tracking.name),
+                    place: Location::Tracking(tracking.name),
                     value: Some(value),
                 });
             }
@@ -135,13 +135,17 @@ fn fetched_since(
     Ok(found)
 }
 
-/// Returns refs that have decisions and are absent from the remote at `place`. For [`Place::Here`],
+/// Returns refs that have decisions and are absent from the remote at `place`. For [`Location::Here`],
 /// returns those that are absent everywhere.
-fn absent_values(loaded: &Loaded, place: &Place, known: &[ProtectedValue]) -> Vec<ProtectedValue> {
+fn absent_values(
+    loaded: &Loaded,
+    place: &Location,
+    known: &[ProtectedValue],
+) -> Vec<ProtectedValue> {
     let mut absent = Vec::new();
     for name in loaded.tally.proposed_refs() {
         let mut of_ref = known.iter().filter(|value| value.name == *name);
-        if of_ref.any(|value| *place == Place::Here || value.place == *place) {
+        if of_ref.any(|value| *place == Location::Here || value.place == *place) {
             continue;
         }
         let subject = Subject::Ref(name.clone());

@@ -24,10 +24,13 @@ pub mod uri;
 mod verification;
 pub(crate) mod weakening;
 
-pub use arrivals::{Arrival, Arrivals, History, arrivals, commits_let_in, decisions_about};
-pub use backing::{Backing, Place, RefAudit, audit_ref};
+pub use arrivals::{Arrival, Arrivals, RefHistory, arrivals, commits_let_in, decisions_about};
+pub use backing::{Backing, Location, RefAudit, audit_ref};
 pub use comparison::{ForkEntry, LaneComparison, LaneFork, Relation, compare_lanes};
 pub use decisions::{DecisionAudit, ObjectCheck, audit_decisions};
 pub use known_values::{ProtectedValue, known_values, missing_entry, values_of};
 pub use set_back::{Holder, set_back_from};
-pub use verification::{Policy, Verification, Violation, verify};
+pub use verification::{Strictness, Verification, Violation, verify};
+
+// The released names.
+pub use {Location as Place, RefHistory as History, Strictness as Policy};

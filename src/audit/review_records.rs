@@ -20,7 +20,7 @@ pub(crate) fn review_records(
     is_wanted: impl Fn(EntryId, &RefName) -> bool,
 ) -> Vec<ChangeRecord<'_>> {
     let (tally, objects) = (&loaded.tally, loaded.objects());
-    let history = History {
+    let maker = RecordMaker {
         tally,
         objects,
         withdrawals: withdrawals(tally),
@@ -33,13 +33,13 @@ pub(crate) fn review_records(
             && tally.parts(proposal.id).is_empty()
             && is_wanted(proposal.id, name)
         {
-            records.extend(history.record(proposal));
+            records.extend(maker.record(proposal));
         }
     }
     records
 }
 
-struct History<'a> {
+struct RecordMaker<'a> {
     tally: &'a Tally,
     objects: &'a Objects,
     /// The entries in which authors gave up changes, by change id.
@@ -48,7 +48,7 @@ struct History<'a> {
     reverted: HashSet<EntryId>,
 }
 
-impl<'a> History<'a> {
+impl<'a> RecordMaker<'a> {
     fn record(&self, first: &'a Proposal) -> Option<ChangeRecord<'a>> {
         let (tally, dag) = (self.tally, self.tally.dag());
         let change = tally.ref_change(first.id)?;

@@ -1,7 +1,7 @@
 //! Finds protected refs that are behind a decision that had landed. Somebody moved such a ref back,
 //! around the gate. Compares what is kept of the past with the present; decides nothing.
 
-use super::backing::{Backing, Place, RefAudit};
+use super::backing::{Backing, Location, RefAudit};
 use crate::id::EntryId;
 use crate::repo::RepoError;
 use crate::store::Loaded;
@@ -34,11 +34,11 @@ pub fn set_back_from(
     };
     for id in progress.ahead.iter().rev() {
         let had_landed = match (&audit.place, holder) {
-            (Place::Remote(remote), _) => {
+            (Location::Remote(remote), _) => {
                 let kept = loaded.refs.landed(remote, *id);
                 loaded.tips.contains_key(&kept)
             }
-            (Place::Here, Holder::Server) => is_spent(loaded, *id)?,
+            (Location::Here, Holder::Server) => is_spent(loaded, *id)?,
             _ => false,
         };
         if had_landed {

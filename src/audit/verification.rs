@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::backing::{Backing, Place, RefAudit};
+use super::backing::{Backing, Location, RefAudit};
 use super::decisions::{DecisionAudit, ObjectCheck, audit_decisions};
 use crate::charter::RefName;
 use crate::consensus::{BrokenSlot, Fault, Subject, Tally};
@@ -14,7 +14,7 @@ use crate::store::BoundField;
 
 /// The caller's requirements for the values.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Policy {
+pub struct Strictness {
     /// Whether the caller named the refs. If so, a branch of this clone is checked like any other
     /// value.
     pub refs_named: bool,
@@ -31,7 +31,7 @@ pub enum Violation {
         /// The ref.
         name: RefName,
         /// Where the value was found.
-        place: Place,
+        place: Location,
         /// The value. `None` if the ref is absent there.
         value: Option<Oid>,
         /// How the decisions relate to the value.
@@ -42,7 +42,7 @@ pub enum Violation {
         /// The ref.
         name: RefName,
         /// Where the value was found.
-        place: Place,
+        place: Location,
         /// The value. `None` if the ref is absent there.
         value: Option<Oid>,
         /// The last decision that had landed.
@@ -86,7 +86,7 @@ pub fn verify(
     tally: &Tally,
     objects: &Objects,
     refs: Vec<RefAudit>,
-    policy: Policy,
+    policy: Strictness,
     progress: impl Fn(usize, usize) + Sync,
 ) -> Verification {
     let names: BTreeSet<_> = refs.iter().map(|audit| audit.name.clone()).collect();
@@ -109,7 +109,7 @@ fn violations(
     refs: &[RefAudit],
     decisions: &[DecisionAudit],
     faults: &[Fault],
-    policy: Policy,
+    policy: Strictness,
 ) -> Vec<Violation> {
     let set_back = refs.iter().filter_map(|audit| {
         Some(Violation::SetBack {
@@ -164,14 +164,14 @@ fn violations(
 /// A branch of this clone may hold work that has not landed. It is no violation if the remote's
 /// value is known and the caller did not name the ref. A branch that only has not followed its
 /// remote is never one.
-fn is_value_violation(audit: &RefAudit, refs: &[RefAudit], policy: Policy) -> bool {
+fn is_value_violation(audit: &RefAudit, refs: &[RefAudit], policy: Strictness) -> bool {
     let mut of_remotes = Vec::new();
     for other in refs {
-        if other.name == audit.name && other.place != Place::Here {
+        if other.name == audit.name && other.place != Location::Here {
             of_remotes.push(other.backing);
         }
     }
-    let is_branch_of_clone = audit.place == Place::Here && !of_remotes.is_empty();
+    let is_branch_of_clone = audit.place == Location::Here && !of_remotes.is_empty();
     if is_branch_of_clone && !policy.refs_named {
         return false;
     }
@@ -205,7 +205,7 @@ fn must_be_readable(tally: &Tally, refs: &[RefAudit], decision: &DecisionAudit) 
 mod tests {
     use super::*;
 
-    fn audit(name: &str, place: Place, backing: Backing) -> RefAudit {
+    fn audit(name: &str, place: Location, backing: Backing) -> RefAudit {
         RefAudit {
             name: name.parse().unwrap(),
             place,
@@ -221,12 +221,12 @@ mod tests {
     #[test]
     fn an_unbacked_local_branch_is_own_work_only_if_a_remote_has_the_ref_too() {
         const MAIN: &str = "refs/heads/main";
-        let remote = || Place::Remote("origin".to_owned());
-        let here = audit(MAIN, Place::Here, Backing::NotBacked);
+        let remote = || Location::Remote("origin".to_owned());
+        let here = audit(MAIN, Location::Here, Backing::NotBacked);
         let other = audit("refs/heads/other", remote(), Backing::Backed);
         let violates = |shown: &[RefAudit], refs_named| {
             let refs = [std::slice::from_ref(&here), shown].concat();
-            let policy = Policy {
+            let policy = Strictness {
                 refs_named,
                 all_backed: false,
             };
@@ -242,12 +242,12 @@ mod tests {
     #[test]
     fn a_branch_that_has_not_followed_its_remote_is_no_violation() {
         const MAIN: &str = "refs/heads/main";
-        let policy = Policy {
+        let policy = Strictness {
             refs_named: true,
             all_backed: true,
         };
-        let remote = |backing| audit(MAIN, Place::Remote("origin".to_owned()), backing);
-        let here = audit(MAIN, Place::Here, Backing::NothingLanded);
+        let remote = |backing| audit(MAIN, Location::Remote("origin".to_owned()), backing);
+        let here = audit(MAIN, Location::Here, Backing::NothingLanded);
         let violates = |refs: &[RefAudit]| is_value_violation(&here, refs, policy);
         assert!(!violates(&[here.clone(), remote(Backing::Backed)]));
         assert!(violates(&[here.clone(), remote(Backing::NothingLanded)]));

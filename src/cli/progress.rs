@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use super::clean::clean;
-use crate::repo::{Progress, Watch, Watcher};
+use crate::repo::{Watch, Watcher, WorkDone};
 
 /// How long work may take before it is shown, unless Git's `GIT_PROGRESS_DELAY` gives a number of
 /// seconds.
@@ -84,7 +84,7 @@ fn with_line<T>(act: impl FnOnce(&mut Line) -> T) -> T {
 struct Terminal;
 
 impl Watch for Terminal {
-    fn at(&self, progress: &Progress) {
+    fn at(&self, progress: &WorkDone) {
         with_line(|line| {
             let now = Instant::now();
             if line.is_due(&progress.what, now) {
@@ -153,7 +153,7 @@ fn overwrite(text: &str, before: usize, width: usize) -> (String, usize) {
     )
 }
 
-fn describe(Progress { what, done, of }: &Progress) -> String {
+fn describe(WorkDone { what, done, of }: &WorkDone) -> String {
     let Some(of) = of.filter(|of| *of > 0) else {
         return format!("{what}: {done}");
     };
@@ -171,8 +171,8 @@ fn describe(Progress { what, done, of }: &Progress) -> String {
 mod tests {
     use super::*;
 
-    fn progress(done: u64, of: Option<u64>) -> Progress {
-        Progress {
+    fn progress(done: u64, of: Option<u64>) -> WorkDone {
+        WorkDone {
             what: "Reading entries".to_owned(),
             done,
             of,

@@ -15,7 +15,7 @@ use rustix::fs::{Mode, OFlags};
 use rustix::process::{getppid, test_kill_process};
 
 use super::paths::resolve;
-use super::policy::Policy;
+use super::policy::Restrictions;
 use super::{ConfineError, Holds};
 
 /// The first argument, which makes this program try the decoys.
@@ -27,7 +27,7 @@ const TRIED: u8 = 0b10_0000;
 /// Returns what holds, and whether jobs can have namespaces.
 pub(super) fn probe(
     helper: &Path,
-    mut policy: Policy,
+    mut policy: Restrictions,
     scratch: &Path,
 ) -> io::Result<(Holds, bool)> {
     fs::create_dir_all(scratch)?;
@@ -55,7 +55,12 @@ pub(super) fn probe(
 }
 
 /// Tries the decoys from the directory `job`. Returns `None` if the helper failed.
-fn run(helper: &Path, policy: &Policy, job: &Path, name: &OsStr) -> io::Result<Option<Holds>> {
+fn run(
+    helper: &Path,
+    policy: &Restrictions,
+    job: &Path,
+    name: &OsStr,
+) -> io::Result<Option<Holds>> {
     let status = Command::new(helper)
         .args(policy.words(helper).iter().skip(1))
         .arg(resolve(helper))

@@ -9,7 +9,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use super::paths::{Secrets, resolve};
-use super::policy::Policy;
+use super::policy::Restrictions;
 use super::{ConfineError, mounts, rules, variables};
 
 /// The variables that name a job's own directories.
@@ -17,7 +17,7 @@ const OWN_DIRECTORIES: [&str; 3] = ["HOME", "TMPDIR", "XDG_CACHE_HOME"];
 
 /// Executes the command at the end of `words`. If any step fails, the command does not start.
 pub(super) fn run(words: &[OsString]) -> Result<Infallible, ConfineError> {
-    let Some((policy, [program, arguments @ ..])) = Policy::parse(words) else {
+    let Some((policy, [program, arguments @ ..])) = Restrictions::parse(words) else {
         return Err(ConfineError::Arguments);
     };
     // Landlock does not restrict what is already open.

@@ -28,7 +28,7 @@ use std::path::{Path, PathBuf};
 pub(crate) use error::ConfineError;
 pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
-use policy::Policy;
+use policy::Restrictions;
 use readable::Defaults;
 
 /// The exit status of a helper that fails. Docker and `env` use it for their own errors too.
@@ -106,13 +106,13 @@ impl Confinement {
     }
 
     /// Reads the file system anew for each job, because links and toolchains change.
-    fn policy(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Policy, ConfineError> {
+    fn policy(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Restrictions, ConfineError> {
         let secrets = Secrets::resolve(&self.secrets);
         let defaults = Defaults::find(&self.environment, &secrets, &self.scratch);
         secrets.admit_all(&[read, write].concat())?;
         // The helper resolves the links again. It must see which ones a job could have made.
         let absolute = |paths: &[PathBuf]| paths.iter().map(|path| absolute(path)).collect();
-        Ok(Policy {
+        Ok(Restrictions {
             read: [defaults.read, absolute(read)].concat(),
             write: absolute(write),
             secrets: self.secrets.clone(),

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 pub(super) const MODE: &str = "--confined-job";
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct Policy {
+pub(super) struct Restrictions {
     pub read: Vec<PathBuf>,
     pub write: Vec<PathBuf>,
     pub secrets: Vec<PathBuf>,
@@ -19,7 +19,7 @@ pub(super) struct Policy {
     pub landlock: Option<i32>,
 }
 
-impl Policy {
+impl Restrictions {
     /// Returns the words to put before a command.
     pub fn words(&self, helper: &Path) -> Vec<OsString> {
         let mut words = vec![helper.into(), MODE.into()];

@@ -9,7 +9,7 @@ use super::names::examine_clone_names;
 use super::settings::examine_repository;
 use super::sharing::examine_sharing;
 use super::targets::{covered, targets, throw_away};
-use crate::audit::{Backing, Place, audit_ref};
+use crate::audit::{Backing, Location, audit_ref};
 use crate::charter::Charter;
 use crate::gate::is_protected;
 use crate::gate::settings::LEDGER_KEY;
@@ -266,7 +266,7 @@ fn report_unbacked(loaded: &Loaded, remote: &str, findings: &mut Findings) {
         let Some(value) = shown.copied() else {
             continue;
         };
-        let place = Place::Remote(remote.to_owned());
+        let place = Location::Remote(remote.to_owned());
         let audit = audit_ref(&loaded.tally, name, place, Some(value));
         if audit.is_some_and(|audit| audit.backing == Backing::NotBacked) {
             let found = format!("{remote} has let {name} move to a value that nobody decided");

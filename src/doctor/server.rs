@@ -10,7 +10,7 @@ use super::settings::{examine_permissions, examine_receiving, examine_repository
 use super::sharing::examine_sharing;
 use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
 use super::targets::{targets, throw_away};
-use crate::audit::{Backing, Holder, Place, audit_ref, set_back_from};
+use crate::audit::{Backing, Holder, Location, audit_ref, set_back_from};
 use crate::charter::{Charter, RefName};
 use crate::gate::settings::LEDGER_KEY;
 use crate::gate::{freeing_command, held_branches, is_ledger_name, is_protected};
@@ -525,7 +525,7 @@ impl ServerTests<'_> {
         let mut moved = Vec::new();
         for name in tally.proposed_refs() {
             let value = self.refs.get(name.as_str()).copied();
-            let Some(audit) = audit_ref(tally, name, Place::Here, value) else {
+            let Some(audit) = audit_ref(tally, name, Location::Here, value) else {
                 continue;
             };
             if let Some(from) = set_back_from(self.loaded, Holder::Server, &audit)? {
@@ -557,7 +557,7 @@ impl ServerTests<'_> {
                 audit_ref(
                     tally,
                     name,
-                    Place::Here,
+                    Location::Here,
                     self.refs.get(name.as_str()).copied(),
                 )
             });

@@ -37,7 +37,7 @@ pub struct Push {
 }
 
 /// One ref update of a push, with the ref's name as the bytes that Git sent.
-struct Command {
+struct PushCommand {
     pushed: PushedRef,
     name: Vec<u8>,
 }
@@ -113,7 +113,7 @@ impl Push {
 }
 
 /// Parses `old SP new SP name`. Returns `None` if the line has another form.
-fn parse_command(line: &[u8]) -> Option<Command> {
+fn parse_command(line: &[u8]) -> Option<PushCommand> {
     let mut parts = line.splitn(3, |b| *b == b' ');
     let old = parse_value(parts.next()?)?;
     let new = parse_value(parts.next()?)?;
@@ -129,7 +129,7 @@ fn parse_command(line: &[u8]) -> Option<Command> {
         old,
         new,
     };
-    Some(Command {
+    Some(PushCommand {
         pushed,
         name: name.to_vec(),
     })

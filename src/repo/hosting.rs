@@ -10,14 +10,14 @@ use super::{Environment, GitError, Repo, RepoError};
 
 /// What a client of the smart HTTP protocol wants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Service {
+pub(crate) enum GitService {
     Fetch,
     Push,
 }
 
 /// One request of that protocol.
 pub(crate) struct HttpCall {
-    pub service: Service,
+    pub service: GitService,
     /// The header `Git-Protocol`.
     pub protocol: Option<String>,
     pub is_gzip: bool,
@@ -28,7 +28,7 @@ pub(crate) struct HttpCall {
 /// A `git http-backend` that has its request.
 pub(crate) struct RunningCall(Child);
 
-impl Service {
+impl GitService {
     pub fn named(name: &str) -> Option<Self> {
         [Self::Fetch, Self::Push]
             .into_iter()

@@ -33,7 +33,7 @@ pub(crate) use directory::list_directory;
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;
-pub(crate) use hosting::{HttpCall, Service};
+pub(crate) use hosting::{GitService, HttpCall};
 pub use objects::ancestry::Ancestry;
 pub use objects::blame::{BlamedLine, FileLines, LineMap};
 pub use objects::blobs::PieceSink;
@@ -62,7 +62,7 @@ pub(crate) use process::runner::{RUNNER, runner_prefix};
 pub use process::server_hooks::ServerHook;
 pub use process::start_error::StartError;
 pub use process::time_limit::Timeout;
-pub use process::watch::{Progress, Watch, Watcher};
+pub use process::watch::{Watch, Watcher, WorkDone};
 pub use refs::checked_out::CheckedOut;
 pub use refs::hold::Held;
 pub use refs::lookup::{full_names_that_find, names_that_find};
@@ -79,3 +79,6 @@ pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
 pub use text::{clean_text, is_unprintable};
+
+// The released name.
+pub use WorkDone as Progress;

@@ -23,7 +23,7 @@ use crate::signer::state::{SignState, SignedRecord, StateError};
 use crate::signer::{Signer, SignerError};
 
 /// A member that can append: its key and the sign state of this machine.
-pub struct Author {
+pub struct Appender {
     /// The name of the member.
     pub member: MemberName,
     /// The public key.
@@ -36,7 +36,7 @@ pub struct Author {
 
 /// How this run reaches the member's home lane, which gets every vote first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Home {
+pub enum HomeLane {
     /// This repository has no remote, so the lane ref here is the home lane.
     Here,
     /// The run syncs with the home remote, which showed this end of the lane. `None` if
@@ -114,7 +114,7 @@ pub enum AppendError {
     },
 }
 
-impl Author {
+impl Appender {
     /// Adds every entry that this key has signed on this machine to the loaded ledger. Entries that
     /// a restored or second clone lacks are written from the sign state.
     ///
@@ -123,7 +123,7 @@ impl Author {
         &mut self,
         repo: &Repo,
         loaded: &mut Loaded,
-        home: Home,
+        home: HomeLane,
     ) -> Result<Lacking, AppendError> {
         let Some(last) = self.state.last() else {
             return Ok(Lacking::Nothing);
@@ -139,7 +139,7 @@ impl Author {
             entry.payload().cloned()
         });
         if branch.votes() {
-            if home == Home::OutOfReach {
+            if home == HomeLane::OutOfReach {
                 return Ok(Lacking::Withheld);
             }
             let end = self.end_of_lane(loaded, home);
@@ -160,7 +160,7 @@ impl Author {
             });
         };
         fault::point("append.restored");
-        if branch.votes() && home != Home::Here {
+        if branch.votes() && home != HomeLane::Here {
             loaded.unshown = Some(last.oid);
             return Ok(Lacking::Unshown);
         }
@@ -201,13 +201,13 @@ impl Author {
 
     /// Returns the last entry of the member's lane at home. Returns `None` if the lane is absent
     /// there, or does not lead to a known entry of the member.
-    fn end_of_lane(&self, loaded: &Loaded, home: Home) -> Option<EntryIndex> {
+    fn end_of_lane(&self, loaded: &Loaded, home: HomeLane) -> Option<EntryIndex> {
         let end = match home {
-            Home::Here => lane_end(&loaded.tally, &self.member, |name| {
+            HomeLane::Here => lane_end(&loaded.tally, &self.member, |name| {
                 loaded.tips.get(name).copied()
             }),
-            Home::Remote(end) => end,
-            Home::OutOfReach => None,
+            HomeLane::Remote(end) => end,
+            HomeLane::OutOfReach => None,
         };
         let dag = loaded.tally.dag();
         let index = dag.find_oid(end?)?;

@@ -38,7 +38,7 @@ pub struct FileConflict {
 
 /// What a change does to the latest value of its ref.
 #[derive(Default)]
-struct Plan {
+struct FilePlan {
     /// The files that differ afterwards, by path.
     files: Vec<ChangedFile>,
     /// Those that are merged line by line.
@@ -187,7 +187,7 @@ impl<'a> Carrier<'a> {
     fn has_tree(
         &self,
         change: &RefProposal,
-        plan: &Plan,
+        plan: &FilePlan,
         before: Oid,
         after: Oid,
     ) -> Result<bool, RepoError> {
@@ -201,7 +201,7 @@ impl<'a> Carrier<'a> {
     }
 
     /// Returns whether the stored files have the merged contents. An equal SHA-1 is not enough.
-    fn has_results(&self, plan: &Plan) -> Result<bool, RepoError> {
+    fn has_results(&self, plan: &FilePlan) -> Result<bool, RepoError> {
         for merged in plan.merged.values() {
             if self.objects.blob_digest(merged.file.oid)? != Digest::of(&merged.content) {
                 return Ok(false);
@@ -210,7 +210,7 @@ impl<'a> Carrier<'a> {
         Ok(true)
     }
 
-    fn apply(&mut self, plan: Plan) {
+    fn apply(&mut self, plan: FilePlan) {
         for merged in plan.merged.into_values() {
             self.merger.keep(merged);
         }
@@ -218,11 +218,11 @@ impl<'a> Carrier<'a> {
         self.cost = plan.cost;
     }
 
-    fn plan(&mut self, change: &RefProposal) -> Result<Plan, RepoError> {
+    fn plan(&mut self, change: &RefProposal) -> Result<FilePlan, RepoError> {
         let own = self.objects.changed_files(change.from, change.to)?;
-        let mut plan = Plan {
+        let mut plan = FilePlan {
             cost: self.cost,
-            ..Plan::default()
+            ..FilePlan::default()
         };
         let Some(mut later) = self.since.changes(change)? else {
             for file in own {
@@ -271,7 +271,7 @@ impl<'a> Carrier<'a> {
     }
 }
 
-impl Plan {
+impl FilePlan {
     fn is_permitted(&self) -> bool {
         self.conflicts.is_empty() && !self.has_nothing_left()
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 
-use super::append::{AppendError, Author, NewEntry};
+use super::append::{AppendError, Appender, NewEntry};
 use super::batch::MergedParts;
 use super::changed_paths::{ChangedPaths, ChangedSince};
 use super::exchange::ExchangeError;
@@ -79,9 +79,9 @@ pub fn push(
     push_own(repo, loaded, remote, remote_refs, member, updates)
 }
 
-impl Author {
+impl Appender {
     /// Signs an entry, and appends it to the member's lane.
-    #[deprecated(note = "use `Author::sign_and_store`")]
+    #[deprecated(note = "use `Appender::sign_and_store`")]
     pub fn append(
         &mut self,
         repo: &Repo,

@@ -46,7 +46,7 @@ mod tracking;
 mod upgrade;
 mod walk;
 
-pub use append::{AppendError, Author, Home, Lacking, NewEntry};
+pub use append::{AppendError, Appender, HomeLane, Lacking, NewEntry};
 pub use batch::{MergedParts, can_form_batch, fitting_parts, merge_parts, merged_paths};
 pub use binding::{
     Binding, BindingError, BoundField, ProposedMove, check_binding, check_binding_within,
@@ -90,3 +90,6 @@ pub use soundness::{Soundness, examine};
 pub(crate) use stamps::LedgerStamps;
 pub use tracking::Untracked;
 pub(crate) use upgrade::{Upgrade, lane_end, lane_of};
+
+// The released names.
+pub use {Appender as Author, HomeLane as Home};

@@ -43,7 +43,7 @@ const SEARCHED_COMMITS: usize = 10_000;
 const LARGE_COMMIT: u64 = 1 << 20;
 
 /// A task that remains in a walk.
-enum Task {
+enum WalkTask {
     /// Read this commit and its ancestors.
     Open(Oid),
     /// Add this entry. Its parents were added before.
@@ -55,7 +55,7 @@ enum Task {
 /// The state of a walk.
 struct Walk {
     /// A stack: the last task comes first.
-    tasks: Vec<Task>,
+    tasks: Vec<WalkTask>,
     opened: HashSet<Oid>,
     /// The bytes of the entries in `tasks`.
     held: usize,
@@ -70,7 +70,7 @@ struct Walk {
 impl Walk {
     fn from(tip: Oid) -> Self {
         Self {
-            tasks: vec![Task::Open(tip)],
+            tasks: vec![WalkTask::Open(tip)],
             opened: HashSet::new(),
             held: 0,
             queue: Vec::new(),
@@ -148,13 +148,13 @@ impl Loaded {
                 }));
             }
             match task {
-                Task::Open(oid) => self.open(oid, &mut walk)?,
-                Task::ReadAgain(oid) => {
+                WalkTask::Open(oid) => self.open(oid, &mut walk)?,
+                WalkTask::ReadAgain(oid) => {
                     if let Some(read) = self.read(oid)? {
                         walk.enqueue(read);
                     }
                 }
-                Task::Add(read) => {
+                WalkTask::Add(read) => {
                     walk.held = walk.held.saturating_sub(read.size);
                     walk.enqueue(*read);
                 }
@@ -193,11 +193,11 @@ impl Loaded {
         let held = walk.held.saturating_add(read.size);
         if held <= HELD_BYTES {
             walk.held = held;
-            walk.tasks.push(Task::Add(Box::new(read)));
+            walk.tasks.push(WalkTask::Add(Box::new(read)));
         } else {
-            walk.tasks.push(Task::ReadAgain(oid));
+            walk.tasks.push(WalkTask::ReadAgain(oid));
         }
-        walk.tasks.extend(parents.into_iter().map(Task::Open));
+        walk.tasks.extend(parents.into_iter().map(WalkTask::Open));
         Ok(())
     }
 

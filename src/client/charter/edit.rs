@@ -76,7 +76,7 @@ pub enum CharterEdit {
 }
 
 /// The parts of a charter while they change.
-struct Draft {
+struct CharterParts {
     members: Vec<Member>,
     protect: Vec<RefPattern>,
     rules: RulesInput,
@@ -119,7 +119,7 @@ impl CharterEdit {
         quorum: Option<usize>,
         removed: impl FnOnce(&[Member]) -> Vec<Removal>,
     ) -> Result<Charter> {
-        let mut draft = Draft {
+        let mut draft = CharterParts {
             members: charter.members().to_vec(),
             protect: charter.protected().to_vec(),
             rules: RulesInput::of(charter),
@@ -181,7 +181,7 @@ impl CharterEdit {
     }
 }
 
-impl Draft {
+impl CharterParts {
     fn change(&mut self, edit: &CharterEdit) -> Result<()> {
         match edit {
             CharterEdit::AddMember(member) => self.members.push(member.clone()),

@@ -10,7 +10,7 @@ use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, u
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::grounds::grounds;
 use crate::audit::uri::{normal_uri, repository_uri};
-use crate::audit::{Place, Policy, RefAudit};
+use crate::audit::{Location, RefAudit, Strictness};
 use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -136,11 +136,11 @@ fn backed_value(session: &Session, name: &RefName) -> Result<RefAudit> {
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let mut values = audited_values(session, &request, &kept)?;
     // A branch of a clone can hold work that nobody has decided about.
-    if values.iter().any(|audit| audit.place != Place::Here) {
-        values.retain(|audit| audit.place != Place::Here);
+    if values.iter().any(|audit| audit.place != Location::Here) {
+        values.retain(|audit| audit.place != Location::Here);
     }
     let present = session.ref_value(name.as_str())?;
-    let policy = Policy {
+    let policy = Strictness {
         refs_named: true,
         all_backed: true,
     };

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::audit::checkpoint::{Checkpoint, SeenEntry, SeenRef};
 use crate::audit::dsse::EnvelopeSignature;
-use crate::audit::{Place, audit_ref};
+use crate::audit::{Location, audit_ref};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
@@ -82,7 +82,7 @@ fn checkpoint_of(session: &Session, time: String) -> Result<Checkpoint> {
     });
     let values = session.protected_values()?;
     let refs = values.into_iter().map(|(name, value)| SeenRef {
-        decision: audit_ref(tally, &name, Place::Here, Some(value))
+        decision: audit_ref(tally, &name, Location::Here, Some(value))
             .and_then(|audit| audit.decision),
         name,
         value,

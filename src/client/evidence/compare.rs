@@ -12,7 +12,7 @@ use super::verify::LaneProblemView;
 use crate::audit::checkpoint::{Checkpoint, CheckpointError, RefSetBack};
 use crate::audit::dsse::Envelope;
 use crate::audit::proof::PROOF_BYTES;
-use crate::audit::{LaneComparison, Place, Relation, audit_ref, compare_lanes};
+use crate::audit::{LaneComparison, Location, Relation, audit_ref, compare_lanes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -209,7 +209,7 @@ fn compare_checkpoint(
     let lanes = checkpoint.compare_lanes(tally.dag());
     let set_back = checkpoint.refs_set_back(tally, |name| {
         let value = values.get(name).copied();
-        audit_ref(tally, name, Place::Here, value)?.decision
+        audit_ref(tally, name, Location::Here, value)?.decision
     });
     let view = Comparison {
         set_back,

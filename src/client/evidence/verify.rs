@@ -10,7 +10,7 @@ use super::unexplained::{MoveContent, UnexplainedMove, unexplained_moves};
 use crate::audit::cherry_picks::missing_first_version;
 use crate::audit::grounds::grounds;
 use crate::audit::{
-    Backing, DecisionAudit, Holder, ObjectCheck, Place, Policy, ProtectedValue, RefAudit,
+    Backing, DecisionAudit, Holder, Location, ObjectCheck, ProtectedValue, RefAudit, Strictness,
     Verification, Violation, audit_ref, known_values, set_back_from, values_of,
 };
 use crate::charter::{MemberName, RefName};
@@ -257,7 +257,7 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
     let names_whole_id = asked.is_some_and(|asked| asked == ledger.to_string());
     let kept = session.kept_remotes(&session.loaded.tips)?;
     let refs = audited_values(&session, request, &kept)?;
-    let policy = Policy {
+    let policy = Strictness {
         refs_named: !request.refs.is_empty(),
         all_backed: request.all_backed,
     };
@@ -329,7 +329,7 @@ fn mark_older(session: &Session, refs: &mut [RefAudit]) -> Result<()> {
     let mut backed = Vec::new();
     for audit in refs.iter() {
         if let Some(value) = audit.value
-            && audit.place != Place::Here
+            && audit.place != Location::Here
             && audit.backing == Backing::Backed
         {
             backed.push((audit.name.clone(), value));
@@ -340,7 +340,7 @@ fn mark_older(session: &Session, refs: &mut [RefAudit]) -> Result<()> {
         let Some(value) = audit.value else {
             continue;
         };
-        if audit.place != Place::Here || audit.backing != Backing::NotBacked {
+        if audit.place != Location::Here || audit.backing != Backing::NotBacked {
             continue;
         }
         for (name, later) in &backed {
@@ -375,7 +375,7 @@ fn audit_refs(session: &Session, request: &Verify, kept: &KeptRemotes) -> Result
             let message = format!("{commit:?} does not name a commit here.");
             Error::new(Code::NotFound, message)
         })?;
-        let place = Place::Named(commit.clone());
+        let place = Location::Named(commit.clone());
         let audit = audit_ref(tally, &name, place, Some(value));
         return Ok(audit.into_iter().collect());
     }
@@ -437,9 +437,9 @@ fn values_at(
     let mut values = Vec::new();
     for found in known {
         let is_there = match &found.place {
-            Place::Remote(other) => other == remote,
-            Place::Tracking(full_name) => tracking.contains(full_name),
-            Place::Here | Place::Named(_) => false,
+            Location::Remote(other) => other == remote,
+            Location::Tracking(full_name) => tracking.contains(full_name),
+            Location::Here | Location::Named(_) => false,
         };
         if is_there && found.name == *name {
             values.push(found.clone());
@@ -453,7 +453,7 @@ fn values_at(
         if let Some(value) = session.repo.read(&full_name)? {
             values.push(ProtectedValue {
                 name: name.clone(),
-                place: Place::Tracking(full_name),
+                place: Location::Tracking(full_name),
                 value: Some(value),
             });
         }
@@ -461,7 +461,7 @@ fn values_at(
     if values.is_empty() {
         values.push(ProtectedValue {
             name: name.clone(),
-            place: Place::Remote(remote.to_owned()),
+            place: Location::Remote(remote.to_owned()),
             value: None,
         });
     }
@@ -558,7 +558,7 @@ pub(crate) fn view_violation(session: &Session, violation: &Violation) -> Violat
         } => {
             let short = from.short();
             let why = match place {
-                Place::Here => format!(
+                Location::Here => format!(
                     "decision {short} seems to have landed here: its commit is here, and its \
                      proposal ref is gone"
                 ),
@@ -617,16 +617,16 @@ fn is_behind(violation: &Violation) -> bool {
 
 /// Returns the first named branch of this clone that has not followed its remote, and the value that
 /// the remote has.
-fn old_branch(found: &Verification, policy: Policy) -> Option<(RefName, Option<Oid>)> {
+fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Option<Oid>)> {
     if !policy.refs_named {
         return None;
     }
     let old = found.refs.iter().find(|audit| {
-        audit.place == Place::Here
+        audit.place == Location::Here
             && matches!(audit.backing, Backing::NothingLanded | Backing::Older)
     })?;
     let later = found.refs.iter().find(|audit| {
-        audit.name == old.name && audit.place != Place::Here && audit.backing == Backing::Backed
+        audit.name == old.name && audit.place != Location::Here && audit.backing == Backing::Backed
     })?;
     Some((old.name.clone(), later.value))
 }
@@ -634,7 +634,7 @@ fn old_branch(found: &Verification, policy: Policy) -> Option<(RefName, Option<O
 /// What to do about the violations.
 fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
     let may_be_old = found.refs.iter().any(|audit| {
-        matches!(audit.place, Place::Tracking(_)) && audit.backing == Backing::NotBacked
+        matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked
     });
     if may_be_old {
         return Ok(NextStep::FetchAndVerify);
@@ -665,8 +665,8 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
     let elsewhere = found
         .refs
         .iter()
-        .find(|audit| audit.name == *name && audit.place != Place::Here);
-    let is_here = *place == Place::Here;
+        .find(|audit| audit.name == *name && audit.place != Location::Here);
+    let is_here = *place == Location::Here;
     Ok(match (backing, elsewhere) {
         (Backing::NothingDecided, _) => NextStep::Sync,
         (Backing::NothingLanded, _) => NextStep::Land(None),

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use super::decision_record::{Dossier, dossier};
 use crate::audit::cherry_picks::cherry_picks;
-use crate::audit::{Arrival, History, arrivals, decisions_about, known_values};
+use crate::audit::{Arrival, RefHistory, arrivals, decisions_about, known_values};
 use crate::charter::{RefName, RefPattern};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -122,7 +122,7 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
         }
         None => implied_ref(session)?,
     };
-    let mut history = History::new(&session.loaded.tally, session.loaded.objects(), &name);
+    let mut history = RefHistory::new(&session.loaded.tally, session.loaded.objects(), &name);
     let (path, origins) = match parse_query(session, request, value)? {
         Query::Commit(commit) => (None, vec![Origin::new(Some(commit))]),
         Query::File(path, lines) => {
@@ -171,7 +171,7 @@ fn explain(
     (name, value): (RefName, Oid),
     path: Option<String>,
     mut origins: Vec<Origin>,
-    history: History<'_>,
+    history: RefHistory<'_>,
 ) -> Result<Answer<WhyView>> {
     trace_origins(session, (&name, value), &mut origins, history)?;
     let decided = origins
@@ -217,7 +217,7 @@ fn trace_origins(
     session: &Session,
     (name, value): (&RefName, Oid),
     origins: &mut [Origin],
-    history: History<'_>,
+    history: RefHistory<'_>,
 ) -> Result<()> {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
     let commits = origins.iter().filter_map(|origin| origin.commit);
@@ -467,7 +467,7 @@ fn origins_of_lines(
     value: Oid,
     path: &str,
     lines: Option<LineRange>,
-    history: &mut History<'_>,
+    history: &mut RefHistory<'_>,
 ) -> Result<Vec<Origin>> {
     let count = match session.loaded.objects().file_lines(value, path)? {
         FileLines::Lines(count) => count,
@@ -538,7 +538,7 @@ fn blame_and_read_ahead(
     value: Oid,
     path: &str,
     lines: LineRange,
-    history: &mut History<'_>,
+    history: &mut RefHistory<'_>,
 ) -> Result<Vec<BlamedLine>> {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {

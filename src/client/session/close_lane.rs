@@ -7,7 +7,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{Tally, own_tips};
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
-use crate::store::{Home, Upgrade};
+use crate::store::{HomeLane, Upgrade};
 
 /// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {
@@ -22,7 +22,12 @@ pub(crate) enum Closing {
     Push,
 }
 
-pub(crate) fn closing(tally: &Tally, member: &MemberName, version: Version, home: Home) -> Closing {
+pub(crate) fn closing(
+    tally: &Tally,
+    member: &MemberName,
+    version: Version,
+    home: HomeLane,
+) -> Closing {
     let dag = tally.dag();
     let Some(upgrade) = Upgrade::after(tally, version) else {
         return Closing::Done;
@@ -40,7 +45,7 @@ pub(crate) fn closing(tally: &Tally, member: &MemberName, version: Version, home
     }
     match tips[..] {
         [tip] if upgrade.is_shown_by(&tips) => match home {
-            Home::Remote(end) if end != Some(dag.entry(tip).oid) => Closing::Push,
+            HomeLane::Remote(end) if end != Some(dag.entry(tip).oid) => Closing::Push,
             _ => Closing::Done,
         },
         _ => Closing::Sign {

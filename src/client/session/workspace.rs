@@ -17,7 +17,7 @@ use crate::consensus::{Draft, Tally, agreement_statement, pre_authentication_enc
 use crate::id::EntryId;
 use crate::ledger::{Precommit, Round, Statement};
 use crate::signer::state::SignState;
-use crate::store::{Author, Home, Lacking, NewEntry, Soundness};
+use crate::store::{Appender, HomeLane, Lacking, NewEntry, Soundness};
 
 /// How long to wait for another process that signs with the same key.
 const LOCK_WAIT: std::time::Duration = std::time::Duration::from_secs(60);
@@ -44,7 +44,7 @@ pub trait Workspace {
     ///
     /// # Errors
     /// When an entry that the key has signed cannot be restored. Then nothing must be signed.
-    fn catch_up(&mut self, home: Home) -> Result<Lacking>;
+    fn catch_up(&mut self, home: HomeLane) -> Result<Lacking>;
 
     /// Whether this copy holds entries that the home remote must get before any ref shows them.
     fn has_unshown(&self) -> bool;
@@ -90,7 +90,7 @@ pub trait Workspace {
 pub struct MemberClone {
     /// The ledger, read.
     pub session: Session,
-    pub(crate) author: Author,
+    pub(crate) author: Appender,
     timer_file: TimerFile,
     /// Renewals and batches that match their objects, or differ from them. That stays so.
     examined: RefCell<BTreeMap<EntryId, Soundness>>,
@@ -115,7 +115,7 @@ impl MemberClone {
             session.notes.push(Note::Repaired(repair));
         }
         let (timer_file, timers) = TimerFile::open(&session.repo, ledger, &identity.member)?;
-        let author = Author {
+        let author = Appender {
             member: identity.member.clone(),
             key,
             signer,
@@ -155,7 +155,7 @@ impl Workspace for MemberClone {
         &self.session.loaded.tally
     }
 
-    fn catch_up(&mut self, home: Home) -> Result<Lacking> {
+    fn catch_up(&mut self, home: HomeLane) -> Result<Lacking> {
         let Session { repo, loaded, .. } = &mut self.session;
         Ok(self.author.catch_up(repo, loaded, home)?)
     }

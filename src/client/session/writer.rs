@@ -28,7 +28,9 @@ use crate::consensus::{
 };
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, Prevote, Round, Statement, Withdraw, limits};
-use crate::store::{Home, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end};
+use crate::store::{
+    HomeLane, Lacking, NewEntry, PushOutcome, RefUpdate, RefusedProposal, lane_end,
+};
 use crate::wording::{discount_detail, discount_reason};
 
 /// For how many round timeouts a renewal or batch that waits for checks holds its slot.
@@ -209,13 +211,13 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     /// The home of the member's lane, as this run reaches it.
-    fn home(&self) -> Home {
+    fn home(&self) -> HomeLane {
         match &self.remote {
-            _ if !self.reaches_home => Home::OutOfReach,
-            None => Home::Here,
+            _ if !self.reaches_home => HomeLane::OutOfReach,
+            None => HomeLane::Here,
             Some(remote) => {
                 let tally = self.workspace.tally();
-                Home::Remote(lane_end(tally, self.member(), |name| remote.value(name)))
+                HomeLane::Remote(lane_end(tally, self.member(), |name| remote.value(name)))
             }
         }
     }
@@ -479,7 +481,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
             .filter(|statement| statement.vote().is_none() && !statement.has_entry_id())
             .cloned()
             .collect();
-        let is_own_home = self.home() == Home::Here;
+        let is_own_home = self.home() == HomeLane::Here;
         let id = self.workspace.append(NewEntry {
             charter,
             parents: &parents,

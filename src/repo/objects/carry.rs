@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::change::TreeFile;
 use super::database::{ObjectKind, Objects, tree_id};
-use super::tree::{self, Entry};
+use super::tree::{self, TreeEntry};
 use crate::id::Oid;
 use crate::repo::RepoError;
 
@@ -23,9 +23,9 @@ pub struct Carried {
 /// One name in a directory, in three trees. `None` means that the tree lacks the name.
 #[derive(Default, Clone, Copy)]
 struct Sides<'a> {
-    before: Option<Entry<'a>>,
-    after: Option<Entry<'a>>,
-    onto: Option<Entry<'a>>,
+    before: Option<TreeEntry<'a>>,
+    after: Option<TreeEntry<'a>>,
+    onto: Option<TreeEntry<'a>>,
 }
 
 /// A directory or file in the new tree, without its name. `None` means that there is none.
@@ -141,7 +141,7 @@ impl Carry<'_> {
         let mut entries = Vec::new();
         for (name, sides) in names {
             match self.carry_item(&[prefix, name].concat(), sides)? {
-                Some(Some((mode, oid))) => entries.push(Entry { name, mode, oid }),
+                Some(Some((mode, oid))) => entries.push(TreeEntry { name, mode, oid }),
                 Some(None) => {}
                 None => return Ok(None),
             }
@@ -163,7 +163,7 @@ impl Carry<'_> {
             return Ok(Some(after));
         }
         let here = [sides.before, sides.after, sides.onto];
-        if !here.iter().flatten().all(Entry::is_tree) {
+        if !here.iter().flatten().all(TreeEntry::is_tree) {
             return Ok(self
                 .merged
                 .get(path)
@@ -175,11 +175,11 @@ impl Carry<'_> {
     }
 }
 
-fn item(entry: Option<Entry<'_>>) -> Item {
+fn item(entry: Option<TreeEntry<'_>>) -> Item {
     entry.map(|entry| (entry.mode, entry.oid))
 }
 
-fn parse(tree: Option<Oid>, raw: &[u8]) -> Result<Vec<Entry<'_>>, RepoError> {
+fn parse(tree: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
     let Some(oid) = tree else {
         return Ok(Vec::new());
     };

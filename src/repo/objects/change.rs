@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use sha2::{Digest as _, Sha256};
 
 use super::database::{ObjectKind, Objects};
-use super::tree::{self, Entry};
+use super::tree::{self, TreeEntry};
 use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
 
@@ -56,7 +56,7 @@ pub struct ChangedFile {
 }
 
 /// A changed path, with both sides. A side is `None` if the path does not exist there.
-struct Change<'a> {
+struct PathChange<'a> {
     path: &'a [u8],
     old: Option<TreeFile>,
     new: Option<TreeFile>,
@@ -148,7 +148,7 @@ impl Objects {
         new: Option<Oid>,
     ) -> Result<Vec<ChangedFile>, RepoError> {
         let mut files = Vec::new();
-        self.walk_trees(old, new, &mut |Change { path, old, new }| {
+        self.walk_trees(old, new, &mut |PathChange { path, old, new }| {
             files.push(ChangedFile {
                 path: path.to_vec(),
                 old,
@@ -197,7 +197,7 @@ impl Objects {
 }
 
 /// A function that receives changed paths.
-type Sink<'a> = &'a mut dyn FnMut(Change<'_>) -> Result<(), RepoError>;
+type Sink<'a> = &'a mut dyn FnMut(PathChange<'_>) -> Result<(), RepoError>;
 
 /// A walk through two trees at once.
 ///
@@ -251,7 +251,11 @@ impl Walk<'_> {
     }
 
     /// Compares two entries with the same name and kind, or handles one entry without a partner.
-    fn pair(&mut self, old: Option<Entry<'_>>, new: Option<Entry<'_>>) -> Result<(), RepoError> {
+    fn pair(
+        &mut self,
+        old: Option<TreeEntry<'_>>,
+        new: Option<TreeEntry<'_>>,
+    ) -> Result<(), RepoError> {
         let Some(entry) = new.or(old) else {
             return Ok(());
         };
@@ -265,7 +269,7 @@ impl Walk<'_> {
             check_limit(entry.oid, self.paths, MAX_PATHS, "changed paths")?;
             let unit = "bytes of changed paths";
             check_limit(entry.oid, self.bytes, MAX_PATH_BYTES, unit)?;
-            (self.sink)(Change {
+            (self.sink)(PathChange {
                 path: &self.path,
                 old: old.map(item),
                 new: new.map(item),
@@ -308,14 +312,14 @@ fn check_limit(oid: Oid, count: usize, limit: usize, unit: &str) -> Result<(), R
     })
 }
 
-fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<Entry<'_>>, RepoError> {
+fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
     let Some(oid) = oid else {
         return Ok(Vec::new());
     };
     tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }
 
-fn item(entry: Entry<'_>) -> TreeFile {
+fn item(entry: TreeEntry<'_>) -> TreeFile {
     TreeFile {
         mode: entry.mode,
         oid: entry.oid,

@@ -21,13 +21,13 @@ const MODES: [(&[u8], u32); 6] = [
 
 /// One entry of a tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Entry<'a> {
+pub(super) struct TreeEntry<'a> {
     pub name: &'a [u8],
     pub mode: u32,
     pub oid: Oid,
 }
 
-impl Entry<'_> {
+impl TreeEntry<'_> {
     pub fn is_tree(&self) -> bool {
         self.mode == TREE
     }
@@ -49,8 +49,8 @@ impl Entry<'_> {
 pub(super) fn parse_tree(
     mut raw: &[u8],
     format: ObjectFormat,
-) -> Result<Vec<Entry<'_>>, &'static str> {
-    let mut entries: Vec<Entry<'_>> = Vec::new();
+) -> Result<Vec<TreeEntry<'_>>, &'static str> {
+    let mut entries: Vec<TreeEntry<'_>> = Vec::new();
     let mut names = BTreeSet::new();
     while !raw.is_empty() {
         let (entry, rest) = parse_entry(raw, format)?;
@@ -71,7 +71,7 @@ pub(super) fn parse_tree(
 }
 
 /// Returns the bytes of a tree with these entries, in the order that Git wants.
-pub(super) fn encode_tree(mut entries: Vec<Entry<'_>>) -> Vec<u8> {
+pub(super) fn encode_tree(mut entries: Vec<TreeEntry<'_>>) -> Vec<u8> {
     entries.sort_by(|a, b| a.key().cmp(b.key()));
     let mut raw = Vec::new();
     for entry in entries {
@@ -83,7 +83,7 @@ pub(super) fn encode_tree(mut entries: Vec<Entry<'_>>) -> Vec<u8> {
     raw
 }
 
-fn parse_entry(raw: &[u8], format: ObjectFormat) -> Result<(Entry<'_>, &[u8]), &'static str> {
+fn parse_entry(raw: &[u8], format: ObjectFormat) -> Result<(TreeEntry<'_>, &[u8]), &'static str> {
     let cut = "it ends within an entry";
     let (mode, rest) = split(raw, b' ').ok_or(cut)?;
     let (name, rest) = split(rest, 0).ok_or(cut)?;
@@ -96,7 +96,7 @@ fn parse_entry(raw: &[u8], format: ObjectFormat) -> Result<(Entry<'_>, &[u8]), &
     if matches!(name, b"" | b"." | b".." | b".git") || name.contains(&b'/') {
         return Err("an entry has a name that no file can have");
     }
-    Ok((Entry { name, mode, oid }, rest))
+    Ok((TreeEntry { name, mode, oid }, rest))
 }
 
 /// Returns the bytes before and after the first `separator`. Returns `None` if there is no

@@ -9,7 +9,7 @@ const MAX_NAME: usize = 40;
 
 /// The progress of a long operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Progress {
+pub struct WorkDone {
     /// The operation, as in "Writing objects".
     pub what: String,
     /// How many steps are done.
@@ -21,7 +21,7 @@ pub struct Progress {
 /// Receives progress reports. Reports are frequent, so the receiver should return soon.
 pub trait Watch: Send + Sync {
     /// Receives a progress report.
-    fn at(&self, progress: &Progress);
+    fn at(&self, progress: &WorkDone);
 }
 
 /// The receiver of progress reports, or nobody.
@@ -42,7 +42,7 @@ impl Watcher {
     /// Reports that `done` steps of an operation are done, out of `of` if that is known.
     pub fn at(&self, what: &str, done: usize, of: Option<usize>) {
         if self.is_some() {
-            self.report(&Progress {
+            self.report(&WorkDone {
                 what: what.to_owned(),
                 done: done as u64,
                 of: of.map(|total| total as u64),
@@ -50,7 +50,7 @@ impl Watcher {
         }
     }
 
-    pub(super) fn report(&self, progress: &Progress) {
+    pub(super) fn report(&self, progress: &WorkDone) {
         if let Some(watch) = &self.0 {
             watch.at(progress);
         }
@@ -120,7 +120,7 @@ impl Sieve {
 /// `Enumerating objects: 42, done.`. Returns `None` for other lines.
 ///
 /// The name is checked, because a remote can print anything.
-fn parse(line: &[u8]) -> Option<Progress> {
+fn parse(line: &[u8]) -> Option<WorkDone> {
     let whole = std::str::from_utf8(line).ok()?;
     let text = whole.strip_prefix("remote: ").unwrap_or(whole);
     let (what, rest) = text.split_once(": ")?;
@@ -135,7 +135,7 @@ fn parse(line: &[u8]) -> Option<Progress> {
         }
         None => (rest.split(',').next()?.trim(), None),
     };
-    Some(Progress {
+    Some(WorkDone {
         what: clean_text(what),
         done: done.parse().ok()?,
         of,
@@ -149,10 +149,10 @@ mod tests {
     use super::*;
 
     #[derive(Default)]
-    struct Seen(Mutex<Vec<Progress>>);
+    struct Seen(Mutex<Vec<WorkDone>>);
 
     impl Watch for Seen {
-        fn at(&self, progress: &Progress) {
+        fn at(&self, progress: &WorkDone) {
             self.0.lock().unwrap().push(progress.clone());
         }
     }

@@ -7,7 +7,7 @@ use std::io::{BufReader, Seek as _};
 use crate::gate::pkt_line;
 use crate::http::{Request, Response};
 use crate::ledger::{LaneRef, LedgerRefs};
-use crate::repo::{Environment, HttpCall, Service};
+use crate::repo::{Environment, GitService, HttpCall};
 use crate::service::panel::{Wake, Wakers};
 use crate::service::state::home::{Home, PanelHome};
 
@@ -39,24 +39,24 @@ pub(super) fn respond(
         ("POST", service) => (service, true),
         _ => ("", false),
     };
-    let Some(service) = Service::named(service) else {
+    let Some(service) = GitService::named(service) else {
         return Err(Response::text(404, "Only Git's smart HTTP is served here."));
     };
     let mut call = HttpCall {
         service,
         protocol: request.header("git-protocol").map(str::to_owned),
         // Git compresses only fetches. The refs of a compressed push could not be read here.
-        is_gzip: service == Service::Fetch && request.header("content-encoding") == Some("gzip"),
+        is_gzip: service == GitService::Fetch && request.header("content-encoding") == Some("gzip"),
         body: None,
     };
     if has_body {
         let mut body = tempfile::tempfile_in(&panel).map_err(failed)?;
         let limit = match service {
-            Service::Fetch => FETCH_BYTES,
-            Service::Push => PUSH_BYTES,
+            GitService::Fetch => FETCH_BYTES,
+            GitService::Push => PUSH_BYTES,
         };
         request.copy_body(limit, &mut body)?;
-        if service == Service::Push {
+        if service == GitService::Push {
             check_push(&panel, &LedgerRefs::of(ledger), &mut body)?;
         }
         body.rewind().map_err(failed)?;
@@ -64,7 +64,7 @@ pub(super) fn respond(
     }
     let content_type = service.content_type(has_body);
     let running = call.start(git, &panel.repository()).map_err(failed)?;
-    let (is_push, wakers) = (has_body && service == Service::Push, wakers.clone());
+    let (is_push, wakers) = (has_body && service == GitService::Push, wakers.clone());
     Ok(Response::stream(content_type, move |to| {
         let copied = running.copy_to(to);
         if is_push {
@@ -108,7 +108,11 @@ fn check_push(panel: &PanelHome, refs: &LedgerRefs, body: &mut File) -> Result<(
         return Ok(());
     };
     let report = report(&names, reason, has_side_band).map_err(|_| malformed())?;
-    Err(Response::new(200, Service::Push.content_type(true), report))
+    Err(Response::new(
+        200,
+        GitService::Push.content_type(true),
+        report,
+    ))
 }
 
 /// Returns why a clone may not push a ref. The gate judges those that it may push.

@@ -153,7 +153,7 @@ pub struct Run {
 
 /// A step of the story: its purpose, its commands, and its findings.
 #[derive(Debug, Clone, Serialize)]
-pub struct Step {
+pub struct StoryStep {
     /// A stable name for programs.
     pub name: &'static str,
     /// A sentence that says what the step shows.

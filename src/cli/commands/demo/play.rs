@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use super::cue::{Cue, Run, Step};
+use super::cue::{Cue, Run, StoryStep};
 use super::failure::failed;
 use super::stage::{Ran, SERVER, Stage};
 use crate::cli::output::Printer;
@@ -23,7 +23,7 @@ pub struct Play {
     /// The stage.
     pub stage: Stage,
     /// The steps so far.
-    pub steps: Vec<Step>,
+    pub steps: Vec<StoryStep>,
     printer: Printer,
 }
 
@@ -45,7 +45,7 @@ impl Play {
 
     /// Begins a step.
     pub fn step(&mut self, name: &'static str, title: &'static str) -> Result<(), Failure> {
-        self.steps.push(Step {
+        self.steps.push(StoryStep {
             name,
             title,
             runs: Vec::new(),

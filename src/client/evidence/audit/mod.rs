@@ -16,7 +16,7 @@ use crate::analysis::reviewers::reviewers;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
 use crate::audit::weakening::weakenings;
-use crate::audit::{Policy, Verification};
+use crate::audit::{Strictness, Verification};
 use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
@@ -29,7 +29,7 @@ use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::time::rfc3339;
 use crate::wording::{charter_changes, describe_policy};
-use period::{History, Moment, Period};
+use period::{Moment, Moments, Period};
 use questions::{approval_matrix, delays, exceptions};
 use report::Question::AgentsOnly;
 use report::{
@@ -90,11 +90,11 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Re
 pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
     let session = open_whole(repo, context)?;
     let mut report = report_of(&session, request)?;
-    let history = History::new(&session.loaded.tally);
-    let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
+    let moments = Moments::new(&session.loaded.tally);
+    let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
     let records = review_records(&session.loaded, |change, name| {
         report.name.as_ref().is_none_or(|asked| asked == name)
-            && belongs_to(&period, history.of_entry(change))
+            && belongs_to(&period, moments.of_entry(change))
     });
     report.reviewers = Some(reviewers(&records));
     report.not_shown.push(REVIEWERS_NOT_SHOWN);
@@ -125,11 +125,11 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         None => None,
     };
     let tally = &session.loaded.tally;
-    let history = History::new(tally);
-    let period = Period::read(&history, request.from.as_deref(), request.to.as_deref())?;
+    let moments = Moments::new(tally);
+    let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
     let verified = verified(session)?;
 
-    let all = decided(tally, &history, &verified.decisions);
+    let all = decided(tally, &moments, &verified.decisions);
     let unexplained = unexplained_moves(session)?;
     let maker = RowMaker::new(session, &verified, &unexplained, request.certificates);
     let is_asked = |subject: &Subject| name.is_none() || subject.ref_name() == name.as_ref();
@@ -147,7 +147,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     }
 
     let undecided = undecided(session, |id, subject| {
-        is_asked(subject) && belongs_to(&period, history.of_entry(id))
+        is_asked(subject) && belongs_to(&period, moments.of_entry(id))
     })?;
     let changes: Vec<_> = changes(&rows).map(|row| row.dossier.proposal).collect();
     let sample = request.sample.as_ref().map(|(size, seed)| Sample {
@@ -184,7 +184,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
             unexplained: unexplained
                 .into_iter()
                 .filter(|moved| is_about(&moved.name))
-                .filter(|moved| reaches_into(&period, session, &history, moved))
+                .filter(|moved| reaches_into(&period, session, &moments, moved))
                 .collect(),
             values: verified
                 .refs
@@ -204,7 +204,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         delays: delays(&rows),
         matrix: approval_matrix(&rows),
         reviewers: None,
-        charters: charters(tally, &history),
+        charters: charters(tally, &moments),
         flow: Flow::of(session.charter()?.1).steps().to_vec(),
         sample,
         decisions: rows,
@@ -244,7 +244,7 @@ fn verified(session: &Session) -> Result<Verification> {
         tally,
         objects,
         refs,
-        Policy::default(),
+        Strictness::default(),
         |done, of| watcher.at("Auditing decisions", done, Some(of)),
     ))
 }
@@ -309,11 +309,11 @@ fn population(tally: &Tally, rows: &[DecisionRow]) -> Population {
 fn reaches_into(
     period: &Period,
     session: &Session,
-    history: &History<'_>,
+    moments: &Moments<'_>,
     moved: &UnexplainedMove,
 ) -> bool {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let moment_of = |id| history.of_decision(&tally.decision(id)?);
+    let moment_of = |id| moments.of_decision(&tally.decision(id)?);
     let Some(end) = moment_of(moved.before) else {
         return true;
     };
@@ -366,11 +366,11 @@ fn undecided(
 
 /// The charters that were in force, the first one first.
 pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
-    charters(tally, &History::new(tally))
+    charters(tally, &Moments::new(tally))
 }
 
 /// Lists the charters that were in force, the first one first.
-fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
+fn charters(tally: &Tally, moments: &Moments<'_>) -> Vec<CharterPeriod> {
     let mut lineage: Vec<_> = tally.dag().lineage(tally.charter_in_force()).collect();
     lineage.reverse();
     let mut before: Option<&Charter> = None;
@@ -379,8 +379,8 @@ fn charters(tally: &Tally, history: &History<'_>) -> Vec<CharterPeriod> {
         let charter = &node.charter;
         let decision = tally.decision(id);
         let since = match &decision {
-            Some(decision) => history.of_decision(decision),
-            None => history.of_entry(id),
+            Some(decision) => moments.of_decision(decision),
+            None => moments.of_entry(id),
         };
         let change = tally.charter_change(id);
         let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));

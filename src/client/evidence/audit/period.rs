@@ -17,13 +17,13 @@ pub(super) struct Moment {
     pub time: u64,
 }
 
-/// The places of all entries.
-pub(super) struct History<'a> {
+/// The moments of all entries.
+pub(super) struct Moments<'a> {
     tally: &'a Tally,
     places: Vec<(EntryIndex, usize)>,
 }
 
-impl<'a> History<'a> {
+impl<'a> Moments<'a> {
     pub fn new(tally: &'a Tally) -> Self {
         let history = tally.dag().history().into_iter().enumerate();
         let mut places: Vec<_> = history.map(|(place, index)| (index, place)).collect();
@@ -71,12 +71,12 @@ pub(super) struct Period {
 
 impl Period {
     /// Reads both ends as the caller names them.
-    pub fn read(history: &History<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self> {
+    pub fn read(moments: &Moments<'_>, from: Option<&str>, to: Option<&str>) -> Result<Self> {
         Ok(Self {
             from: from
-                .map(|text| read_bound(history, text, false))
+                .map(|text| read_bound(moments, text, false))
                 .transpose()?,
-            to: to.map(|text| read_bound(history, text, true)).transpose()?,
+            to: to.map(|text| read_bound(moments, text, true)).transpose()?,
         })
     }
 
@@ -102,7 +102,7 @@ impl Period {
 }
 
 /// Reads a date, a time, or the id of an entry. A date ends with its last second.
-fn read_bound(history: &History<'_>, text: &str, is_end: bool) -> Result<Bound> {
+fn read_bound(moments: &Moments<'_>, text: &str, is_end: bool) -> Result<Bound> {
     if let Some((first, last)) = parse_date(text) {
         return Ok(Bound::Time(if is_end { last } else { first }));
     }
@@ -111,13 +111,13 @@ fn read_bound(history: &History<'_>, text: &str, is_end: bool) -> Result<Bound> 
         let next = "write it as 2026-01-31, 2026-01-31T12:00:00Z, or an id of `git quorum log`";
         return Err(Error::new(Code::Usage, message).next(NextStep::Do(next.to_owned())));
     }
-    let tally = history.tally;
+    let tally = moments.tally;
     let ids = tally.dag().entries().map(|(_, entry)| entry.id);
     let id = find_id(text, "entry", ids)?;
     let decided = tally.decision(id);
     let moment = match &decided {
-        Some(decision) => history.of_decision(decision),
-        None => history.of_entry(id),
+        Some(decision) => moments.of_decision(decision),
+        None => moments.of_entry(id),
     };
     match moment {
         Some(moment) => Ok(Bound::Place(moment.place)),

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use super::period::{History, Moment};
+use super::period::{Moment, Moments};
 use super::questions::{Suspects, questions_about};
 use super::report::{DecisionRow, Question, UnexplainedMove};
 use crate::audit::left_out::is_left_out;
@@ -46,13 +46,13 @@ pub(super) fn was_brought(tally: &Tally, id: EntryId) -> bool {
 /// Lists what was decided, the earliest first. The parts of a batch follow the batch.
 pub(super) fn decided<'a>(
     tally: &Tally,
-    history: &History<'_>,
+    moments: &Moments<'_>,
     decisions: &'a [DecisionAudit],
 ) -> Vec<Decided<'a>> {
     let mut all = Vec::new();
     for decision in decisions {
         let found = tally.decision(decision.proposal);
-        let moment = found.and_then(|found| history.of_decision(&found));
+        let moment = found.and_then(|found| moments.of_decision(&found));
         all.push((moment, decision));
     }
     all.sort_by_key(|(moment, decision)| (*moment, decision.proposal));

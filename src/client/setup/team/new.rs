@@ -97,7 +97,7 @@ pub(crate) fn new_team_with_hooks(
     (request, policy): (&NewTeam, &[CharterEdit]),
     program: Option<&Path>,
 ) -> Result<Answer<Team>> {
-    let plan = Plan::make(repo, context, request, policy)?;
+    let plan = TeamPlan::make(repo, context, request, policy)?;
     plan.check_address()?;
     plan.check_ledger()?;
     let mut waiting = Vec::new();
@@ -205,7 +205,7 @@ fn unfinished(error: Error) -> Error {
 }
 
 /// A request with its defaults filled in.
-struct Plan<'a> {
+struct TeamPlan<'a> {
     repo: &'a Repo,
     context: &'a Context,
     request: &'a NewTeam,
@@ -220,7 +220,7 @@ struct Plan<'a> {
     repaired: Option<Session>,
 }
 
-impl<'a> Plan<'a> {
+impl<'a> TeamPlan<'a> {
     fn make(
         repo: &'a Repo,
         context: &'a Context,

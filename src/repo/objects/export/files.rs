@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use super::budget::Budget;
 use super::lfs::{POINTER_BYTES, Pointer};
 use crate::id::Oid;
-use crate::repo::objects::tree::{self, Entry, GITLINK};
+use crate::repo::objects::tree::{self, GITLINK, TreeEntry};
 use crate::repo::objects::{ObjectKind, Objects};
 use crate::repo::{RepoError, change};
 
@@ -111,7 +111,11 @@ impl Objects {
     }
 
     /// Writes a file. If its content looks like a pointer of Git LFS, returns that pointer.
-    fn export_file(&self, entry: &Entry<'_>, path: &Path) -> Result<Option<Pointer>, RepoError> {
+    fn export_file(
+        &self,
+        entry: &TreeEntry<'_>,
+        path: &Path,
+    ) -> Result<Option<Pointer>, RepoError> {
         if entry.mode == LINK {
             let target = self.expect(entry.oid, ObjectKind::Blob)?;
             link(&target, path).map_err(|source| cannot_write(path, source))?;
