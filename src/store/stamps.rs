@@ -14,15 +14,15 @@ use crate::repo::Repo;
 pub(crate) struct LedgerStamps(Vec<(PathBuf, Option<SystemTime>)>);
 
 impl LedgerStamps {
-    /// Reads the times of this clone, of the remote, and of one more file.
+    /// Reads the times of this clone, of the remote, and of more files.
     pub fn read(
         repo: &Repo,
         refs: &LedgerRefs,
         remote: Option<&str>,
-        also: Option<PathBuf>,
+        also: impl IntoIterator<Item = PathBuf>,
     ) -> Self {
         let mut paths = Vec::from_iter(also);
-        let server = remote.and_then(|remote| directory_of(repo, remote));
+        let server = remote.and_then(|remote| repo.remote_directory(remote));
         for git_dir in server.iter().map(PathBuf::as_path).chain([repo.git_dir()]) {
             let ledger = git_dir.join(refs.prefix());
             paths.extend(LedgerRefs::lane_directories().map(|directory| ledger.join(directory)));
@@ -52,18 +52,4 @@ impl LedgerStamps {
 
 fn modified(path: &Path) -> Option<SystemTime> {
     std::fs::metadata(path).ok()?.modified().ok()
-}
-
-/// Returns the Git directory of a remote. `None` unless its address is a path on this machine.
-fn directory_of(repo: &Repo, remote: &str) -> Option<PathBuf> {
-    let address = repo.fetch_address(remote).ok()?;
-    let path = repo
-        .work_dir()
-        .join(address.strip_prefix("file://").unwrap_or(&address));
-    let mut with_suffix = path.clone().into_os_string();
-    with_suffix.push(".git");
-    let places = [path.join(".git"), path, with_suffix.into()];
-    places
-        .into_iter()
-        .find(|place| place.join("HEAD").is_file())
 }

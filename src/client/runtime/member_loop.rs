@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -35,6 +36,9 @@ const IDLE_GLANCE: (Duration, Duration) = (Duration::from_secs(10), Duration::fr
 
 /// The shortest sleep between two ticks.
 pub(crate) const SHORTEST: Duration = Duration::from_millis(20);
+
+/// The shortest pause between two polls of a loop that notices landings without them.
+const SHORTEST_POLL: Duration = Duration::from_secs(1);
 
 /// How long a tick may take even if the caller's time is over. So `--timeout 0` syncs once.
 const SHORTEST_DEADLINE: Duration = Duration::from_secs(5);
@@ -70,6 +74,8 @@ pub(crate) struct LoopOptions {
     pub yields_to_watch_of: Option<MemberName>,
     /// Whether the loop signs nothing, even in the clone of a member.
     pub is_observer: bool,
+    /// A directory whose time changes with each landing. It ends a sleep, so polls can be rarer.
+    pub landings: Option<PathBuf>,
     /// Limits the next sleep.
     pub longest_pause: Option<Duration>,
 }
@@ -174,7 +180,7 @@ impl<'a> CloneNode<'a> {
                 if !tick.is_skipped && self.only_waits() {
                     rest = self.rest_after(begun.elapsed());
                 }
-                until_tick = tick.pause.max(SHORTEST).max(rest);
+                until_tick = tick.pause.max(self.shortest_pause()).max(rest);
             }
             let is_last = time_left().is_some_and(|left| left.is_zero());
             if let ControlFlow::Break(result) = after_tick(self.step(&ticker, tick, is_last))? {
@@ -204,6 +210,21 @@ impl<'a> CloneNode<'a> {
         self.adopt(participant, tick.failure.is_some());
         tracing::debug!(skipped = tick.is_skipped, pause = ?tick.pause, "tick");
         Ok(tick)
+    }
+
+    fn shortest_pause(&self) -> Duration {
+        match self.plan.landings {
+            Some(_) => SHORTEST_POLL,
+            None => SHORTEST,
+        }
+    }
+
+    /// Lists the refs of the remote without Git from now on. See [`Repo::poll_by_files`].
+    pub fn poll_by_files(&self) -> Result<()> {
+        if let Some(remote) = &self.remote {
+            self.repo.poll_by_files(remote)?;
+        }
+        Ok(())
     }
 
     /// Opens this clone for a member, and fetches.
@@ -286,7 +307,7 @@ impl<'a> CloneNode<'a> {
             &self.repo,
             &self.session.loaded.refs,
             self.remote.as_deref(),
-            given_up,
+            given_up.into_iter().chain(self.plan.landings.clone()),
         )
     }
 

@@ -7,11 +7,12 @@
 //! A probe only confirms the last listing. After any other result, `git ls-remote` runs.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use super::last_listing::{LastListing, PollMemory};
 use super::transport::{checked, fetch_options, is_rate_limited};
 use crate::id::Oid;
-use crate::repo::{Repo, TransportError};
+use crate::repo::{Repo, RepoError, TransportError};
 
 /// What a probe found.
 enum Probe {
@@ -32,6 +33,31 @@ impl Repo {
         }
     }
 
+    /// Makes polls of a remote read its files, which starts no process. Only for a remote that hides
+    /// no refs. Does nothing before [`Repo::polling`], or if the remote is no directory.
+    pub(crate) fn poll_by_files(&self, remote: &str) -> Result<(), RepoError> {
+        if let (Some(memory), Some(directory)) = (&self.polls, self.remote_directory(remote)) {
+            let opened = Repo::open_with(&directory, self.env.clone())?;
+            memory.lock().by_files = Some((remote.to_owned(), opened));
+        }
+        Ok(())
+    }
+
+    /// Returns the Git directory of a remote. `None` unless its address is a path on this machine.
+    pub(crate) fn remote_directory(&self, remote: &str) -> Option<PathBuf> {
+        // The next fetch reports an address that cannot be read.
+        let address = self.fetch_address(remote).ok()?;
+        let path = self
+            .work_dir()
+            .join(address.strip_prefix("file://").unwrap_or(&address));
+        let mut with_suffix = path.clone().into_os_string();
+        with_suffix.push(".git");
+        let places = [path.join(".git"), path, with_suffix.into()];
+        places
+            .into_iter()
+            .find(|place| place.join("HEAD").is_file())
+    }
+
     /// Lists refs as [`Repo::ls_remote`] does. Each pattern is a full name, or the start of one
     /// with a `*` behind it.
     ///
@@ -46,6 +72,14 @@ impl Repo {
             return self.ls_remote(remote, patterns);
         };
         let mut polls = memory.lock();
+        if let Some((name, opened)) = &polls.by_files
+            && name == remote
+        {
+            let all = opened.list(&[])?;
+            return Ok(named(&all, patterns)
+                .map(|(name, oid)| (name.clone(), *oid))
+                .collect());
+        }
         if let Some(last) = &polls.last
             && !polls.lacks_prefixes
             && last.remote == remote

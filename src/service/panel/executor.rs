@@ -145,6 +145,9 @@ impl<'a> Panel<'a> {
             Polling::Every(interval) => interval,
             Polling::OnPush => RARE_POLL,
         });
+        if let Polling::OnPush = polling {
+            self.observer.poll_by_files()?;
+        }
         let (mut next_sync, mut stamps) = (Duration::ZERO, self.observer.stamps());
         loop {
             let mut has_synced = false;
