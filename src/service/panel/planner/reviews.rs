@@ -95,7 +95,7 @@ pub(super) fn end_loops(planning: &mut Planning<'_>) {
     let (tally, reviewers) = (planning.tally, &planning.roster.reviewers);
     for rejection in &planning.situation.rejections {
         let id = rejection.change;
-        if tally.is_withdrawn(id) || tally.is_reviewed(id) {
+        if tally.is_reviewed(id) {
             continue;
         }
         let mut own = rejecters(tally, id).filter(|it| reviewers.contains(&it.member));

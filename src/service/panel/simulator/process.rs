@@ -13,6 +13,7 @@ use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::runtime::events::Event;
 use crate::client::{Code, Error, Result, Retry, Timers};
 use crate::consensus::{Need, Proposal, State, Subject, Tally};
+use crate::id::Oid;
 use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
@@ -34,6 +35,8 @@ pub struct Disk {
     /// The runs of reviewers, by author. A schedule ends within a day.
     pub runs: BTreeMap<MemberName, u32>,
     pub timers: BTreeMap<MemberName, Timers>,
+    /// The value to which somebody has moved the main branch past the gate.
+    pub forced_main: Option<Oid>,
 }
 
 /// The machine of a panel at one moment.
@@ -43,6 +46,12 @@ pub struct Machine {
     pub programs: Programs,
     /// Whether the members can reach the ledger's home.
     pub is_connected: bool,
+    /// How often a member has tried to.
+    pub syncs: usize,
+    /// Whether verdicts cannot be saved.
+    pub is_full: bool,
+    /// The verdicts that were not saved.
+    pub unsaved: BTreeMap<JobId, Reading>,
     /// Milliseconds since 1970.
     pub now: i64,
     pub runs: Vec<Run>,
@@ -80,7 +89,8 @@ pub struct Process {
     roster: Roster,
     planner: Planner,
     members: Members,
-    load: Load,
+    /// With the jobs of other panels.
+    pub load: Load,
     jobs: BTreeMap<JobId, Running>,
     started: i64,
     timer: Option<i64>,
@@ -193,7 +203,12 @@ impl Process {
             let ending = match &self.jobs[&id].result {
                 JobResult::Review(_, Ok(reading)) => {
                     machine.power.write()?;
-                    machine.disk.verdicts.insert(id.clone(), reading.clone());
+                    let verdicts = if machine.is_full {
+                        &mut machine.unsaved
+                    } else {
+                        &mut machine.disk.verdicts
+                    };
+                    verdicts.insert(id.clone(), reading.clone());
                     Ending::Result
                 }
                 JobResult::Check(_, Ok(_)) | JobResult::Main(_, Ok(_)) => Ending::Result,
@@ -223,7 +238,10 @@ impl Disk {
             .next_slot(&Subject::Ref(MAIN.parse().unwrap()))
             .unwrap();
         let decided = tally.ref_change(slot.base).and_then(|it| it.to);
-        let commit = decided.unwrap_or_else(|| commit("first"));
+        let commit = self
+            .forced_main
+            .or(decided)
+            .unwrap_or_else(|| commit("first"));
         MainBranch { name, commit }
     }
 
@@ -282,7 +300,10 @@ impl Disk {
             author: proposal.author.clone(),
             state,
             blocker,
-            kind_for_person: change.is_none().then_some("a charter"),
+            kind_for_person: match change {
+                None => Some("a charter"),
+                Some(change) => change.to.is_none().then_some("a deletion"),
+            },
             // The text of a simulated change is its path.
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
             verdicts,
@@ -308,6 +329,7 @@ impl Keys for Machine {
     }
 
     fn open(&mut self, member: &MemberName) -> Result<SimWriter> {
+        self.syncs += 1;
         if !self.is_connected {
             return Err(Error::new(Code::Unreachable, "The remote is away."));
         }

@@ -50,6 +50,8 @@ pub enum Quality {
     ForOwner,
     /// No program can read it.
     Huge,
+    /// Its check has no result.
+    BreaksSetup,
 }
 
 /// How a reviewer program behaves.
@@ -65,6 +67,9 @@ pub enum Habit {
     Crashes,
     NoQuota,
     NoLogin,
+    NotInstalled,
+    /// Every change is too large for it.
+    SmallContext,
 }
 
 /// How the command of the check behaves.
@@ -83,7 +88,7 @@ pub struct Programs {
     pub dice: Dice,
     pub habits: BTreeMap<MemberName, Habit>,
     pub suite: Suite,
-    /// How much longer than usual the tests of a proposal take.
+    /// How much longer than usual the tests take.
     pub slowness: Duration,
     /// By the digest of the change.
     pub qualities: BTreeMap<Digest, Quality>,
@@ -110,6 +115,9 @@ impl Programs {
                 let result = self.review(tally, *change, habit);
                 (takes, JobResult::Review(id.clone(), result))
             }
+            Work::Check(id) if self.has(tally, id.proposal, Quality::BreaksSetup) => {
+                (usual, work.failed(Error::internal("The setup fails.")))
+            }
             Work::Check(id) => {
                 let result = self.check(self.has(tally, id.proposal, Quality::FailsTests));
                 (usual + self.slowness, JobResult::Check(id.clone(), result))
@@ -119,7 +127,10 @@ impl Programs {
             }
             Work::Main { check, branch, .. } => {
                 let result = branch.result(check, self.passes(), String::new());
-                (usual, JobResult::Main(check.clone(), Ok(result)))
+                (
+                    usual + self.slowness,
+                    JobResult::Main(check.clone(), Ok(result)),
+                )
             }
         }
     }
@@ -131,6 +142,8 @@ impl Programs {
             Habit::Crashes => return Err(NoResult::retry("it crashed")),
             Habit::NoQuota => return Err(NoResult::new(Reaction::WaitForQuota, "no quota")),
             Habit::NoLogin => return Err(NoResult::login()),
+            Habit::NotInstalled => return Err(NoResult::new(Reaction::TellPerson, "no program")),
+            Habit::SmallContext => return Err(NoResult::too_large("it")),
             Habit::RejectsAll => Verdict::Reject,
             Habit::ApprovesAll => Verdict::Approve,
             _ if self.has(tally, change, Quality::Buggy) => Verdict::Reject,

@@ -23,7 +23,7 @@ pub fn check_statements(
     roster: &Roster,
     statements: &BTreeMap<MemberName, Vec<Statement>>,
 ) {
-    let tally = machine.tally();
+    let (tally, charter) = (machine.tally(), machine.disk.ledger.charter());
     for (member, statement) in statements
         .iter()
         .flat_map(|(m, all)| all.iter().map(move |it| (m, it)))
@@ -32,14 +32,18 @@ pub fn check_statements(
             continue;
         };
         let content = verdict_key(tally.ref_change(review.proposal).unwrap());
-        let verdicts = &machine.disk.verdicts;
+        let verdicts = BTreeMap::from_iter(machine.disk.verdicts.iter().chain(&machine.unsaved));
         let own = verdicts.get(&JobId::review(content, member));
         assert_eq!(own.map(|it| it.verdict), Some(review.verdict), "{member}");
         if review.verdict != Verdict::Approve {
             continue;
         }
         let author = &tally.proposal(review.proposal).unwrap().author;
-        for other in roster.reviewers.iter().filter(|it| *it != author) {
+        for other in roster
+            .reviewers
+            .iter()
+            .filter(|it| *it != author && charter.member(it).is_some())
+        {
             let job = JobId::review(content, other);
             let mut running = machine.runs.iter().filter(|run| run.end.is_none());
             assert!(running.all(|it| it.work.id() != job), "{other} still reads");

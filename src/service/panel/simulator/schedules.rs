@@ -24,7 +24,7 @@ const QUALITIES: [Quality; 9] = [
     Quality::Huge,
 ];
 
-const HABITS: [Habit; 8] = [
+const HABITS: [Habit; 9] = [
     Habit::Honest,
     Habit::Slow,
     Habit::ApprovesAll,
@@ -33,6 +33,7 @@ const HABITS: [Habit; 8] = [
     Habit::Crashes,
     Habit::NoQuota,
     Habit::NoLogin,
+    Habit::SmallContext,
 ];
 
 struct Schedule {
@@ -50,6 +51,7 @@ impl Schedule {
             reviewers: dice.pick(&[1, 2, 3, 3, 4]),
             has_check: dice.chance(85),
             is_confined: dice.chance(70),
+            has_secrets: dice.chance(10),
             has_stand_ins: dice.chance(20),
             jobs: dice.pick(&[1, 2, 4, 8]),
             reviews_per_day: dice.pick(&[6, 300, 300, 300]),

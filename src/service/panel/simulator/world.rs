@@ -47,6 +47,8 @@ pub struct Setup {
     pub has_check: bool,
     /// Whether the tests are confined, and so run before the reviews.
     pub is_confined: bool,
+    /// Whether the tester has secrets, and so runs only approved code.
+    pub has_secrets: bool,
     /// Whether the reviewers hold the check too, as in the charter of a team.
     pub has_stand_ins: bool,
     pub jobs: usize,
@@ -59,6 +61,7 @@ impl Default for Setup {
             reviewers: 3,
             has_check: true,
             is_confined: true,
+            has_secrets: false,
             has_stand_ins: false,
             jobs: 8,
             reviews_per_day: 300,
@@ -106,7 +109,7 @@ fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member
     }
 }
 
-fn condition(text: &str, by: Holders) -> Condition {
+pub fn condition(text: &str, by: Holders) -> Condition {
     Condition {
         by,
         charter: false,
@@ -181,7 +184,7 @@ impl Setup {
             for member in self.reviewer_names().into_iter().chain([name(TESTS)]) {
                 let tester = Tester {
                     is_stand_in: member.as_str() != TESTS,
-                    runs_early: self.is_confined,
+                    runs_early: self.is_confined && !(self.has_secrets && member.as_str() == TESTS),
                     fills_cache: self.is_confined,
                 };
                 testers.insert(member, tester);
@@ -207,6 +210,7 @@ impl World {
                 rejections: Vec::new(),
                 runs: BTreeMap::new(),
                 timers: BTreeMap::new(),
+                forced_main: None,
             },
             power: Power::default(),
             programs: Programs {
@@ -217,6 +221,9 @@ impl World {
                 qualities: BTreeMap::new(),
             },
             is_connected: true,
+            syncs: 0,
+            is_full: false,
+            unsaved: BTreeMap::new(),
             now: EPOCH,
             runs: Vec::new(),
             events: Vec::new(),
@@ -382,7 +389,7 @@ impl World {
         self.propose_edit(proposer, edit)
     }
 
-    pub fn propose_edit(&mut self, proposer: &str, edit: CharterEdit) -> EntryId {
+    fn propose_edit(&mut self, proposer: &str, edit: CharterEdit) -> EntryId {
         let charter = edit.apply(self.machine.disk.ledger.charter(), None, |_| Vec::new());
         let proposal = CharterProposal {
             base: self.tally().charter_in_force(),
@@ -405,6 +412,10 @@ impl World {
 
     /// The owner reports a pass without a run.
     pub fn waive(&mut self, proposal: EntryId) {
+        self.report_pass(OWNER, proposal);
+    }
+
+    pub fn report_pass(&mut self, member: &str, proposal: EntryId) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: None,
@@ -413,13 +424,21 @@ impl World {
             proposal,
             text: String::new(),
         };
-        self.say(OWNER, vec![Statement::Check(report)]);
+        self.say(member, vec![Statement::Check(report)]);
     }
 
     /// Changes the charter as `start --author` does.
     pub fn add_author(&mut self) {
         let charter = self.propose_charter(OWNER);
         self.approve_with_override(charter);
+    }
+
+    /// The owner changes the charter, and the panel decides that.
+    pub fn edit_charter(&mut self, edit: CharterEdit) {
+        let charter = self.propose_edit(OWNER, edit);
+        self.approve_with_override(charter);
+        self.run_for(Duration::from_secs(1));
+        assert_eq!(self.fate(charter), Fate::Landed);
     }
 
     pub fn fate(&self, id: EntryId) -> Fate {
