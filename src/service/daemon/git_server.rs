@@ -66,11 +66,10 @@ pub(super) fn respond(
     let running = call.start(git, &panel.repository()).map_err(failed)?;
     let (is_push, wakers) = (has_body && service == GitService::Push, wakers.clone());
     Ok(Response::stream(content_type, move |to| {
-        let copied = running.copy_to(to);
+        running.copy_to(to);
         if is_push {
             wakers.send(&panel.settings(), Wake::Pushed);
         }
-        copied
     }))
 }
 

@@ -33,6 +33,9 @@ use crate::store::LedgerStamps;
 /// written there by its path.
 const RARE_POLL: Duration = Duration::from_secs(120);
 
+/// The longest pause after a step in which something failed.
+const RETRY: Duration = Duration::from_secs(5);
+
 /// How a panel learns of new entries.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Polling {
@@ -58,6 +61,7 @@ pub(crate) struct Panel<'a> {
     mirror: Option<Mirror<'a>>,
     publisher: Publisher<'a>,
     opened: Instant,
+    is_interrupted: fn() -> bool,
     /// Dropped last, because jobs run in it.
     directory: Directory,
 }
@@ -123,6 +127,7 @@ impl<'a> Panel<'a> {
             mirror: Mirror::of(mirror, &settings.directory, context),
             publisher,
             opened: Instant::now(),
+            is_interrupted: request.is_interrupted,
             directory,
         };
         let started = Event::of_remote(EventKind::Started, reason);
@@ -158,6 +163,10 @@ impl<'a> Panel<'a> {
                 has_synced = !tick.is_skipped;
                 self.publisher.publish(link, tick.events);
             }
+            // A signal also ends jobs, and nothing may be signed about that.
+            if (self.is_interrupted)() {
+                return Ok(());
+            }
             let mut pause = next_sync.saturating_sub(self.opened.elapsed());
             let mut errors = Vec::new();
             if ticker.outage.is_none() {
@@ -165,6 +174,9 @@ impl<'a> Panel<'a> {
                     Ok(timer) => pause = pause.min(timer.unwrap_or(pause)),
                     Err(error) => errors.push(error),
                 }
+            }
+            if !errors.is_empty() {
+                pause = pause.min(RETRY);
             }
             self.publisher.publish_failures(link, &errors);
             // While the members have work for each other, their own syncs are enough.
@@ -210,10 +222,10 @@ impl<'a> Panel<'a> {
         let time = (self.context.clock.now(), self.opened.elapsed());
         let failures = self.members.tick(&mut keys, plan.statements, time);
         self.publisher.publish(link, failures);
+        errors.extend(self.step_mirror(link).err());
         if self.entries() != entries {
             return Ok(Some(Duration::ZERO));
         }
-        errors.extend(self.step_mirror(link).err());
         let timers = [
             plan.wake_after,
             self.members.pause(self.opened.elapsed()),

@@ -109,7 +109,7 @@ fn member(text: &str, kind: MemberKind, vote: bool, holds_check: bool) -> Member
     }
 }
 
-pub fn condition(text: &str, by: Holders) -> Condition {
+fn condition(text: &str, by: Holders) -> Condition {
     Condition {
         by,
         charter: false,
@@ -119,6 +119,16 @@ pub fn condition(text: &str, by: Holders) -> Condition {
         paths: Vec::new(),
         refs: Vec::new(),
     }
+}
+
+/// Returns the edit that adds a check with a command.
+fn requiring(check: &str) -> CharterEdit {
+    let holders = Condition {
+        not_author: true,
+        ..condition(check, Holders::Role(name("tester")))
+    };
+    let run = CharterEdit::Run(name(check), format!("make {check}"));
+    CharterEdit::Several(vec![CharterEdit::Check(holders), run])
 }
 
 pub fn review(proposal: EntryId, verdict: Verdict) -> Statement {
@@ -169,13 +179,9 @@ impl Setup {
         if !self.has_check {
             return charter;
         }
-        let check = Condition {
-            not_author: true,
-            ..condition(TESTS, Holders::Role(name("tester")))
-        };
-        let run = CharterEdit::Run(name(TESTS), "make test".to_owned());
-        let edits = CharterEdit::Several(vec![CharterEdit::Check(check), run]);
-        edits.apply(&charter, None, |_| Vec::new()).unwrap()
+        requiring(TESTS)
+            .apply(&charter, None, |_| Vec::new())
+            .unwrap()
     }
 
     pub fn roster(&self) -> Roster {
@@ -412,14 +418,14 @@ impl World {
 
     /// The owner reports a pass without a run.
     pub fn waive(&mut self, proposal: EntryId) {
-        self.report_pass(OWNER, proposal);
+        self.report_pass(OWNER, TESTS, proposal);
     }
 
-    pub fn report_pass(&mut self, member: &str, proposal: EntryId) {
+    pub fn report_pass(&mut self, member: &str, check: &str, proposal: EntryId) {
         let report = CheckReport {
             evidence: Vec::new(),
             log: None,
-            name: name(TESTS),
+            name: name(check),
             passed: true,
             proposal,
             text: String::new(),
@@ -431,6 +437,10 @@ impl World {
     pub fn add_author(&mut self) {
         let charter = self.propose_charter(OWNER);
         self.approve_with_override(charter);
+    }
+
+    pub fn add_check(&mut self, check: &str) {
+        self.edit_charter(requiring(check));
     }
 
     /// The owner changes the charter, and the panel decides that.

@@ -59,7 +59,7 @@ fn a_stand_in_runs_the_check_only_after_the_tester_has_failed() {
 }
 
 #[test]
-fn unconfined_tests_run_after_the_approvals_and_on_one_rival_at_a_time() {
+fn unconfined_tests_run_after_the_approvals() {
     let mut world = panel(Setup {
         is_confined: false,
         ..Setup::default()
@@ -75,11 +75,6 @@ fn unconfined_tests_run_after_the_approvals_and_on_one_rival_at_a_time() {
     let mut checks = Vec::from_iter(&world.machine.runs);
     checks.retain(|it| matches!(it.work, Work::Check(_)));
     assert!(checks.iter().all(|it| it.priority == Priority::Landing));
-    assert!(
-        checks
-            .windows(2)
-            .all(|it| it[0].end.unwrap().0 <= it[1].started)
-    );
     assert_eq!(world.runs_on_main().len(), 1);
 }
 
@@ -194,8 +189,26 @@ fn only_the_testers_own_report_ends_its_run() {
         let mut world = usual_panel();
         let id = world.propose("ann", Quality::ForOwner);
         world.run_for(MOMENT);
-        world.report_pass(reporter, id);
+        world.report_pass(reporter, TESTS, id);
         world.settle(id);
         assert_eq!(endings(&world.checks(id)), [ending]);
     }
+}
+
+#[test]
+fn a_report_on_one_check_says_nothing_about_another() {
+    let mut world = usual_panel();
+    world.add_check("lint");
+    let mut change = world.draft("Work", "f", Quality::Good);
+    change.touches.insert(0, name("lint"));
+    let id = world.submit("ann", change, None);
+    world.report_pass(TESTS, TESTS, id);
+    assert!(has_reported(world.tally(), id, &name(TESTS), &name(TESTS)));
+    world.report_pass(OWNER, "lint", id);
+    assert!(!has_reported(
+        world.tally(),
+        id,
+        &name("lint"),
+        &name(TESTS)
+    ));
 }

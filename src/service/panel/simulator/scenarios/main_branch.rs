@@ -115,12 +115,7 @@ fn a_report_stands_for_main_only_if_it_is_a_pass_of_this_check_on_this_commit() 
     });
     let id = world.propose("ann", Quality::Good);
     world.settle(id);
-    let lint = Condition {
-        not_author: true,
-        ..condition("lint", Holders::Role(name("tester")))
-    };
-    let run = CharterEdit::Run(name("lint"), "make lint".to_owned());
-    world.edit_charter(CharterEdit::Several(vec![CharterEdit::Check(lint), run]));
+    world.add_check("lint");
     assert_eq!(world.runs_on_main().len(), 2);
     world.edit_charter(CharterEdit::Drop(name("lint")));
 

@@ -164,3 +164,21 @@ fn a_job_starts_when_another_panel_has_made_room() {
     (0..8).for_each(|_| world.process.load.remove(Priority::Landing));
     assert_eq!(world.settle(id), Fate::Landed);
 }
+
+#[test]
+fn approvals_that_a_new_charter_ends_are_signed_again_without_a_run() {
+    let mut world = panel_without_tests(3);
+    let id = world.propose("ann", Quality::ForOwner);
+    world.settle(id);
+    world.edit_charter(CharterEdit::Set {
+        own_approval_counts: None,
+        carry_over: Some(false),
+        allow_concentrated_domains: None,
+        patience_seconds: None,
+    });
+    world.say(OWNER, vec![review(id, Verdict::Approve)]);
+    assert_eq!(
+        (world.settle(id), world.reviews(id).len()),
+        (Fate::Landed, 3)
+    );
+}

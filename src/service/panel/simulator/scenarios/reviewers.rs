@@ -176,3 +176,16 @@ fn a_change_that_one_reviewer_cannot_read_does_not_land_after_the_wait() {
     world.run_for(minutes(60));
     assert!(matches!(world.fate(id), Fate::Owner(_)));
 }
+
+#[test]
+fn a_review_has_begun_while_its_first_reviewer_reads() {
+    let mut world = panel(Setup {
+        has_check: false,
+        reviews_per_day: 1,
+        jobs: 1,
+        ..Setup::default()
+    });
+    let id = world.propose("ann", Quality::Good);
+    assert_eq!(world.settle(id), Fate::Landed);
+    assert_eq!(world.notices(id), [""; 0]);
+}
