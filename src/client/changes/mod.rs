@@ -49,6 +49,7 @@ mod stack;
 mod stack_files;
 pub(crate) mod stacking;
 pub mod status;
+pub(crate) mod stopped;
 pub(crate) mod successor;
 pub(crate) mod withdrawn;
 

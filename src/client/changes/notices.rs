@@ -1,14 +1,11 @@
 //! What a panel says about a change beside its verdicts (`ledger-spec/steps.md`, "Panels").
 //! A notice is a comment, which no rule reads.
 
-use super::proposal::ProposalView;
-use super::status::Blocker;
-use crate::audit::provenance::Provenance;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Comment, Statement, Verdict};
+use crate::ledger::{Comment, Statement};
 
 /// A comment that tools read. A ledger holds it as a line of English.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,23 +63,6 @@ impl<'a> Notice<'a> {
 /// How many characters of a notice a status shows.
 const SHOWN_CHARS: usize = 200;
 
-/// Returns what a proposal is if only a person may judge it.
-pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
-    let Some(change) = session.loaded.tally.ref_change(view.id) else {
-        let is_charter = view.subject.is_charter();
-        return Some(if is_charter { "a charter" } else { "an answer" });
-    };
-    if view.accepts.is_some() {
-        Some("a ratification")
-    } else if change.to.is_none() {
-        Some("a deletion")
-    } else if change.rewrite {
-        Some("a rewrite")
-    } else {
-        None
-    }
-}
-
 /// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
 pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
     let dag = tally.dag();
@@ -119,24 +99,6 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
 }
 
 impl Session {
-    /// Returns whether an open change goes no further without its author.
-    pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
-        let mut objections = proposal.status.objections.iter();
-        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
-    }
-
-    /// Returns whether a panel takes an open change of files no further: one of its programs rejects
-    /// the change, or it waits for the person.
-    fn is_held_by_panel(&self, view: &ProposalView) -> bool {
-        match view.status.blocker {
-            Some(Blocker::Person) => kind_for_person(self, view).is_none(),
-            Some(Blocker::Objection) => self.latest_reviews(view.id).iter().any(|(_, review)| {
-                review.verdict == Verdict::Reject && Provenance::of(&review.evidence).is_some()
-            }),
-            _ => false,
-        }
-    }
-
     /// Returns the last notice of a reviewer program that has still not reviewed a change.
     pub(super) fn could_not_review(&self, id: EntryId) -> Option<String> {
         let tally = &self.loaded.tally;

@@ -7,9 +7,9 @@ use super::planner::History;
 use super::settings::Settings;
 use super::survey::paths_of;
 use crate::charter::MemberName;
-use crate::client::changes::notices::kind_for_person;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::review;
+use crate::client::changes::stopped::kind_for_person;
 use crate::client::changes::withdrawn::check_not_withdrawn;
 use crate::client::session::Session;
 use crate::client::{

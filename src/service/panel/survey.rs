@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::main_branch::main_branch;
 use super::planner::{OpenChange, Roster, Situation};
-use crate::client::changes::notices::kind_for_person;
 use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::stopped::kind_for_person;
 use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;

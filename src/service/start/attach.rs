@@ -2,9 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use super::charter::{AUTHOR, OWNER, key_in};
+use super::charter::key_in;
 use super::detect::FORGE;
 use super::locate::DRAFT_KEY;
+use super::names::{AUTHOR, OWNER, REMOTE};
 use super::owner;
 use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey};
@@ -20,9 +21,6 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::repo::{Repo, remove_all};
 use crate::service::state::Address;
-
-/// The remote that leads to the service.
-pub(super) const REMOTE: &str = "quorum";
 
 /// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
 /// write there.

@@ -1,6 +1,7 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
 use super::document::{Document, TESTER};
+use super::names::{AUTHOR, OWNER};
 use super::request::usage;
 use crate::charter::{
     Charter, Condition, History, Holders, Member, MemberKind, MemberName, PathPattern, Policy,
@@ -14,10 +15,6 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
 use crate::service::reviewer::export::OBEYED;
 use crate::service::state::PanelHome;
-
-/// The person, and the author of her first clone.
-pub(super) const OWNER: &str = "owner";
-pub(super) const AUTHOR: &str = "author";
 
 /// The role of the check's holders.
 const ROLE: &str = "tester";

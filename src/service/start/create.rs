@@ -6,12 +6,13 @@ use std::sync::Arc;
 
 use super::announce::announce;
 use super::attach::{authors, check_remote_is_free};
-use super::charter::{OWNER, Wishes, check_of};
+use super::charter::{Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::{Document, changed_names};
 use super::instructions;
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
+use super::names::OWNER;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};

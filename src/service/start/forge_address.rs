@@ -1,7 +1,7 @@
 //! Finds the address of the forge: where the owner's own `git push` sends the protected branch.
 
-use super::attach::REMOTE;
 use super::detect::{self, FORGE};
+use super::names::REMOTE;
 use super::request::{Site, usage};
 use crate::client::error::path_setting;
 use crate::client::{Note, Result};

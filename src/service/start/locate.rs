@@ -1,9 +1,9 @@
 //! Finds the panel of a clone: by the id of its ledger, or by its forge, and never by a path.
 
-use super::charter::OWNER;
 use super::detect::FORGE;
 use super::document::Document;
 use super::forge_address::{lasting, push_addresses};
+use super::names::OWNER;
 use super::request::Site;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::session::{Session, pinned_ledger};

@@ -16,6 +16,7 @@ mod forge_address;
 mod instructions;
 mod locate;
 mod lost_entries;
+mod names;
 mod owner;
 mod request;
 mod running;

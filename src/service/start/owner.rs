@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::charter::OWNER;
+use super::names::OWNER;
 use super::request::Site;
 use crate::charter::{Charter, PublicKey};
 use crate::client::file::directory_of;

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use zeroize::Zeroizing;
 
-use super::charter::OWNER;
+use super::names::OWNER;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::participant::Participant;

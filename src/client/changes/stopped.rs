@@ -1,0 +1,44 @@
+//! Open changes that no program takes further.
+
+use super::proposal::ProposalView;
+use super::status::Blocker;
+use crate::audit::provenance::Provenance;
+use crate::client::session::Session;
+use crate::ledger::Verdict;
+
+/// Returns what a proposal is if only a person may judge it.
+pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
+    let Some(change) = session.loaded.tally.ref_change(view.id) else {
+        let is_charter = view.subject.is_charter();
+        return Some(if is_charter { "a charter" } else { "an answer" });
+    };
+    if view.accepts.is_some() {
+        Some("a ratification")
+    } else if change.to.is_none() {
+        Some("a deletion")
+    } else if change.rewrite {
+        Some("a rewrite")
+    } else {
+        None
+    }
+}
+
+impl Session {
+    /// Returns whether an open change goes no further without its author.
+    pub(crate) fn is_stopped(&self, proposal: &ProposalView) -> bool {
+        let mut objections = proposal.status.objections.iter();
+        objections.any(|it| it.is_about_this_change) || self.is_held_by_panel(proposal)
+    }
+
+    /// Returns whether a panel takes an open change of files no further: one of its programs rejects
+    /// the change, or it waits for the person.
+    fn is_held_by_panel(&self, view: &ProposalView) -> bool {
+        match view.status.blocker {
+            Some(Blocker::Person) => kind_for_person(self, view).is_none(),
+            Some(Blocker::Objection) => self.latest_reviews(view.id).iter().any(|(_, review)| {
+                review.verdict == Verdict::Reject && Provenance::of(&review.evidence).is_some()
+            }),
+            _ => false,
+        }
+    }
+}
