@@ -236,7 +236,7 @@ fn edit_near(rng: &mut Rng, file: &str, near: usize) -> String {
 /// Returns O, N and up to three contents since, whose edits often meet. Some decisions make a part
 /// of the change or all of it, and some restore an earlier content.
 fn meeting_contents(seed: u64) -> Vec<String> {
-    let mut rng = Rng::new(seed << 20);
+    let mut rng = Rng::new(seed);
     let (length, kinds) = (rng.below(10), rng.pick(&[4, 30, 1000]));
     let line = |n| {
         if n == 0 {

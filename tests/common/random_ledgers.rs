@@ -60,12 +60,10 @@ pub fn ledger_of_version_2(seed: u64) -> Lab {
 
 /// Returns a random ledger that begins with version 3, or in which members vote for an upgrade to it.
 pub fn ledger_of_version_3(seed: u64) -> Lab {
-    // The stream of the next seed is this one without its first number, and gives a similar ledger.
-    let apart = seed << 20;
     match seed % 8 {
-        0 => ledger_in(Versions::Three, apart),
-        1 => ledger_in(Versions::UpgradedToThree, apart),
-        _ => policies::ledger(apart),
+        0 => ledger_in(Versions::Three, seed),
+        1 => ledger_in(Versions::UpgradedToThree, seed),
+        _ => policies::ledger(seed),
     }
 }
 

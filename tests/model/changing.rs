@@ -10,7 +10,7 @@ use crate::lab::name;
 use crate::model::charters::{Outcome, Stage, search, walk};
 use crate::model::long;
 use crate::model::reduced::Violation;
-use crate::rng::cases;
+use crate::rng::{cases, with_overlapping_streams};
 
 fn stage(honest: &[usize], liars: &[usize], rounds: usize) -> Stage {
     Stage {
@@ -140,11 +140,13 @@ fn agreement_holds_over_two_changes_and_over_two_rounds() {
 /// Shows that random walks can find a violation. The short test starts at a seed that finds one.
 #[test]
 fn random_walks_find_broken_agreement_without_the_hand_over() {
-    let active = Mutation::HandOver.activate();
-    let seed = broken_by_a_walk(&two_in_a_row(), if long() { 0 } else { 2538 });
-    drop(active);
-    println!("without HandOver: walk {seed}");
-    assert!(walk(&two_in_a_row(), 2, seed).violation.is_none());
+    with_overlapping_streams(|| {
+        let active = Mutation::HandOver.activate();
+        let seed = broken_by_a_walk(&two_in_a_row(), if long() { 0 } else { 2538 });
+        drop(active);
+        println!("without HandOver: walk {seed}");
+        assert!(walk(&two_in_a_row(), 2, seed).violation.is_none());
+    });
 }
 
 /// The first seed from `from` on whose walk ends with a violation.
@@ -225,8 +227,10 @@ fn a_removed_key_that_leaks_beside_a_liar_breaks_agreement_and_is_named() {
         },
         stage(&[1, 2, 4], &[3], 1),
     ];
-    let seed = broken_by_a_walk(&stages, if long() { 0 } else { 3035 });
-    let found = walk(&stages, 2, seed);
+    let (seed, found) = with_overlapping_streams(|| {
+        let seed = broken_by_a_walk(&stages, if long() { 0 } else { 3035 });
+        (seed, walk(&stages, 2, seed))
+    });
     println!("a removed key leaks beside a liar, walk {seed}: {found}");
     assert_eq!(
         found.violation.map(|(what, _)| what),

@@ -19,7 +19,7 @@ fn first_broken(
 
 /// Each item has a rule to switch off, seeds to run, and the promise that breaks without the rule.
 const WITHOUT: [(Mutation, std::ops::Range<u64>, &str); 1] =
-    [(Mutation::Lock, 250..260, "no honest conviction")];
+    [(Mutation::Lock, 40..50, "no honest conviction")];
 
 #[test]
 fn without_a_rule_a_promise_is_broken() {
@@ -52,7 +52,7 @@ fn without_a_rule_of_version_3_a_promise_is_broken() {
 /// If a tool does not remember what it has signed and its clone is lost, evidence names its member.
 #[test]
 fn without_sign_states_honest_members_are_convicted() {
-    let found = first_broken(40..50, |seed| Plan {
+    let found = first_broken(56..66, |seed| Plan {
         remember: false,
         ..Plan::draw(seed)
     });

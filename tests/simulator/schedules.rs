@@ -2,7 +2,7 @@
 
 use coverage::Coverage;
 
-use crate::rng::cases;
+use crate::rng::{cases, with_overlapping_streams};
 use crate::simulator::checks::last_round;
 use crate::simulator::coverage;
 use crate::simulator::plan::Plan;
@@ -161,13 +161,17 @@ fn run_many(draw: fn(u64) -> Plan, default_count: u64, expected: &[&str]) -> Cov
 #[test]
 fn schedules_that_once_stopped_now_make_progress() {
     let mut coverage = Coverage::default();
-    for seed in [733_704, 843_016, 815_196] {
-        run(Plan::draw(seed), &mut coverage).unwrap();
-    }
+    with_overlapping_streams(|| {
+        for seed in [733_704, 843_016, 815_196] {
+            run(Plan::draw(seed), &mut coverage).unwrap();
+        }
+    });
 }
 
 /// A liar rejects a change after its removal. Tools once tried to relay that entry without end.
 #[test]
 fn nobody_relays_a_rejection_that_is_not_admitted() {
-    run(Plan::draw_with_policy(624), &mut Coverage::default()).unwrap();
+    with_overlapping_streams(|| {
+        run(Plan::draw_with_policy(624), &mut Coverage::default()).unwrap();
+    });
 }
