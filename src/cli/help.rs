@@ -145,7 +145,7 @@ pub const FILES: &[Row] = &[
     ),
     (
         "<git dir>/quorum/",
-        "Caches and timers, which may be deleted at any time.",
+        "Caches and timers, which may be deleted. In a clone, `hooks/`, `chained/` and `hooks.config` in it are the installed hooks: keep them.",
     ),
     (
         "$XDG_STATE_HOME/git-quorum/",

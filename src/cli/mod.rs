@@ -13,6 +13,7 @@ mod hints;
 mod logging;
 mod notes;
 mod output;
+mod panel_health;
 mod people;
 mod person;
 mod progress;

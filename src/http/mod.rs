@@ -3,11 +3,13 @@
 //! Any page in the user's browser, and any program on the machine, can reach loopback. So the server
 //! refuses foreign `Host` and `Origin` headers, and a handler refuses requests without its [`Token`].
 
+mod loopback;
 mod request;
 mod response;
 mod server;
 mod token;
 
+pub(crate) use loopback::{is_silent, origin};
 pub(crate) use request::Request;
 pub(crate) use response::Response;
 pub(crate) use server::Server;

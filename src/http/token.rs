@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::origin;
 use crate::id::Digest;
 use crate::signer::{SignerError, new_nonce};
 
@@ -14,6 +15,16 @@ pub(crate) struct Token(String);
 impl Token {
     pub fn random() -> Result<Self, SignerError> {
         Ok(Self(new_nonce()?.to_string()))
+    }
+
+    /// Returns the path below which this token opens pages.
+    pub fn path(&self) -> String {
+        format!("/{self}")
+    }
+
+    /// Returns the address of the first of these pages.
+    pub fn url(&self, port: u16) -> String {
+        format!("{}{}/", origin(port), self.path())
     }
 
     /// Compares digests, so that the time of a refusal reveals nothing about the token.

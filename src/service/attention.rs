@@ -1,63 +1,59 @@
-//! What needs the owner, according to the ledger and to the files of her panel. `next` and the
+//! What needs the owner, according to the ledger and to the health of her panel. `next` and the
 //! dashboard show the result.
 
 use std::collections::BTreeSet;
-use std::path::Path;
 
 use crate::charter::MemberName;
 use crate::client::changes::attention::{Need, NeedKind, needs_in_ledger, owner_of, pause_step};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
+use crate::service::health::PanelHealth;
 use crate::service::mirror::{MirrorCondition, MirrorState};
-use crate::service::panel::Report;
-use crate::service::state::{Health, MainCheck, ReviewerHealth, ReviewerState};
+use crate::service::state::{MainCheck, ReviewerHealth, ReviewerState};
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the
-/// panel's directory, only the ledger is read.
+/// panel's health, only the ledger is read.
 pub(crate) fn attention(
     session: &Session,
     open: &[ProposalView],
-    panel_directory: Option<&Path>,
+    health: Option<&PanelHealth>,
 ) -> Result<Vec<Need>> {
     let mut needs = needs_in_ledger(session, open)?;
-    if let Some(directory) = panel_directory {
+    if let Some(health) = health {
         let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
-        needs.extend(needs_of_panel(session, directory, owner, &paused)?);
+        needs.extend(needs_of_panel(session, health, owner, &paused));
     }
     needs.sort_by_key(|need| need.kind);
     Ok(needs)
 }
 
-/// Returns the needs of the panel in a directory. A `paused` reviewer has none.
+/// Returns the needs of a panel. A `paused` reviewer has none.
 fn needs_of_panel(
     session: &Session,
-    directory: &Path,
+    health: &PanelHealth,
     owner: Option<&MemberName>,
     paused: &BTreeSet<MemberName>,
-) -> Result<Vec<Need>> {
-    if let Some(failure) = Report::read(directory)?.and_then(|report| report.failure) {
-        // The other files tell of the time before.
-        let steps = vec![NextStep::StartService];
-        return Ok(vec![Need::of(
-            NeedKind::Stopped,
-            "The panel does not run",
-            &failure,
-            steps,
-        )]);
+) -> Vec<Need> {
+    if let Some((why, step)) = health.state.obstacle() {
+        let title = "The panel does not run";
+        return vec![Need::of(NeedKind::Stopped, title, why, vec![step])];
     }
-    let health = Health::read(directory)?.unwrap_or_default();
-    let mut needs: Vec<_> = health.red_checks().map(red_main).collect();
-    for (name, reviewer) in &health.reviewers {
+    let mut needs: Vec<_> = health.work.red_checks().map(red_main).collect();
+    for failure in &health.failures {
+        let title = "Something fails in the panel";
+        needs.push(Need::of(NeedKind::Failure, title, failure, Vec::new()));
+    }
+    for (name, reviewer) in &health.work.reviewers {
         if !paused.contains(name) {
             needs.extend(need_of_reviewer(owner, name, reviewer));
         }
     }
-    if let Some(mirror) = MirrorState::read(directory)? {
-        needs.extend(need_of_mirror(&mirror));
-        needs.extend(landed_merge(session, &mirror));
+    if let Some(mirror) = &health.mirror {
+        needs.extend(need_of_mirror(mirror));
+        needs.extend(landed_merge(session, mirror));
     }
-    Ok(needs)
+    needs
 }
 
 fn red_main(check: &MainCheck) -> Need {

@@ -6,6 +6,7 @@
 pub(crate) mod attention;
 pub(crate) mod daemon;
 pub(crate) mod dashboard;
+pub(crate) mod health;
 pub(crate) mod mirror;
 pub(crate) mod panel;
 pub(crate) mod restore;

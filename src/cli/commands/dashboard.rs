@@ -75,7 +75,7 @@ pub fn run(args: DashboardArgs) -> CommandResult {
     Session::open(repo.clone(), &shell::context())?;
     let source = source(&repo, args.panel)?;
     let (server, token) = (bind(args.port)?, Token::random()?);
-    let site = Arc::new(Site::new(&format!("/{token}")));
+    let site = Arc::new(Site::new(&token.path()));
     if source.panel_directory.is_none() {
         let (site, interval) = (site.clone(), Duration::from_secs(args.interval));
         std::thread::spawn(move || fetch_while_open(&site, &repo, interval));
@@ -83,7 +83,7 @@ pub fn run(args: DashboardArgs) -> CommandResult {
     site.set_ledgers(vec![source]);
 
     interrupt::expect_end();
-    let url = format!("http://127.0.0.1:{}/{token}/", server.port());
+    let url = token.url(server.port());
     let address = Reply::new(DashboardAddress { url: url.clone() }, url)?;
     print_one("dashboard", &address, shell::is_json()).map_err(|_| Failure::silent())?;
     let handler = move |request| respond(&site, &token, &request);

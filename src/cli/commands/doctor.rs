@@ -1,12 +1,17 @@
 //! `git quorum doctor`: tests whether the gate holds.
 
+use serde_json::json;
+
+use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell};
 use crate::client::setup::doctor::doctor;
+use crate::client::{Code, Error};
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
+use crate::service::health::PanelState;
 
 /// Test that this repository's gate refuses what it should.
 ///
@@ -29,16 +34,29 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Diagnosis>();
+pub const DATA: Data = Data::of::<WithPanel<Diagnosis>>();
 
 pub fn run(_: DoctorArgs) -> CommandResult {
     let repo = shell::open_repo()?;
+    let panel = panel_health::read(&repo);
+    if let Some(health) = &panel
+        && let (PanelState::ServiceFrozen, Some((why, step))) =
+            (&health.state, health.state.obstacle())
+    {
+        // The dry run of a push would wait for ever.
+        let error = Error::new(Code::ServiceDown, format!("Nothing was tested. {why}"));
+        return Err(error.next(step).details(json!({ "panel": health })).into());
+    }
     let mut answer = doctor(&repo)?;
     // The library cannot try this: the helper is this program.
     if answer.view.kind == RepositoryKind::Clone {
         answer.view.findings.push(confining::finding(&repo)?);
     }
-    reply(answer, text, refusal)
+    reply(
+        WithPanel::answer(answer, panel),
+        |it| it.text_after(text(&it.view)),
+        |it| refusal(&it.view),
+    )
 }
 
 fn refusal(diagnosis: &Diagnosis) -> String {

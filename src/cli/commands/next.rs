@@ -7,11 +7,12 @@ use serde::Serialize;
 
 use crate::charter::MemberName;
 use crate::cli::output::{Printer, note_if_possible};
+use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, Failure, environment, hints, shell};
+use crate::cli::{CommandResult, Failure, hints, shell, texts};
 use crate::client::changes::attention::NeedKind;
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
@@ -21,6 +22,7 @@ use crate::client::{
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::attention;
+use crate::service::health::{PanelHealth, PanelState};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
 /// at most 500, beside the findings of its first task.
@@ -137,13 +139,12 @@ impl Listed {
         &mut self,
         session: &Session,
         owner: &MemberName,
+        panel: Option<&PanelHealth>,
         limit: usize,
     ) -> Result<(), Failure> {
         let open = session.open_proposals(usize::MAX)?.shown;
-        let ledger = session.loaded.tally.dag().ledger();
-        let directory = environment::home().ok().map(|home| home.panel(ledger).0);
         let mut needs = Vec::from_iter(needs::takeover(session)?);
-        needs.extend(attention(session, &open, directory.as_deref())?);
+        needs.extend(attention(session, &open, panel)?);
         if self.member == *owner {
             self.tasks = Bounded::first(Vec::new(), 0);
         }
@@ -176,7 +177,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::of::<Listed>();
+pub const DATA: Data = Data::of::<WithPanel<Listed>>();
 
 pub fn run(args: NextArgs) -> CommandResult {
     if args.wait {
@@ -185,7 +186,9 @@ pub fn run(args: NextArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read(&context)?;
     let owner = configured_owner(&session.repo)?;
-    if owner.is_some() {
+    let panel = panel_health::read(&session.repo);
+    let is_frozen = panel.as_ref().map(|it| &it.state) == Some(&PanelState::ServiceFrozen);
+    if owner.is_some() && !is_frozen {
         // Nothing else keeps her clone up to date, and the panel is on this machine.
         let polling = Session::open(session.repo.polling(), &context)?;
         match Participant::observe(polling, &WriteOptions::default()) {
@@ -201,7 +204,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     let found = next(&session, args.member.as_deref(), limit)?;
     let mut listed = Listed::of(found.view);
     if let Some(owner) = owner {
-        listed.add_needs(&session, &owner, limit)?;
+        listed.add_needs(&session, &owner, panel.as_ref(), limit)?;
     }
     let answer = Answer {
         view: listed,
@@ -213,7 +216,22 @@ pub fn run(args: NextArgs) -> CommandResult {
         },
         notes: found.notes,
     };
-    reply(answer, |listed| text_with_needs(listed, room), never)
+    let answer = WithPanel::answer(answer, panel);
+    reply(answer, |it| text_with_panel(it, room), never)
+}
+
+/// Adds what the panel works on. The owner's needs say what is wrong with it.
+fn text_with_panel(listed: &WithPanel<Listed>, room: usize) -> Text {
+    let mut lines = vec![text_with_needs(&listed.view, room)];
+    if let Some(panel) = &listed.panel {
+        let is_told = listed.view.for_owner.is_some() && panel.state.obstacle().is_some();
+        if panel.state != PanelState::Running && !is_told {
+            lines.push(texts::health::state(&panel.state).into());
+        }
+        let jobs = texts::health::jobs(panel, panel_health::now());
+        lines.extend(jobs.into_iter().map(Text::from));
+    }
+    Text::lines(lines)
 }
 
 fn text_with_needs(listed: &Listed, room: usize) -> Text {

@@ -1,23 +1,25 @@
 //! `git quorum propose`: proposes a value of a protected ref.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
+use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, environment, progress, texts};
+use crate::cli::{CommandResult, progress, texts};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
+use crate::client::changes::progress::Stage;
 use crate::client::changes::propose::{Propose, ProposeOptions, Proposed, Target, propose_with};
-use crate::client::pinned_ledger;
 use crate::client::runtime::propose_wait::{
     Awaited, DEFAULT_TIMEOUT, ProposeWait, propose_and_wait,
 };
-use crate::client::{Context, WriteOptions, Writer};
+use crate::client::{Answer, Code, Context, NextStep, Outcome, WriteOptions, Writer, has_service};
 use crate::quote;
-use crate::service::state::Health;
+use crate::service::health::{PanelHealth, PanelState};
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
@@ -134,7 +136,7 @@ pub const EXAMPLES: Examples = &[
     ),
 ];
 
-pub const DATA: Data = Data::either::<Proposed, Awaited>();
+pub const DATA: Data = Data::either::<Proposed, WithPanel<Awaited>>();
 
 pub fn run(args: ProposeArgs) -> CommandResult {
     let has_text = args.description.is_some() || args.file.is_some();
@@ -193,23 +195,49 @@ fn run_and_wait(
     writing: (&Context, &WriteOptions),
     owner: Option<OwnersOverride>,
 ) -> CommandResult {
-    let answer = propose_and_wait(&shell::open_repo()?, writing, order, owner, |so_far| {
-        progress::say(&texts::progress::summary(so_far));
+    let repo = shell::open_repo()?;
+    // In a team, other members may take a change further without this user's panel.
+    let depends_on_panel = has_service(&repo);
+    let mut answer = propose_and_wait(&repo, writing, order, owner, |so_far| {
+        let panel = panel_health::read(&repo);
+        progress::say(&texts::progress::summary(so_far, panel.as_ref()));
+        match panel.map(|health| health.state) {
+            Some(PanelState::Failed { .. }) if depends_on_panel => ControlFlow::Break(()),
+            _ => ControlFlow::Continue(()),
+        }
     })?;
-    let summary = |awaited: &Awaited| texts::progress::summary(&awaited.progress);
-    reply(answer, texts::progress::awaited, summary).map_err(|failure| {
-        let notes = red_branches().unwrap_or_default();
-        failure.with_notes(notes).shown_as_result()
-    })
+    let panel = panel_health::read(&repo);
+    if let Some(health) = &panel
+        && depends_on_panel
+        && answer.view.progress.stage == Stage::Pending
+    {
+        blame_panel(&mut answer, health);
+    }
+    // Only the panel knows which checks fail on a protected branch itself.
+    let red = panel.iter().flat_map(|health| health.work.red_checks());
+    let notes = Vec::from_iter(red.map(|it| format!("{it}\n{}", it.text)));
+    reply(
+        WithPanel::answer(answer, panel),
+        |it| texts::progress::awaited(&it.view, it.panel.as_ref()),
+        |it| texts::progress::summary(&it.view.progress, it.panel.as_ref()),
+    )
+    .map_err(|failure| failure.with_notes(notes).shown_as_result())
 }
 
-/// Returns the checks that fail on a protected branch itself, each with the end of its log. Only the
-/// panel knows them, so this returns `None` if it is not on this machine.
-fn red_branches() -> Option<Vec<String>> {
-    let ledger = pinned_ledger(&shell::open_repo().ok()?).ok()??;
-    let health = Health::read(&environment::home().ok()?.panel(ledger).0).ok()??;
-    let red = health.red_checks();
-    Some(red.map(|it| format!("{it}\n{}", it.text)).collect())
+/// A change is not pending if its panel does not run, or fails and works on nothing. Waiting again
+/// would not help.
+fn blame_panel(answer: &mut Answer<Awaited>, health: &PanelHealth) {
+    let (reason, next) = match (health.state.obstacle(), health.stuck_on()) {
+        (Some((_, step)), _) => (texts::health::state(&health.state), step),
+        (None, Some(failure)) => (
+            format!("the panel fails: {failure}"),
+            NextStep::Do("tell the owner; `git quorum next` shows it to her".to_owned()),
+        ),
+        (None, None) => return,
+    };
+    let progress = &mut answer.view.progress;
+    (progress.stage, progress.reason) = (Stage::NeedsPerson, Some(reason));
+    (answer.outcome, answer.next) = (Outcome::No(Code::NeedsPerson), Some(next));
 }
 
 /// The proposed commit and what it changes. The author then sees at once if the wrong commit was

@@ -120,7 +120,7 @@ fn print_news(news: PanelNews) -> ControlFlow<()> {
 
 /// Returns the handler of a dashboard that shows the panels of the moment.
 fn pages(home: Home, address: &Address) -> impl Fn(&str, &Request) -> Response + use<> {
-    let site = Site::new(&address.dashboard_path());
+    let site = Site::new(&address.token.path());
     move |path, request| {
         let panels = match home.panels() {
             Ok(panels) => panels,

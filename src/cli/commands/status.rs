@@ -1,8 +1,9 @@
-//! `git quorum status`: the state of the ledger here, or of one proposal. Does no network.
+//! `git quorum status`: the state of the ledger here, or of one proposal. Fetches nothing.
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
@@ -22,6 +23,7 @@ use crate::client::{Answer, Bounded, SHOWN, Session};
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say what is pending from each member, and since when this clone has seen that.
+/// If you run a panel for the clone, its health follows.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough.
@@ -59,7 +61,8 @@ struct WithPending<V> {
     takeover: Option<ListedNeed>,
 }
 
-pub const DATA: Data = Data::either::<WithPending<Overview>, WithPending<ProposalStatus>>();
+pub const DATA: Data =
+    Data::either::<WithPanel<WithPending<Overview>>, WithPanel<WithPending<ProposalStatus>>>();
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
@@ -98,9 +101,10 @@ fn reply_with_pending<V: Serialize>(
         owed,
         takeover,
     });
+    let panel = panel_health::read(&session.repo);
     reply(
-        answer.next(found.next).notes(found.notes),
-        |_| Text::lines(lines),
+        WithPanel::answer(answer.next(found.next).notes(found.notes), panel),
+        |it| it.text_after(Text::lines(lines)),
         never,
     )
 }

@@ -5,6 +5,7 @@ use maud::{Markup, html};
 use crate::charter::RefName;
 use crate::cli::clean;
 use crate::cli::hints::Hint;
+use crate::cli::texts::health::duration;
 use crate::client::{parse_date, rfc3339};
 use crate::quote;
 
@@ -133,18 +134,9 @@ pub fn ago(time: u64, now: u64) -> Markup {
     }
 }
 
-/// Returns a time of a view in seconds since 1970.
+/// Returns a time of a view in seconds since 1970. `rfc3339` has written it, so it parses.
 pub fn seconds(time: &str) -> u64 {
     parse_date(time).map_or(0, |(first, _)| first)
-}
-
-pub fn duration(seconds: u64) -> String {
-    match seconds {
-        0..60 => format!("{seconds} s"),
-        60..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
 }
 
 /// Returns a number with its noun, such as "1 file" or "2 files".

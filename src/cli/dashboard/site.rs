@@ -95,6 +95,7 @@ impl Site {
     fn events(&self, key: Option<String>) -> Response {
         let live = self.live.clone();
         Response::stream("text/event-stream", move |to| {
+            // A stream ends only with a failed write, when its page has gone.
             let _ = live.stream(key.as_deref(), to);
         })
     }

@@ -6,6 +6,7 @@ pub mod entry;
 pub mod event;
 pub mod fault;
 pub mod flow;
+pub mod health;
 pub mod needs;
 pub mod patch;
 pub mod progress;

@@ -54,7 +54,7 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
 pub fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
     let title = quote::line(&start_of(&need.title, TITLE_CHARS));
     let (role, what) = match need.kind {
-        NeedKind::Takeover | NeedKind::Stopped => (Role::Bad, title),
+        NeedKind::Takeover | NeedKind::Stopped | NeedKind::Failure => (Role::Bad, title),
         NeedKind::RedMain => (Role::Bad, format!("{title} is red")),
         NeedKind::Login => (Role::Bad, format!("log {title} in")),
         NeedKind::Charter => (Role::Pending, format!("judge the charter \"{title}\"")),

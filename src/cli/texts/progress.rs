@@ -1,6 +1,8 @@
 //! What `propose --wait` prints. Agents pay for each word, so a landing takes one line.
 
+use super::health::work_on;
 use crate::charter::RefName;
+use crate::cli::panel_health::now;
 use crate::cli::style::{Role, Text};
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
@@ -9,6 +11,7 @@ use crate::client::runtime::propose_wait::Awaited;
 use crate::consensus::ConditionKind;
 use crate::id::EntryId;
 use crate::quote;
+use crate::service::health::PanelHealth;
 use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
@@ -17,13 +20,13 @@ const FINDINGS_SHOWN: usize = 10;
 /// How many uncommitted paths are named.
 const PATHS_SHOWN: usize = 3;
 
-pub fn awaited(awaited: &Awaited) -> Text {
+pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
     let role = match awaited.progress.stage {
         Stage::Landed => Role::Good,
         Stage::Pending | Stage::NeedsPerson => Role::Pending,
         _ => Role::Bad,
     };
-    let mut lines = vec![Text::of(role, summary(&awaited.progress))];
+    let mut lines = vec![Text::of(role, summary(&awaited.progress, panel))];
     if let Some(outage) = &awaited.outage {
         lines.push(format!("syncs fail: {}", quote::line(&outage.reason)).into());
     }
@@ -44,7 +47,7 @@ pub fn awaited(awaited: &Awaited) -> Text {
 }
 
 /// Says how far a change has come, in a line for each fact.
-pub fn summary(progress: &Progress) -> String {
+pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     let mut lines = Vec::new();
     let mut view = &progress.proposal;
     if let Some(lower) = &progress.built_on {
@@ -58,7 +61,11 @@ pub fn summary(progress: &Progress) -> String {
     }
     match progress.stage {
         Stage::Landed => lines.push(landed(progress)),
-        Stage::Pending => lines.push(format!("{id} is pending: {}", pending(view))),
+        Stage::Pending => {
+            let work = panel.and_then(|health| work_on(health, view, now()));
+            let why = work.unwrap_or_else(|| pending(view));
+            lines.push(format!("{id} is pending: {why}"));
+        }
         Stage::NeedsPerson => {
             let why = quote::line(progress.reason.as_deref().unwrap_or_default());
             lines.push(format!("{id} needs the person: {why}"));

@@ -57,13 +57,13 @@ pub(crate) struct Awaited {
 }
 
 /// Proposes, unless the branch has its change already, and waits. `report` is called before each
-/// sleep. After the landing, a clean branch without newer commits moves to the landed commit.
+/// sleep, and may end the wait. After the landing, a clean branch without newer commits moves to the landed commit.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     order: &ProposeWait,
     mut owner: Option<OwnersOverride>,
-    mut report: impl FnMut(&Progress),
+    mut report: impl FnMut(&Progress) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
     let head = match &order.request.target {
@@ -144,7 +144,7 @@ fn follow(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
     (id, timeout): (EntryId, Duration),
-    report: &mut impl FnMut(&Progress),
+    report: &mut impl FnMut(&Progress) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let plan = LoopOptions {
         interval: INTERVAL,
@@ -158,8 +158,7 @@ fn follow(
     member.run(|step| {
         let session = &step.member.session;
         let progress = Progress::of(session, session.change_view(id)?)?;
-        if progress.stage == Stage::Pending && !step.is_last {
-            report(&progress);
+        if progress.stage == Stage::Pending && !step.is_last && report(&progress).is_continue() {
             return Ok(ControlFlow::Continue(()));
         }
         let (code, next) = (progress.stage.code(), progress.next(session));

@@ -19,6 +19,7 @@ pub(crate) mod history;
 mod history_bundle;
 mod known_digests;
 pub mod merge;
+mod packing;
 pub mod patch;
 mod rev_list;
 pub(crate) mod stacks;

@@ -5,7 +5,6 @@ use std::io::ErrorKind;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::Duration;
 
 use super::git_server;
 use super::supervisor::{Supervised, supervise};
@@ -14,6 +13,7 @@ use crate::client::{Code, Context, Error, NextStep, Result};
 use crate::http::{Request, Response, Server, Token};
 use crate::service::panel::{PanelNews, Serve, Wakers};
 use crate::service::state::home::{Address, Home};
+use crate::service::state::lock::acquire;
 
 /// The ports that are tried if no earlier one is known, or if that is taken.
 const PORTS: std::ops::Range<u16> = 7878..7978;
@@ -32,14 +32,14 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     let (server, address) = listen(home)?;
     let (pages, own, git) = (pages(&address), home.clone(), request.git.clone());
     let wakers = Wakers::default();
-    let on_push = wakers.clone();
+    let (on_push, token) = (wakers.clone(), address.token.clone());
     let handler = move |request: Request| {
         let (first, rest) = request.split_path();
         if first == "git" {
             let rest = rest.to_owned();
             git_server::respond((&own, &on_push), &git, &rest, request)
                 .unwrap_or_else(|refusal| refusal)
-        } else if address.token.matches(first) {
+        } else if token.matches(first) {
             pages(rest, &request)
         } else {
             Response::text(
@@ -52,7 +52,12 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
     let has_ended = stop.clone();
     let http =
         std::thread::spawn(move || server.run(handler, || has_ended.load(Ordering::Relaxed)));
-    let supervised = supervise(context, (request, &wakers), || wanted(home), report);
+    let supervised = supervise(
+        context,
+        (request, &wakers),
+        || wanted(home, &address),
+        report,
+    );
     stop.store(true, Ordering::Relaxed);
     match http.join() {
         Ok(result) => result.map_err(cannot_listen).and(supervised),
@@ -61,8 +66,9 @@ pub(crate) fn run_service<P: Fn(&str, &Request) -> Response + Send + Sync + 'sta
 }
 
 /// Returns the panels to run. `None` if the home was deleted, because nothing could stop the service then.
-fn wanted(home: &Home) -> Option<Vec<Supervised>> {
+fn wanted(home: &Home, address: &Address) -> Option<Vec<Supervised>> {
     home.lock_file().metadata().ok()?;
+    home.keep_address(address);
     let mut wanted = Vec::new();
     let panels = home.panels();
     let logged = panels.inspect_err(|error| tracing::warn!(%error, "no panel can run"));
@@ -75,16 +81,11 @@ fn wanted(home: &Home) -> Option<Vec<Supervised>> {
     Some(wanted)
 }
 
-/// Locks the home. A command that asks whether the service runs holds the lock for a moment.
+/// Locks the home.
 fn lock(home: &Home) -> Result<File> {
     create_private_directory(&home.0)?;
-    let path = home.lock_file();
-    let file = File::create(&path).map_err(|error| Error::file(&path, error))?;
-    for _ in 0..20 {
-        if file.try_lock().is_ok() {
-            return Ok(file);
-        }
-        std::thread::sleep(Duration::from_millis(50));
+    if let Some(file) = acquire(&home.lock_file())? {
+        return Ok(file);
     }
     let next = NextStep::Do("end it first: git quorum stop".to_owned());
     Err(Error::new(Code::Locked, "The service runs already.").next(next))

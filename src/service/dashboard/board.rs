@@ -10,11 +10,9 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Duty;
 use crate::client::evidence::fault::{FaultView, first_faults};
 use crate::client::{Bounded, NextStep, Note, Result};
-use crate::service::attention::attention;
-use crate::service::mirror::MirrorState;
-use crate::service::state::Health;
-
 use crate::id::{EntryId, Oid};
+use crate::service::attention::attention;
+use crate::service::health::PanelHealth;
 
 /// How many changes a board has. Anybody may make a thousand proposals.
 const CHANGES: usize = 200;
@@ -34,8 +32,7 @@ pub(crate) struct Board {
     pub needs: Vec<Need>,
     /// What is due from the member of this clone. Empty in the clone of a panel.
     pub turns: Vec<OwnTurn>,
-    pub health: Option<Health>,
-    pub mirror: Option<MirrorState>,
+    pub health: Option<PanelHealth>,
     /// How many questions have no answer.
     pub questions: usize,
     pub faults: Bounded<FaultView>,
@@ -56,7 +53,7 @@ impl Reader {
         let (_, charter) = session.charter()?;
         let mut views = session.open_proposals(usize::MAX)?.shown;
         let mut needs = Vec::from_iter(self.takeover.clone());
-        needs.extend(attention(session, &views, self.panel_directory.as_deref())?);
+        needs.extend(attention(session, &views, self.health.as_ref())?);
         views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
         views.sort_by_cached_key(|it| (Reverse(self.time_of(it.change_id)), it.change_id));
         let Bounded { shown, more } = Bounded::first(views, CHANGES);
@@ -73,10 +70,6 @@ impl Reader {
             needs,
             turns,
             health: self.health.clone(),
-            mirror: match &self.panel_directory {
-                Some(directory) => MirrorState::read(directory)?,
-                None => None,
-            },
             questions: session.unanswered_questions(),
             faults: first_faults(&session.loaded.tally.faults(), FEW),
             notes: session.daily_notes(None),

@@ -45,7 +45,7 @@ impl Reader {
             // Times only interleave the chains. A wrong clock must not reorder one.
             let mut latest = u64::MAX;
             for (time, change) in changes.take(end.saturating_add(1)) {
-                latest = latest.min(time);
+                latest = latest.min(time.unwrap_or(latest));
                 timed.push((latest, change));
             }
         }

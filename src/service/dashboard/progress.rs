@@ -13,8 +13,8 @@ use crate::ledger::Verdict;
 /// A change with its steps.
 pub(crate) struct Progress {
     pub view: ProposalView,
-    /// When its first version was proposed, in seconds since 1970.
-    pub proposed: u64,
+    /// When its first version was proposed, in seconds since 1970. `None` until it is.
+    pub proposed: Option<u64>,
     /// The checks, then the reviewers, then the requirements.
     pub steps: Vec<Step>,
     /// The findings in its standing rejections, the blocking ones first.
@@ -101,6 +101,7 @@ impl Reader {
         })))
     }
 
+    /// A verdict that cannot be read counts as none here. The health of the panel names it.
     fn unreviewed_state(&self, view: &ProposalView, voter: &MemberName) -> StepState {
         if self.is_reviewing(view, voter) {
             StepState::Running

@@ -8,8 +8,8 @@ use crate::client::changes::proposal::ProposalView;
 use crate::client::{Context, Result, Session};
 use crate::id::EntryId;
 use crate::repo::Repo;
-use crate::service::panel::Report;
-use crate::service::state::{Health, RunningJob};
+use crate::service::health::PanelHealth;
+use crate::service::state::RunningJob;
 use crate::service::takeover;
 
 /// A ledger as it was at one moment, with what its panel said about itself then.
@@ -17,39 +17,24 @@ pub(crate) struct Reader {
     pub(super) session: Session,
     /// `None` if no panel on this machine serves the ledger.
     pub(super) panel_directory: Option<PathBuf>,
-    /// `None` also if that panel does not run.
-    pub(super) health: Option<Health>,
+    pub(super) health: Option<PanelHealth>,
     pub(super) takeover: Option<Need>,
 }
 
 impl Reader {
     pub fn open(repo: Repo, panel_directory: Option<&Path>, context: &Context) -> Result<Self> {
-        // The file of a panel that has failed tells of jobs that have ended.
-        let mut health = None;
-        if let Some(directory) = panel_directory
-            && Report::read(directory)?.is_none_or(|report| report.failure.is_none())
-        {
-            health = Health::read(directory)?;
-        }
         let session = Session::open(repo, context)?;
         Ok(Self {
             takeover: takeover::notice(&session, context)?,
             session,
             panel_directory: panel_directory.map(Path::to_owned),
-            health,
+            health: panel_directory.map(PanelHealth::read).transpose()?,
         })
     }
 
-    /// Returns the panel's jobs on a change, or on the batch that carries it.
-    fn jobs(&self, view: &ProposalView) -> impl Iterator<Item = &RunningJob> {
-        let ids = [Some(view.change_id), view.status.open_batch];
-        let all = self.health.iter().flat_map(|health| &health.jobs);
-        all.filter(move |job| job.change.is_some() && ids.contains(&job.change))
-    }
-
     pub(super) fn is_reviewing(&self, view: &ProposalView, reviewer: &MemberName) -> bool {
-        self.jobs(view)
-            .any(|job| job.check.is_none() && job.member == *reviewer)
+        let mut jobs = self.health.iter().flat_map(|health| health.jobs_on(view));
+        jobs.any(|job| job.check.is_none() && job.member == *reviewer)
     }
 
     pub(super) fn running_check(
@@ -57,12 +42,14 @@ impl Reader {
         view: &ProposalView,
         name: &MemberName,
     ) -> Option<&RunningJob> {
-        self.jobs(view).find(|job| job.check.as_ref() == Some(name))
+        let mut jobs = self.health.as_ref()?.jobs_on(view);
+        jobs.find(|job| job.check.as_ref() == Some(name))
     }
 
-    /// Returns the time that an entry claims, in seconds since 1970.
-    pub(super) fn time_of(&self, entry: EntryId) -> u64 {
+    /// Returns the time that an entry claims, in seconds since 1970. `None` if the ledger lacks the
+    /// entry, as it does that of a stacked change.
+    pub(super) fn time_of(&self, entry: EntryId) -> Option<u64> {
         let dag = self.session.loaded.tally.dag();
-        dag.find(entry).map_or(0, |index| dag.entry(index).time)
+        Some(dag.entry(dag.find(entry)?).time)
     }
 }

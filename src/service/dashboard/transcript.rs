@@ -14,7 +14,7 @@ use crate::client::runtime::jobs::{Logs, without_colors};
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
 use crate::service::reviewer::prompt::verdict_key;
-use crate::service::state::{Health, Record};
+use crate::service::state::Record;
 
 /// How much of a file a page has, in bytes. The end says most.
 const SHOWN_BYTES: u64 = 1 << 20;
@@ -113,7 +113,7 @@ impl Reader {
 
     /// Reads the log of a check that fails on the main branch.
     pub fn branch_log(&self, name: &str) -> Result<Tail> {
-        let mut red = self.health.iter().flat_map(Health::red_checks);
+        let mut red = self.health.iter().flat_map(|it| it.work.red_checks());
         let check = red.find(|it| it.check.as_str() == name);
         let path = check.and_then(|it| it.log.as_ref());
         Tail::of(path.ok_or_else(|| missing(Kind::Log))?)

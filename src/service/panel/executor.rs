@@ -178,6 +178,8 @@ impl<'a> Panel<'a> {
             if !errors.is_empty() {
                 pause = pause.min(RETRY);
             }
+            errors.extend(self.directory.keep_up(&self.observer.session).err());
+            self.directory.record_failures(&errors);
             self.publisher.publish_failures(link, &errors);
             // While the members have work for each other, their own syncs are enough.
             let is_watching = !pause.is_zero() && ticker.outage.is_none();

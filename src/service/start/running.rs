@@ -58,7 +58,7 @@ pub(super) fn await_report(
     has_changed: bool,
 ) -> Result<Report> {
     let last = Report::read(&panel.0)?;
-    if has_changed || last.is_some_and(|it| it.failure.is_some() || !it.proof.is_complete()) {
+    if has_changed || last.is_none_or(|it| it.failure.is_some() || !it.proof.is_complete()) {
         site.tell("The service tries the tests and the reviewers. That can take some minutes.");
         Report::request(&panel.0)?;
     }

@@ -1,13 +1,18 @@
 //! The directory of a panel, and its temporary files.
 
-use std::fs::{self, File, TryLockError};
+use std::collections::BTreeSet;
+use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use super::StateFile;
+use serde::{Deserialize, Serialize};
+
 use super::health::Health;
+use super::upkeep::Upkeep;
+use super::{StateFile, lock};
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
+use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::quote;
 use crate::repo::{Scratch, remove_all};
@@ -16,15 +21,35 @@ use crate::repo::{Scratch, remove_all};
 const SCRATCH_PREFIX: &str = "git-quorum-jobs-";
 
 /// The size at which the log gets a new file, in bytes. One older file is kept.
-const LOG_BYTES: u64 = 16 << 20;
+const LOG_BYTES: u64 = 512 << 10;
+
+/// The file that the process of a panel keeps locked.
+const LOCK: &str = "lock";
 
 /// The directory of a running panel. While the value lives, no other process serves that panel.
 pub(crate) struct Directory {
     path: PathBuf,
     scratch: Scratch,
-    /// What was written last.
-    health: Option<Health>,
+    recorded: Recorded,
+    /// Whether the file holds `recorded`.
+    is_written: bool,
+    upkeep: Upkeep,
     _lock: File,
+}
+
+/// What a panel records about itself in `health.json`.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Recorded {
+    #[serde(flatten)]
+    pub health: Health,
+    /// What failed in its last round.
+    #[serde(default)]
+    pub failures: BTreeSet<String>,
+}
+
+/// Returns whether a process serves the panel in a directory.
+pub(crate) fn is_served(directory: &Path) -> Result<bool> {
+    lock::is_held(&directory.join(LOCK))
 }
 
 /// Returns the home of a reviewer in the directory of its panel.
@@ -39,13 +64,11 @@ impl Directory {
     /// directories above a project. A confined tool fails on those.
     pub fn open(path: &Path, temporary: &Path) -> Result<Self> {
         create_private_directory(path)?;
-        let lock_file = path.join("lock");
-        let lock = File::create(&lock_file).map_err(|error| Error::file(&lock_file, error))?;
-        if let Err(TryLockError::WouldBlock) = lock.try_lock() {
+        let Some(lock) = lock::acquire(&path.join(LOCK))? else {
             let message = format!("The panel in {} is served already.", quote::path(path));
             let next = "end the other process first, and name each file once";
             return Err(Error::new(Code::Locked, message).next(NextStep::Do(next.to_owned())));
-        }
+        };
         if let Some(old) = StateFile::TEMPORARY.read::<PathBuf>(path)?
             && let Some(name) = old.file_name()
             && name.to_string_lossy().starts_with(SCRATCH_PREFIX)
@@ -59,18 +82,43 @@ impl Directory {
         Ok(Self {
             path: path.to_owned(),
             scratch: Scratch(scratch),
-            health: None,
+            recorded: Recorded::default(),
+            is_written: false,
+            upkeep: Upkeep::default(),
             _lock: lock,
         })
     }
 
     /// Writes the health of the panel, unless the file has it already.
     pub fn record(&mut self, health: Health) -> Result<()> {
-        if self.health.as_ref() != Some(&health) {
-            health.write(&self.path)?;
-            self.health = Some(health);
+        self.is_written &= self.recorded.health == health;
+        self.recorded.health = health;
+        self.write()
+    }
+
+    /// Adds to the health what has failed in the last round, so that the owner is told.
+    pub fn record_failures(&mut self, errors: &[Error]) {
+        let failures = BTreeSet::from_iter(errors.iter().map(|error| error.message.clone()));
+        self.is_written &= self.recorded.failures == failures;
+        self.recorded.failures = failures;
+        if let Err(error) = self.write() {
+            // The next `record` tries again, and returns the error.
+            tracing::debug!(%error, "the failures were not recorded");
+        }
+    }
+
+    fn write(&mut self) -> Result<()> {
+        if !self.is_written {
+            StateFile::HEALTH.write(&self.path, &self.recorded)?;
+            self.is_written = true;
         }
         Ok(())
+    }
+
+    /// Packs objects, and prunes old prompts and caches. Call it in each round: it returns at once
+    /// unless a run is due, and the slow part has a thread of its own.
+    pub fn keep_up(&mut self, session: &Session) -> Result<()> {
+        self.upkeep.run_if_due(&self.path, session)
     }
 
     /// Returns the directory in which jobs run.
@@ -82,10 +130,14 @@ impl Directory {
 /// Appends a line to the log of a panel. A full disk loses the line, and stops nothing.
 pub(crate) fn append_to_log(directory: &Path, line: &str) {
     let path = directory.join("events.jsonl");
-    if path.metadata().is_ok_and(|file| file.len() > LOG_BYTES) {
-        let _ = fs::rename(&path, directory.join("events.old.jsonl"));
-    }
-    if let Ok(mut file) = File::options().create(true).append(true).open(&path) {
-        let _ = file.write_all(format!("{line}\n").as_bytes());
+    let append = || {
+        if path.metadata().is_ok_and(|file| file.len() > LOG_BYTES) {
+            fs::rename(&path, directory.join("events.old.jsonl"))?;
+        }
+        let mut file = File::options().create(true).append(true).open(&path)?;
+        file.write_all(format!("{line}\n").as_bytes())
+    };
+    if let Err(error) = append() {
+        tracing::warn!(%error, "an event was not logged");
     }
 }

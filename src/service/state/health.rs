@@ -5,27 +5,28 @@
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::StateFile;
 use crate::charter::MemberName;
-use crate::client::Result;
 use crate::id::{EntryId, Oid};
 use crate::quote;
 
 /// The state of a panel. It holds no time that moves, so an idle panel never rewrites it.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Health {
+    /// The reviewers, by name.
     pub reviewers: BTreeMap<MemberName, ReviewerHealth>,
+    /// The reviews and checks that run now.
     pub jobs: Vec<RunningJob>,
     /// The checks whose result on the main branch is known.
     pub main: Vec<MainCheck>,
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct ReviewerHealth {
     pub state: ReviewerState,
     /// Why its last run had no result. `None` after a verdict.
@@ -36,7 +37,7 @@ pub(crate) struct ReviewerHealth {
     pub today: Usage,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ReviewerState {
     Ready,
@@ -49,7 +50,7 @@ pub(crate) enum ReviewerState {
 }
 
 /// The runs of a reviewer, and what its program reports about those with a verdict.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Usage {
     pub runs: u32,
     pub input_tokens: u64,
@@ -58,7 +59,7 @@ pub(crate) struct Usage {
     pub cost: Option<f64>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct RunningJob {
     /// The reviewer or tester.
     pub member: MemberName,
@@ -73,7 +74,7 @@ pub(crate) struct RunningJob {
 }
 
 /// The result of a check on the main branch.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct MainCheck {
     pub check: MemberName,
     /// The short name of the branch.
@@ -87,15 +88,6 @@ pub(crate) struct MainCheck {
 }
 
 impl Health {
-    /// Reads the state of the panel in a directory. Returns `None` if it has never run.
-    pub fn read(directory: &Path) -> Result<Option<Self>> {
-        StateFile::HEALTH.read(directory)
-    }
-
-    pub(crate) fn write(&self, directory: &Path) -> Result<()> {
-        StateFile::HEALTH.write(directory, self)
-    }
-
     /// Returns the checks that fail on the main branch.
     pub fn red_checks(&self) -> impl Iterator<Item = &MainCheck> {
         self.main.iter().filter(|check| !check.passed)

@@ -1,16 +1,15 @@
 //! Where the service and its panels keep their files (`docs/guides/service.md`).
 
-use std::fs::{self, File, TryLockError};
-use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::{StateFile, for_repair};
+use super::{SignedSettings, StateFile, for_repair, lock};
 use crate::charter::MemberName;
-use crate::client::{Error, Result};
-use crate::http::Token;
+use crate::client::Result;
+use crate::http::{Token, origin};
 use crate::id::EntryId;
+use crate::repo::list_directory;
 
 /// The data directory of a user.
 #[derive(Debug, Clone)]
@@ -77,10 +76,19 @@ impl Home {
         StateFile::ADDRESS.write(&self.0, address)
     }
 
+    /// Writes the address of the running service again, if its file is lost or damaged.
+    pub fn keep_address(&self, address: &Address) {
+        if let Ok(None) = self.address()
+            && let Err(error) = self.set_address(address)
+        {
+            tracing::debug!(%error, "the address was not written again");
+        }
+    }
+
     /// Returns whether a process of the service exists.
     pub fn is_served(&self) -> bool {
-        let lock = File::open(self.lock_file()).map(|file| file.try_lock_shared());
-        matches!(lock, Ok(Err(TryLockError::WouldBlock)))
+        // Whoever cannot read the lock cannot use the service either.
+        lock::is_held(&self.lock_file()).unwrap_or(false)
     }
 
     pub fn panel(&self, ledger: EntryId) -> PanelHome {
@@ -94,14 +102,8 @@ impl Home {
 
     /// Lists the panels that are in use, by the id of their ledger.
     pub fn panels(&self) -> Result<Vec<InUse>> {
-        let directory = self.0.join("panels");
-        let entries = match fs::read_dir(&directory) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            listed => listed.map_err(|error| Error::file(&directory, error))?,
-        };
         let mut panels = Vec::new();
-        for entry in entries {
-            let entry = entry.map_err(|error| Error::file(&directory, error))?;
+        for entry in list_directory(&self.0.join("panels"))? {
             let home = PanelHome(entry.path());
             if let Ok(ledger) = entry.file_name().to_string_lossy().parse()
                 && let Some(label) = home.label().transpose()
@@ -129,6 +131,14 @@ impl InUse {
 }
 
 impl PanelHome {
+    /// Returns the data directory that holds this panel. `None` if `serve` runs it by its file.
+    pub fn service(&self) -> Option<Home> {
+        if !self.is_in_use() && !SignedSettings::exists(&self.settings()) {
+            return None;
+        }
+        Some(Home(self.0.parent()?.parent()?.to_owned()))
+    }
+
     pub fn settings(&self) -> PathBuf {
         self.0.join("panel.toml")
     }
@@ -194,20 +204,11 @@ impl AsRef<Path> for PanelHome {
 }
 
 impl Address {
-    fn origin(&self) -> String {
-        format!("http://127.0.0.1:{}", self.port)
-    }
-
     pub fn repository(&self, ledger: EntryId) -> String {
-        format!("{}/git/{ledger}", self.origin())
-    }
-
-    /// The path below which the dashboard is.
-    pub fn dashboard_path(&self) -> String {
-        format!("/{}", self.token)
+        format!("{}/git/{ledger}", origin(self.port))
     }
 
     pub fn dashboard(&self) -> String {
-        format!("{}{}/", self.origin(), self.dashboard_path())
+        self.token.url(self.port)
     }
 }

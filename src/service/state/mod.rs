@@ -4,8 +4,10 @@ pub(crate) mod directory;
 mod file;
 pub(crate) mod health;
 pub(crate) mod home;
+pub(crate) mod lock;
 pub(crate) mod memory;
 pub(crate) mod signed;
+mod upkeep;
 
 pub(crate) use file::{StateFile, for_repair};
 pub(crate) use health::{Health, MainCheck, ReviewerHealth, ReviewerState, RunningJob, Usage};

@@ -13,7 +13,6 @@ use crate::client::Result;
 use crate::client::changes::attention::{Need, NeedKind};
 use crate::service::dashboard::Reader;
 use crate::service::dashboard::progress::Progress;
-use crate::service::state::Health;
 
 /// How many needs are unfolded.
 const CARDS: usize = 4;
@@ -33,7 +32,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
         }
         // Without an owner, a red branch is nobody's need.
         @if board.needs.iter().all(|need| need.kind != NeedKind::RedMain) {
-            @for check in board.health.iter().flat_map(Health::red_checks) {
+            @for check in board.health.iter().flat_map(|it| it.work.red_checks()) {
                 (notice(&format!("The branch is red: {check}")))
             }
         }
@@ -102,7 +101,7 @@ fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
                     span.state.(tone.class()) title=[texts::proposal::waits_for(view)] { (words) }
                     code { (view.change_id.short()) }
                     span { (view.proposer) }
-                    (ago(change.proposed, place.now))
+                    @if let Some(time) = change.proposed { (ago(time, place.now)) }
                     @if view.status.waits_for_author() { span { "waits for its author" } }
                 }
             }

@@ -7,8 +7,9 @@ use super::patch::content;
 use super::remarks::remarks;
 use super::status::{label, step_words};
 use crate::cli::dashboard::frame::{Document, Place};
-use crate::cli::dashboard::parts::{ago, branch, duration, hint, line, notice, prose, seconds};
+use crate::cli::dashboard::parts::{ago, branch, hint, line, notice, prose, seconds};
 use crate::cli::hints;
+use crate::cli::texts::health::duration;
 use crate::cli::texts::{self, decision_record};
 use crate::client::evidence::decision_record::DecisionFact;
 use crate::client::{NextStep, Result};
@@ -29,7 +30,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
                 span.state.(tone.class()) { (words) }
                 code { (view.change_id.short()) }
                 span { (view.proposer) " to " (branch(&format!("{:#}", view.subject))) }
-                (ago(change.progress.proposed, place.now))
+                @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
             (prose(&record.text))

@@ -43,6 +43,7 @@ impl<'a> Card<'a> {
             NeedKind::Merge => (Tone::Attention, "From the forge"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
             NeedKind::Stopped => (Tone::Bad, "Nothing lands"),
+            NeedKind::Failure => (Tone::Bad, "Failure"),
             NeedKind::Mirror => (Tone::Attention, "Mirror"),
             NeedKind::Paused => (Tone::Quiet, "Paused"),
         };

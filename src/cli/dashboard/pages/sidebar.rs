@@ -1,28 +1,52 @@
-//! The column beside the changes: the protected refs, the reviewers and the mirror.
+//! The column beside the changes: the health of the panel, and the protected refs.
 
 use maud::{Markup, html};
 
 use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
-use crate::cli::dashboard::parts::{Tone, ago, branch, counted, duration, line, seconds};
+use crate::cli::dashboard::parts::{Tone, ago, branch, counted, line, seconds};
+use crate::cli::texts::health::{self as words, duration};
 use crate::service::dashboard::board::Board;
+use crate::service::health::{PanelHealth, PanelState};
 use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Health, ReviewerHealth, ReviewerState, Usage};
 use crate::wording::with_commas;
 
 pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
-    let health = board.health.as_ref();
     html! {
         aside {
-            @if let Some(health) = health {
-                @if !health.main.is_empty() { (checks(health, place)) }
-                section #reviewers {
-                    h2 { "Reviewers" }
-                    ul.roster { @for (name, it) in &health.reviewers { (reviewer(name, it, place.now)) } }
+            @if let Some(health) = &board.health {
+                (panel(health, place.now))
+                @if !health.work.main.is_empty() { (checks(&health.work, place)) }
+                @if !health.work.reviewers.is_empty() {
+                    section #reviewers {
+                        h2 { "Reviewers" }
+                        ul.roster { @for (name, it) in &health.work.reviewers { (reviewer(name, it, place.now)) } }
+                    }
+                }
+                @if let Some(state) = &health.mirror { (mirror(state, place.now)) }
+            }
+            (ledger(board))
+        }
+    }
+}
+
+fn panel(health: &PanelHealth, now: u64) -> Markup {
+    let tone = match health.state {
+        PanelState::Running => Tone::Good,
+        PanelState::Starting => Tone::Busy,
+        _ => Tone::Bad,
+    };
+    html! {
+        section #panel {
+            h2 { "Panel" }
+            ul.roster {
+                li {
+                    (tone.icon())
+                    p { (line(&words::state(&health.state))) }
+                    @for job in words::jobs(health, now) { p.meta { (line(&job)) } }
                 }
             }
-            @if let Some(state) = &board.mirror { (mirror(state, place.now)) }
-            (ledger(board))
         }
     }
 }
@@ -49,18 +73,17 @@ fn checks(health: &Health, place: &Place<'_>) -> Markup {
 }
 
 fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
-    let (tone, words) = match health.state {
-        ReviewerState::Ready => (Tone::Good, "is ready"),
-        ReviewerState::Reviewing => (Tone::Busy, "is reading"),
-        ReviewerState::Paused => (Tone::Quiet, "is paused"),
-        ReviewerState::OutOfQuota => (Tone::Attention, "has no quota left"),
-        ReviewerState::NeedsLogin => (Tone::Attention, "needs a login"),
-        ReviewerState::CannotStart => (Tone::Bad, "cannot start"),
+    let tone = match health.state {
+        ReviewerState::Ready => Tone::Good,
+        ReviewerState::Reviewing => Tone::Busy,
+        ReviewerState::Paused => Tone::Quiet,
+        ReviewerState::OutOfQuota | ReviewerState::NeedsLogin => Tone::Attention,
+        ReviewerState::CannotStart => Tone::Bad,
     };
     html! {
         li {
             (tone.icon())
-            p { b { (name) } " " (words) }
+            p { b { (name) } " " (words::reviewer_state(health.state)) }
             p.meta { (usage(&health.today)) }
             @if let Some(cause) = &health.cause { p.meta { (line(&format!("No result: {cause}"))) } }
             @if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {

@@ -33,6 +33,8 @@ pub(crate) enum NeedKind {
     Takeover,
     /// The service cannot run the panel.
     Stopped,
+    /// The panel runs, and a part of its work fails.
+    Failure,
     /// A check fails on the main branch.
     RedMain,
     /// A reviewer has no login.

@@ -1,0 +1,55 @@
+//! The health of this clone's panel, for the commands that show it beside their own result.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::style::Text;
+use super::{environment, shell, texts};
+use crate::client::Answer;
+use crate::repo::Repo;
+use crate::service::health::PanelHealth;
+
+/// A view, and the health of the clone's panel.
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct WithPanel<V> {
+    #[serde(flatten)]
+    pub view: V,
+    /// The health of the panel. Absent if this user has no panel for the clone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub panel: Option<PanelHealth>,
+}
+
+impl<V> WithPanel<V> {
+    pub fn answer(answer: Answer<V>, panel: Option<PanelHealth>) -> Answer<Self> {
+        Answer {
+            view: Self {
+                view: answer.view,
+                panel,
+            },
+            outcome: answer.outcome,
+            next: answer.next,
+            notes: answer.notes,
+        }
+    }
+
+    /// Returns the text of the view, and then the lines of the panel.
+    pub fn text_after(&self, view: Text) -> Text {
+        let lines = |health| texts::health::lines(health, now());
+        Text::lines([view].into_iter().chain(self.panel.as_ref().map(lines)))
+    }
+}
+
+/// Returns `None` if this user has no panel for the clone, or may not read its files. A sandbox can
+/// hide them, and the command must work there too.
+pub fn read(repo: &Repo) -> Option<PanelHealth> {
+    let health = environment::home().and_then(|home| PanelHealth::of_clone(repo, &home));
+    health.unwrap_or_else(|error| {
+        tracing::info!(%error, "the health of the panel is not known");
+        None
+    })
+}
+
+/// Returns the time by the clock that times a panel's jobs, in seconds since 1970.
+pub fn now() -> u64 {
+    (shell::context().clock.now() / 1000).unsigned_abs()
+}

@@ -1,0 +1,111 @@
+//! The health of a panel, in words.
+
+use crate::charter::MemberName;
+use crate::cli::hints;
+use crate::cli::style::{Role, Text};
+use crate::client::changes::proposal::ProposalView;
+use crate::quote;
+use crate::service::health::{PanelHealth, PanelState};
+use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob};
+
+/// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
+/// All times in this file are in seconds since 1970.
+pub fn lines(health: &PanelHealth, now: u64) -> Text {
+    let role = match health.state {
+        PanelState::Running => Role::Plain,
+        PanelState::Starting => Role::Pending,
+        _ => Role::Bad,
+    };
+    let mut details = jobs(health, now);
+    let reviewers = health.work.reviewers.iter();
+    let without_job = reviewers.filter(|(_, it)| it.state != ReviewerState::Reviewing);
+    details.extend(without_job.map(|(name, it)| reviewer(name, it, now)));
+    details.extend(health.work.main.iter().map(ToString::to_string));
+    if let Some(mirror) = &health.mirror {
+        details.push(format!("since {}, {}", mirror.since, mirror.describe()));
+    }
+    details.extend(health.failures.iter().map(|it| format!("failed: {it}")));
+    if let Some((_, step)) = health.state.obstacle() {
+        details.push(hints::step(&step).text);
+    }
+    let details = details.iter().map(|it| format!("\n  {}", quote::line(it)));
+    Text::of(role, state(&health.state)).with(Role::Plain, String::from_iter(details))
+}
+
+pub fn state(state: &PanelState) -> String {
+    match state.obstacle() {
+        Some((why, _)) => format!("the panel does not run: {}", quote::line(why)),
+        None if *state == PanelState::Running => "the panel runs".to_owned(),
+        None => "the panel starts, and may first try its tests and reviewers".to_owned(),
+    }
+}
+
+/// Returns a line for each job.
+pub fn jobs(health: &PanelHealth, now: u64) -> Vec<String> {
+    let line = |it: &RunningJob| match it.change {
+        Some(change) => format!("{} on {}", job(it, now), change.short()),
+        None => format!("{} on the main branch", job(it, now)),
+    };
+    health.work.jobs.iter().map(line).collect()
+}
+
+/// Says what works on a change, or what it waits for in the panel. `None` if the panel has nothing
+/// to say, so that the ledger says it best.
+pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<String> {
+    if health.state != PanelState::Running {
+        return Some(state(&health.state));
+    }
+    let mut parts = Vec::from_iter(health.jobs_on(view).map(|it| job(it, now)));
+    for (name, it) in &health.work.reviewers {
+        if it.retry_at.is_some() && view.missing.contains(name) {
+            parts.push(reviewer(name, it, now));
+        }
+    }
+    if parts.is_empty() && health.work.jobs.iter().any(|it| it.change.is_some()) {
+        parts.push(format!(
+            "the panel is busy: {}",
+            jobs(health, now).join("; ")
+        ));
+    }
+    (!parts.is_empty()).then(|| parts.join("; "))
+}
+
+fn job(job: &RunningJob, now: u64) -> String {
+    let time = duration(now.saturating_sub(job.since));
+    match &job.check {
+        Some(check) if check.as_str() == "tests" => format!("the tests have run for {time}"),
+        Some(check) => format!("the check {check} has run for {time}"),
+        None => format!("{} has been reading for {time}", job.member),
+    }
+}
+
+fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> String {
+    let mut line = format!("{name} {}", reviewer_state(health.state));
+    if let Some(cause) = &health.cause {
+        line += &format!(" (no result: {})", quote::line(cause));
+    }
+    if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {
+        line += &format!(", and tries again in {}", duration(left));
+    }
+    line
+}
+
+pub fn reviewer_state(state: ReviewerState) -> &'static str {
+    match state {
+        ReviewerState::Ready => "is ready",
+        ReviewerState::Reviewing => "is reading",
+        ReviewerState::Paused => "is paused",
+        ReviewerState::OutOfQuota => "has no quota left",
+        ReviewerState::NeedsLogin => "needs a login",
+        ReviewerState::CannotStart => "cannot start",
+    }
+}
+
+pub fn duration(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
+}

@@ -1,0 +1,200 @@
+//! The health of a panel: whether it runs, and what its reviewers, checks and mirror do.
+//!
+//! `propose --wait`, `status`, `next`, `doctor` and the dashboard all show this one value. It comes
+//! from the panel's files and locks, so it also tells of a service that cannot speak for itself.
+
+use std::collections::BTreeSet;
+use std::io::{ErrorKind, Write as _};
+use std::path::Path;
+use std::time::Duration;
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::client::changes::proposal::ProposalView;
+use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
+use crate::http;
+use crate::repo::Repo;
+use crate::service::mirror::MirrorState;
+use crate::service::panel::Report;
+use crate::service::state::directory::{Recorded, is_served};
+use crate::service::state::{Health, Home, PanelHome, RunningJob, StateFile};
+
+/// After how long without a response the service counts as frozen.
+const FROZEN_AFTER: Duration = Duration::from_secs(3);
+
+/// The health of a panel on this machine.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct PanelHealth {
+    #[serde(flatten)]
+    pub state: PanelState,
+    /// Empty unless the panel runs, because its file tells of the time before.
+    #[serde(flatten)]
+    pub work: Health,
+    /// What failed in the panel's last round, and the files that cannot be read. Untrusted.
+    pub failures: BTreeSet<String>,
+    /// Where the forge stands. Absent without a mirror, and unless the panel runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mirror: Option<MirrorState>,
+}
+
+/// Whether a panel runs, and why not.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub(crate) enum PanelState {
+    /// A process serves the panel.
+    Running,
+    /// The service opens the panel, and may first try its tests and reviewers.
+    Starting,
+    /// The service has no process.
+    ServiceDown,
+    /// The process of the service exists, and does not answer.
+    ServiceFrozen,
+    /// The panel is not the service's, and no `git quorum serve` runs it.
+    NotServed,
+    /// The service cannot run the panel.
+    Failed {
+        /// Why not.
+        reason: String,
+    },
+}
+
+impl PanelHealth {
+    /// Reads the health of a clone's panel, and asks the service for a sign of life. Returns `None`
+    /// if this user has no panel for the clone.
+    pub fn of_clone(repo: &Repo, home: &Home) -> Result<Option<Self>> {
+        let Some(panel) = pinned_ledger(repo)?.map(|ledger| home.panel(ledger)) else {
+            return Ok(None);
+        };
+        // `stop --remove` leaves the directory, but takes the marker and the clone's setting.
+        let is_removed = panel.service().is_some() && !panel.is_in_use() && !has_service(repo);
+        if is_removed || !panel.0.exists() {
+            return Ok(None);
+        }
+        // `read` reports an address that cannot be read.
+        if let Ok(Some(address)) = home.address()
+            && home.is_served()
+            && http::is_silent(address.port, FROZEN_AFTER)
+        {
+            return Ok(Some(Self::idle(PanelState::ServiceFrozen)));
+        }
+        Self::read(&panel.0).map(Some)
+    }
+
+    /// Reads the health of the panel in a directory.
+    ///
+    /// # Errors
+    /// If this process may not read the files. A damaged or newer file is a part of the result.
+    pub fn read(directory: &Path) -> Result<Self> {
+        let state = match PanelState::read(&PanelHome(directory.to_owned())) {
+            Ok(state) => state,
+            Err(error) => PanelState::Failed {
+                reason: about_content(error)?,
+            },
+        };
+        let mut health = Self::idle(state);
+        if health.state == PanelState::Running {
+            let recorded = health.or_failure(StateFile::HEALTH.read::<Recorded>(directory))?;
+            let recorded = recorded.unwrap_or_default();
+            health.work = recorded.health;
+            health.failures.extend(recorded.failures);
+            health.mirror = health.or_failure(MirrorState::read(directory))?;
+        }
+        Ok(health)
+    }
+
+    fn idle(state: PanelState) -> Self {
+        Self {
+            state,
+            work: Health::default(),
+            failures: BTreeSet::new(),
+            mirror: None,
+        }
+    }
+
+    /// Counts a damaged or newer file among the failures.
+    fn or_failure<T>(&mut self, read: Result<Option<T>>) -> Result<Option<T>> {
+        read.or_else(|error| {
+            self.failures.insert(about_content(error)?);
+            Ok(None)
+        })
+    }
+
+    /// Returns the jobs on a change, or on the batch that carries it.
+    pub fn jobs_on(&self, view: &ProposalView) -> impl Iterator<Item = &RunningJob> {
+        let ids = [Some(view.change_id), view.status.open_batch];
+        let all = self.work.jobs.iter();
+        all.filter(move |job| job.change.is_some() && ids.contains(&job.change))
+    }
+
+    /// Returns a failure, if the panel neither works nor waits for a known time.
+    pub fn stuck_on(&self) -> Option<&str> {
+        let mut reviewers = self.work.reviewers.values();
+        if !self.work.jobs.is_empty() || reviewers.any(|it| it.retry_at.is_some()) {
+            return None;
+        }
+        self.failures.first().map(String::as_str)
+    }
+}
+
+impl PanelState {
+    fn read(panel: &PanelHome) -> Result<Self> {
+        let runs = is_served(&panel.0)?;
+        let Some(home) = panel.service() else {
+            return Ok(if runs { Self::Running } else { Self::NotServed });
+        };
+        let process = home.address()?.and_then(|address| address.process);
+        if !home.is_served() {
+            return Ok(Self::ServiceDown);
+        }
+        let failed = |reason: &str| Self::Failed {
+            reason: reason.to_owned(),
+        };
+        if panel.label()?.is_none() {
+            return Ok(failed("Its file in-use.json is missing."));
+        }
+        if panel.repository().exists() && panel.token()?.is_none() {
+            return Ok(failed("Its file token.json is missing."));
+        }
+        if is_disk_full(&home.0) {
+            return Ok(failed("The disk that holds its files is full."));
+        }
+        if runs {
+            return Ok(Self::Running);
+        }
+        let report = Report::read(&panel.0)?.filter(|it| it.is_current(&panel.0, process));
+        Ok(match report.and_then(|report| report.failure) {
+            Some(reason) => Self::Failed { reason },
+            None => Self::Starting,
+        })
+    }
+
+    /// Returns why the panel does not run, and what helps. `None` if it runs or starts.
+    pub fn obstacle(&self) -> Option<(&str, NextStep)> {
+        let by_hand = |words: &str| NextStep::Do(words.to_owned());
+        Some(match self {
+            Self::Running | Self::Starting => return None,
+            Self::ServiceDown => ("The service is not running.", NextStep::StartService),
+            Self::ServiceFrozen => (
+                "The process of the service does not answer.",
+                by_hand("continue or end that process, and then run: git quorum start"),
+            ),
+            Self::NotServed => ("No process serves it.", by_hand("git quorum serve FILE")),
+            Self::Failed { reason } => (reason, NextStep::StartService),
+        })
+    }
+}
+
+/// Returns the message of an error about a damaged or newer file, and passes other errors on.
+fn about_content(error: Error) -> Result<String> {
+    match error.code {
+        Code::StateDamaged | Code::StateNewer => Ok(error.message),
+        _ => Err(error),
+    }
+}
+
+/// A panel on a full disk cannot record that, so the reader tries a write that leaves no file.
+fn is_disk_full(directory: &Path) -> bool {
+    let written = tempfile::tempfile_in(directory).and_then(|mut file| file.write_all(b"\n"));
+    written.is_err_and(|it| matches!(it.kind(), ErrorKind::StorageFull | ErrorKind::QuotaExceeded))
+}

@@ -1,0 +1,33 @@
+//! The files that a process keeps locked while it runs the service, or a panel.
+
+use std::fs::{File, TryLockError};
+use std::io::ErrorKind;
+use std::path::Path;
+use std::time::Duration;
+
+use crate::client::{Error, Result};
+
+/// Locks a file until the value is dropped. Returns `None` if another process keeps it locked.
+pub(crate) fn acquire(path: &Path) -> Result<Option<File>> {
+    let file = File::create(path).map_err(|error| Error::file(path, error))?;
+    // `is_held` takes the lock for a moment.
+    for _ in 0..20 {
+        match file.try_lock() {
+            Err(TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(50)),
+            // A file system without locks keeps nobody out.
+            Ok(()) | Err(TryLockError::Error(_)) => return Ok(Some(file)),
+        }
+    }
+    Ok(None)
+}
+
+pub(super) fn is_held(path: &Path) -> Result<bool> {
+    match File::open(path) {
+        Ok(file) => Ok(matches!(
+            file.try_lock_shared(),
+            Err(TryLockError::WouldBlock)
+        )),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
+        Err(error) => Err(Error::file(path, error)),
+    }
+}
