@@ -1,4 +1,5 @@
-//! Measures panels. The part `solo` is one person with `git quorum start`.
+//! Measures panels. The part `solo` is one person with `git quorum start`, and `growth` is the
+//! disk space that her panel takes.
 //!
 //! The part `fleet` is a fleet of authors behind one panel: three reviewers and two testers, whose jobs sleep.
 //! One change in ten has a fault that only one reviewer finds.
@@ -47,6 +48,9 @@ fn main() {
     describe_machine(form);
     if is_asked("solo") {
         solo::measure(form);
+    }
+    if is_asked("growth") {
+        solo::measure_growth(form);
     }
     if is_asked("fleet") {
         measure_confinement(form);

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 use std::fs;
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use crate::crew::{Crew, wait_until};
@@ -17,14 +18,17 @@ printf '{"words":[%s],"summary":"Read it.","findings":[]}\n' "$words"
 /// Leaves a line for each push that the forge accepts.
 const COUNTER: &str = "#!/bin/sh\necho >>pushes\n";
 
-pub fn measure(form: Form) {
+fn new_crew() -> Crew {
     let crew = Crew::with_clones(&[PERSON, "plain"]);
     let clone = crew.path(PERSON);
     crew.git(&clone, &["commit", "-q", "--allow-empty", "-m", "Begin"]);
     crew.git(&clone, &["push", "-q", "origin", "main"]);
     fs::write(crew.path("review.sh"), REVIEWER).unwrap();
+    crew
+}
 
-    println!("\none person, two reviewers and tests that take no time");
+/// Starts a panel with a check, two reviewers, and these further options.
+fn start(crew: &Crew, options: &[&str]) {
     let mut start = vec![
         "start",
         "--port=0",
@@ -35,8 +39,15 @@ pub fn measure(form: Form) {
         "--reviewer=a=sh ../review.sh",
         "--reviewer=b=sh ../review.sh",
     ]);
-    let begun = Instant::now();
+    start.extend(options);
     crew.quorum(PERSON, &start);
+}
+
+pub fn measure(form: Form) {
+    let crew = new_crew();
+    println!("\none person, two reviewers and tests that take no time");
+    let begun = Instant::now();
+    start(&crew, &[]);
     show("start, the one command", begun.elapsed());
     let home = crew.path(".local/share/git-quorum");
     let address = fs::read(home.join("service.json")).unwrap();
@@ -50,6 +61,39 @@ pub fn measure(form: Form) {
     let all = fs::read_dir("/proc").unwrap().flatten();
     let own = all.filter(|it| fs::read_link(it.path().join("exe")).is_ok_and(|it| it == program));
     println!("  processes: {}", own.count());
+    crew.quorum(PERSON, &["stop"]);
+}
+
+/// Measures in blocks of the disk, as `du` counts them.
+pub fn measure_growth(form: Form) {
+    let (crew, changes) = (new_crew(), form.pick(60, 1000));
+    println!("\nthe panel's directory over {changes} small changes, with three reviewers");
+    start(&crew, &["--reviewer=c=sh ../review.sh"]);
+    let ledger = crew.git(&crew.path(PERSON), &["config", "quorum.ledger"]);
+    let panel = crew.path(&format!(".local/share/git-quorum/panels/{ledger}"));
+    let parts = [".", "repo.git", "clone", "state", "reviews", "events*"];
+    let bytes = |part: &str| -> f64 {
+        let mut du = Command::new("sh");
+        du.args(["-c", &format!("du -skc {part} | tail -n 1 | cut -f 1")]);
+        let printed = du.current_dir(&panel).output().unwrap().stdout;
+        let blocks = String::from_utf8(printed).unwrap();
+        blocks.trim().parse::<f64>().unwrap() * 1024.0
+    };
+    let before = parts.map(bytes);
+    crew.git(&crew.path(PERSON), &["switch", "-q", "-c", "work"]);
+    for number in 1..=changes {
+        if number == changes {
+            // Changes come faster here than the upkeep runs. The last one wakes it.
+            std::thread::sleep(Duration::from_secs(11));
+        }
+        commit(&crew, PERSON, number);
+        crew.quorum(PERSON, &["propose", "--wait"]);
+    }
+    std::thread::sleep(Duration::from_secs(3));
+    for (part, before) in parts.iter().zip(before) {
+        let each = (bytes(part) - before) / changes as f64 / 1000.0;
+        println!("  {part:<10} {each:6.1} kB for each change");
+    }
     crew.quorum(PERSON, &["stop"]);
 }
 
