@@ -17,6 +17,9 @@ use crate::service::reviewer::prompt::verdict_key;
 /// The shortest pause after a run without a result, in milliseconds.
 const SHORTEST_PAUSE: i64 = 20_000;
 
+/// How often one job may run in a schedule. The longest pause of a reviewer is an hour.
+const MOST_RUNS: usize = 50;
+
 /// Each review is the verdict of its program. An approval waits for every other reviewer, or names it.
 pub fn check_statements(
     machine: &Machine,
@@ -121,6 +124,12 @@ fn check_load(world: &World) {
 /// a result only after a pause. `restarts` are the times at which a process began or a pause ended.
 pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
     let mut last: BTreeMap<JobId, &Run> = BTreeMap::new();
+    let mut counts: BTreeMap<JobId, usize> = BTreeMap::new();
+    for run in runs {
+        let count = counts.entry(run.work.id()).or_default();
+        *count += 1;
+        assert!(*count <= MOST_RUNS, "a job runs too often: {run:?}");
+    }
     let mut ended: BTreeMap<JobId, usize> = BTreeMap::new();
     for run in runs
         .iter()
@@ -134,6 +143,8 @@ pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
         }
         match ending {
             Ending::Result => panic!("a job with a result runs again: {run:?}"),
+            // A lack of quota or login pauses the reviewer, and its other runs can end that pause.
+            Ending::NoResult if run.priority == Priority::Review => {}
             Ending::NoResult => assert!(run.started - end >= SHORTEST_PAUSE, "no pause: {run:?}"),
             Ending::Ended => {
                 let count = ended.entry(run.work.id()).or_default();
