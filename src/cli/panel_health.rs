@@ -1,11 +1,13 @@
 //! The health of this clone's panel, for the commands that show it beside their own result.
 
+use std::path::PathBuf;
+
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::style::Text;
 use super::{environment, shell, texts};
-use crate::client::Answer;
+use crate::client::{Answer, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::PanelHealth;
 
@@ -37,6 +39,14 @@ impl<V> WithPanel<V> {
         let lines = |health| texts::health::lines(health, now());
         Text::lines([view].into_iter().chain(self.panel.as_ref().map(lines)))
     }
+}
+
+/// Returns the directory of the branches in the repository of the clone's panel. `None` if there is
+/// none, or if it cannot be seen: then only polls show a landing.
+pub fn landings(repo: &Repo) -> Option<PathBuf> {
+    let panel = environment::home().ok()?.panel(pinned_ledger(repo).ok()??);
+    let branches = panel.repository().join("refs/heads");
+    branches.exists().then_some(branches)
 }
 
 /// Returns `None` if this user has no panel for the clone, or may not read its files. A sandbox can

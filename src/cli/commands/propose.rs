@@ -19,6 +19,7 @@ use crate::client::runtime::propose_wait::{
 };
 use crate::client::{Answer, Code, Context, NextStep, Outcome, WriteOptions, Writer, has_service};
 use crate::quote;
+use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 
 /// How many changed files the output names.
@@ -170,12 +171,14 @@ pub fn run(args: ProposeArgs) -> CommandResult {
         overrides: args.overrides && owner.is_none(),
     };
     if args.wait {
+        let repo = shell::open_repo()?;
         let order = ProposeWait {
+            landings: panel_health::landings(&repo),
             request,
             options,
             timeout: args.timeout.map_or(DEFAULT_TIMEOUT, Duration::from_secs),
         };
-        return run_and_wait(&order, (&context, &write), owner);
+        return run_and_wait(&repo, &order, (&context, &write), owner);
     }
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &write)?;
@@ -191,22 +194,22 @@ pub fn run(args: ProposeArgs) -> CommandResult {
 }
 
 fn run_and_wait(
+    repo: &Repo,
     order: &ProposeWait,
     writing: (&Context, &WriteOptions),
     owner: Option<OwnersOverride>,
 ) -> CommandResult {
-    let repo = shell::open_repo()?;
     // In a team, other members may take a change further without this user's panel.
-    let depends_on_panel = has_service(&repo);
-    let mut answer = propose_and_wait(&repo, writing, order, owner, |so_far| {
-        let panel = panel_health::read(&repo);
+    let depends_on_panel = has_service(repo);
+    let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
+        let panel = panel_health::read(repo);
         progress::say(&texts::progress::summary(so_far, panel.as_ref()));
         match panel.map(|health| health.state) {
             Some(PanelState::Failed { .. }) if depends_on_panel => ControlFlow::Break(()),
             _ => ControlFlow::Continue(()),
         }
     })?;
-    let panel = panel_health::read(&repo);
+    let panel = panel_health::read(repo);
     if let Some(health) = &panel
         && depends_on_panel
         && answer.view.progress.stage == Stage::Pending

@@ -1,6 +1,7 @@
 //! `propose --wait`: proposes a branch, and ticks until its change has landed or needs somebody.
 
 use std::ops::ControlFlow;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -37,6 +38,8 @@ pub(crate) struct ProposeWait {
     pub request: Propose,
     pub options: ProposeOptions,
     pub timeout: Duration,
+    /// A directory whose time changes with each landing, if the remote is on this machine.
+    pub landings: Option<PathBuf>,
 }
 
 /// A change that was proposed and waited for.
@@ -57,7 +60,8 @@ pub(crate) struct Awaited {
 }
 
 /// Proposes, unless the branch has its change already, and waits. `report` is called before each
-/// sleep, and may end the wait. After the landing, a clean branch without newer commits moves to the landed commit.
+/// sleep, and may end the wait. After the landing, a clean branch without newer commits moves to
+/// the landed commit.
 pub(crate) fn propose_and_wait(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
@@ -85,7 +89,13 @@ pub(crate) fn propose_and_wait(
         if let Some(owner) = owner.take() {
             owner.sign(id, order.request.text.as_deref())?;
         }
-        let answer = follow(repo, (context, write), (id, left()), &mut report)?;
+        let waiting = LoopOptions {
+            interval: INTERVAL,
+            timeout: Some(left()),
+            landings: order.landings.clone(),
+            ..LoopOptions::default()
+        };
+        let answer = follow(repo, (context, write), (id, waiting), &mut report)?;
         let Progress {
             stage, proposal, ..
         } = &answer.view.progress;
@@ -143,14 +153,9 @@ fn advise(repo: &Repo, mut error: Error) -> Error {
 fn follow(
     repo: &Repo,
     (context, write): (&Context, &WriteOptions),
-    (id, timeout): (EntryId, Duration),
+    (id, plan): (EntryId, LoopOptions),
     report: &mut impl FnMut(&Progress) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
-    let plan = LoopOptions {
-        interval: INTERVAL,
-        timeout: Some(timeout),
-        ..LoopOptions::default()
-    };
     let mut member = CloneNode::open(repo, context, write, plan)?;
     if member.session.may_land() && !has_service(repo) {
         member.plan.lander = Some(Lander::default());
