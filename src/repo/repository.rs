@@ -38,6 +38,8 @@ pub struct Repo {
     pub(super) scratch: Option<Arc<TempDir>>,
     /// What remotes showed last (`remotes/poll.rs`). `None` unless the repository polls.
     pub(super) polls: Option<PollMemory>,
+    /// A remote whose refs are read from its files, with its name.
+    pub(super) local_remote: Option<Arc<(String, Repo)>>,
     /// When network processes and waits end (`remotes/deadline.rs`). `None` without a deadline.
     pub(super) deadline: Option<Instant>,
     /// Whether the remote lists its refs at once if it works (`remotes/deadline.rs`).
@@ -97,6 +99,7 @@ impl Repo {
             watcher: Watcher::default(),
             scratch: None,
             polls: None,
+            local_remote: None,
             deadline: None,
             expects_quick_listing: false,
         }

@@ -219,10 +219,10 @@ impl<'a> CloneNode<'a> {
         }
     }
 
-    /// Lists the refs of the remote without Git from now on. See [`Repo::poll_by_files`].
-    pub fn poll_by_files(&self) -> Result<()> {
+    /// Lists the refs of the remote without Git from now on. See [`Repo::polling_by_files`].
+    pub fn poll_by_files(&mut self) -> Result<()> {
         if let Some(remote) = &self.remote {
-            self.repo.poll_by_files(remote)?;
+            self.repo = self.repo.polling_by_files(remote)?;
         }
         Ok(())
     }

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::id::Oid;
-use crate::repo::Repo;
 
 /// The memory of a repository that polls. All copies of the repository share it.
 #[derive(Debug, Clone, Default)]
@@ -17,8 +16,6 @@ pub(super) struct Polls {
     pub last: Option<LastListing>,
     /// Whether a remote has answered without protocol version 2. It sends all refs in any case.
     pub lacks_prefixes: bool,
-    /// A remote whose refs are read from its files, by its name.
-    pub by_files: Option<(String, Repo)>,
 }
 
 /// The question and the answer of one `git ls-remote`.

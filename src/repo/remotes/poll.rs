@@ -8,6 +8,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use super::last_listing::{LastListing, PollMemory};
 use super::transport::{checked, fetch_options, is_rate_limited};
@@ -33,14 +34,15 @@ impl Repo {
         }
     }
 
-    /// Makes polls of a remote read its files, which starts no process. Only for a remote that hides
-    /// no refs. Does nothing before [`Repo::polling`], or if the remote is no directory.
-    pub(crate) fn poll_by_files(&self, remote: &str) -> Result<(), RepoError> {
-        if let (Some(memory), Some(directory)) = (&self.polls, self.remote_directory(remote)) {
+    /// Returns the same repository, except that polls of a remote read its files, which starts no
+    /// process. Only for a remote that hides no refs. Changes nothing if the remote is no directory.
+    pub(crate) fn polling_by_files(&self, remote: &str) -> Result<Repo, RepoError> {
+        let mut repo = self.clone();
+        if let Some(directory) = self.remote_directory(remote) {
             let opened = Repo::open_with(&directory, self.env.clone())?;
-            memory.lock().by_files = Some((remote.to_owned(), opened));
+            repo.local_remote = Some(Arc::new((remote.to_owned(), opened)));
         }
-        Ok(())
+        Ok(repo)
     }
 
     /// Returns the Git directory of a remote. `None` unless its address is a path on this machine.
@@ -68,11 +70,7 @@ impl Repo {
         remote: &str,
         patterns: &[&str],
     ) -> Result<BTreeMap<String, Oid>, TransportError> {
-        let Some(memory) = &self.polls else {
-            return self.ls_remote(remote, patterns);
-        };
-        let mut polls = memory.lock();
-        if let Some((name, opened)) = &polls.by_files
+        if let Some((name, opened)) = self.local_remote.as_deref()
             && name == remote
         {
             let all = opened.list(&[])?;
@@ -80,6 +78,10 @@ impl Repo {
                 .map(|(name, oid)| (name.clone(), *oid))
                 .collect());
         }
+        let Some(memory) = &self.polls else {
+            return self.ls_remote(remote, patterns);
+        };
+        let mut polls = memory.lock();
         if let Some(last) = &polls.last
             && !polls.lacks_prefixes
             && last.remote == remote
