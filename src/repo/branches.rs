@@ -23,14 +23,19 @@ impl Repo {
     }
 
     /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
-    /// would lose a commit or an edit, or if another working tree has the branch.
+    /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
     pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {
         let old = self.read(branch)?;
         if old == Some(to) {
             return Ok(true);
         }
         if self.head()?.as_deref() == Some(branch) {
-            let merge = self.git("merge").args(["--quiet", "--ff-only"]);
+            // With `merge.autoStash`, Git would write conflict markers into edited files.
+            let careful = ["--no-overwrite-ignore", "--no-autostash"];
+            let merge = self
+                .git("merge")
+                .args(["--quiet", "--ff-only"])
+                .args(careful);
             return Ok(merge.arg(to.to_string()).output()?.status.success());
         }
         if let Some(old) = old
@@ -62,5 +67,30 @@ impl Repo {
         let (tree, by) = (String::from_utf8_lossy(&tree), "git-quorum <> 0 +0000");
         let raw = format!("tree {tree}author {by}\ncommitter {by}\n\nAdd {name}\n");
         objects.write_commit(raw.as_bytes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_fast_forward_overwrites_no_ignored_untracked_or_edited_file() {
+        for name in ["ignored", "untracked", "edited"] {
+            let sandbox = Sandbox::new();
+            let repo = sandbox.with_worktree("clone");
+            repo.set_config("merge.autoStash", "true").unwrap();
+            let branch = repo.head().unwrap().unwrap();
+            let ignore = (".gitignore", "ignored\n");
+            let old = sandbox.commit_text(&repo, &[], &[ignore, ("edited", "old\n")]);
+            assert!(repo.fast_forward(&branch, old).unwrap());
+            let new = sandbox.commit_text(&repo, &[old], &[ignore, (name, "new\n")]);
+            let file = repo.work_dir().join(name);
+            fs::write(&file, "hers\n").unwrap();
+            assert!(!repo.fast_forward(&branch, new).unwrap(), "{name}");
+            assert_eq!(fs::read_to_string(&file).unwrap(), "hers\n");
+        }
     }
 }

@@ -161,8 +161,8 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     if is_new && let Some(commit) = repo.read(&tracking)? {
         if !repo.fast_forward(link.branch, commit)? {
             notes.push(Note::Install(format!(
-                "{short} was left as it is, because it has edits or other commits. Later, run \
-                 `git pull` there."
+                "{short} was left as it is, because it has other commits, or files of yours are in \
+                 the way. Save those, and run `git pull` there."
             )));
         }
         repo.set_config(&format!("branch.{short}.merge"), link.branch)?;

@@ -9,6 +9,7 @@ use serde::Serialize;
 use super::attach::author_key;
 use super::charter::check_of;
 use super::forge_address::note_on_mirror;
+use super::instructions::Instructed;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
 use super::running::{await_report, deploy_key, run_logins};
@@ -78,7 +79,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     check_whole(site.repo)?;
     let _lock = lock(site)?;
     let situation = Situation::of(site)?;
-    let mut instructed = Vec::new();
+    let mut instructed = Instructed::default();
     let (ledger, created) = match situation {
         Situation::New => {
             let ledger;
@@ -120,7 +121,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         ledger,
         created,
         changes: updated.changes,
-        instructed,
+        instructed: instructed.files,
         branch: branch.trim_start_matches("refs/heads/").to_owned(),
         reviewers,
         f: updated.charter.threshold().f,
@@ -150,7 +151,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     } else {
         Answer::yes(view).next(proposal.map(NextStep::Status))
     };
-    Ok(answer.notes(updated.notes))
+    Ok(answer.notes(updated.notes).notes(instructed.note))
 }
 
 /// Keeps two runs in one clone from creating two ledgers.

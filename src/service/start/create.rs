@@ -9,7 +9,7 @@ use super::attach::{authors, check_remote_is_free};
 use super::charter::{Wishes, check_of};
 use super::detect::{self, FORGE};
 use super::document::{Document, changed_names};
-use super::instructions;
+use super::instructions::{self, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
@@ -50,8 +50,8 @@ struct Plan {
     is_guessed: bool,
 }
 
-/// Creates the first ledger of a repository. Also returns the files that got the line for agents.
-pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Vec<String>)> {
+/// Creates the first ledger of a repository. Also returns where the line for agents went.
+pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instructed)> {
     check_remote_is_free(site.repo)?;
     if site.repo.remote_exists(FORGE)? {
         refuse_second_ledger(site.repo, FORGE)?;

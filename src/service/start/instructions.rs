@@ -4,46 +4,78 @@ use std::fs;
 use std::path::Path;
 
 use super::request::Site;
-use crate::client::{Error, Result};
+use crate::client::{Error, Note, Result};
+use crate::reader::read_bytes;
 use crate::repo::Repo;
 
 /// How the line begins, whatever the branch is called.
 const START: &str = "Never push or merge to `";
 
-/// Agent programs read the first file. Claude Code prefers the second one if that exists.
-const FILES: [&str; 2] = ["AGENTS.md", "CLAUDE.md"];
+/// What a text contains if it has the line, also in the owner's own words.
+const COMMAND: &str = "git quorum propose --wait";
+
+/// The file that agent programs read.
+const AGENTS: &str = "AGENTS.md";
+
+/// Claude Code prefers the second file if that exists.
+const FILES: [&str; 2] = [AGENTS, "CLAUDE.md"];
+
+/// Where the line went.
+#[derive(Default)]
+pub(super) struct Instructed {
+    /// The names of the changed files.
+    pub files: Vec<String>,
+    /// Says that agents do not get the line.
+    pub note: Option<Note>,
+}
 
 fn line(branch: &str) -> String {
     format!(
-        "{START}{branch}`: commit on a branch, run `git quorum propose --wait -m TITLE`, and do what \
+        "{START}{branch}`: commit on a branch, run `{COMMAND} -m TITLE`, and do what \
          its output says until the change has landed."
     )
 }
 
 fn is_ours(line: &[u8]) -> bool {
     let text = String::from_utf8_lossy(line);
-    text.starts_with(START) && text.contains("git quorum propose --wait")
+    text.starts_with(START) && text.contains(COMMAND)
 }
 
-/// Returns the content of a plain file. A link could lead out of the working tree.
-fn read(file: &Path) -> Option<Vec<u8>> {
-    file.symlink_metadata().ok().filter(|it| it.is_file())?;
-    fs::read(file).ok()
+/// Returns the content of a plain file. `None` for anything else, because a link could lead out of
+/// the working tree.
+fn read(file: &Path) -> Result<Option<Vec<u8>>> {
+    if file.is_symlink() || !file.is_file() {
+        return Ok(None);
+    }
+    fs::read(file)
+        .map(Some)
+        .map_err(|error| Error::file(file, error))
+}
+
+fn is_present(file: &Path) -> bool {
+    file.symlink_metadata().is_ok()
 }
 
 /// Adds the line in the working tree of `clone`, and commits it under the person's name. That
 /// happens before the ledger exists, because afterwards these files need her approval.
-/// Returns the names of the changed files.
-pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Vec<String>> {
+pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Instructed> {
+    let (line, committed) = (line(branch), clone.work_dir().join(AGENTS));
+    let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
+    trees.push(site.repo.work_dir().to_owned());
+    // Git overwrites an ignored file when it checks out a commit that has the same path.
+    let hers = trees
+        .iter()
+        .map(|tree| tree.join(AGENTS))
+        .find(|it| is_present(it));
     let mut changed = Vec::new();
-    for (index, name) in FILES.into_iter().enumerate() {
+    for name in FILES {
         let file = clone.work_dir().join(name);
-        let old = if index == 0 && file.symlink_metadata().is_err() {
+        let old = if name == AGENTS && !is_present(&file) && hers.is_none() {
             Some(Vec::new())
         } else {
-            read(&file)
+            read(&file)?
         };
-        if let Some(new) = old.and_then(|old| with_line(&old, &line(branch))) {
+        if let Some(new) = old.and_then(|old| with_line(&old, &line)) {
             fs::write(&file, new).map_err(|error| Error::file(&file, error))?;
             changed.push(name);
         }
@@ -58,14 +90,29 @@ pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Vec<
             identity,
         )?;
     }
-    Ok(changed.into_iter().map(str::to_owned).collect())
+    let (seen, why) = match hers {
+        Some(file) if !is_present(&committed) => (file, format!("{branch} does not track it")),
+        _ => (committed, "it is not a plain text file".to_owned()),
+    };
+    let missing = format!(
+        "{AGENTS} was left as it is, because {why}. Add this line where your agents read it: {line}"
+    );
+    Ok(Instructed {
+        files: changed.into_iter().map(str::to_owned).collect(),
+        note: (!has_line(&seen)).then_some(Note::Install(missing)),
+    })
+}
+
+/// Returns whether an agent that reads a file, also through a link, finds the line.
+fn has_line(file: &Path) -> bool {
+    file.is_file()
+        && read_bytes(file, 1 << 20).is_ok_and(|it| String::from_utf8_lossy(&it).contains(COMMAND))
 }
 
 /// Returns a text with the line as its last paragraph. `None` if it needs none, or is UTF-16.
 fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
-    if text.contains("git quorum propose --wait") || text.contains("@AGENTS.md") || old.contains(&0)
-    {
+    if text.contains(COMMAND) || text.contains("@AGENTS.md") || old.contains(&0) {
         return None;
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
@@ -82,7 +129,7 @@ pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
     let mut changed = Vec::new();
     for name in FILES {
         let file = work_tree.join(name);
-        let Some(new) = read(&file).and_then(|old| without_line(&old)) else {
+        let Some(new) = read(&file)?.and_then(|old| without_line(&old)) else {
             continue;
         };
         let written = if new.is_empty() {

@@ -86,6 +86,24 @@ fn nothing_is_called_protected_while_a_trial_fails() {
 }
 
 #[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_agents_file_that_is_not_committed_stays_and_the_owner_gets_the_line() {
+    for ignored in ["AGENTS.md\n", "other\n"] {
+        let solo = Solo::unstarted();
+        solo.app.commit(".gitignore", ignored);
+        let file = solo.app.dir.join("AGENTS.md");
+        fs::write(&file, "private\n").unwrap();
+        let run = solo.app.run(&solo.start_args(&PANEL[..1]));
+        assert_eq!(fs::read_to_string(&file).unwrap(), "private\n");
+        assert!(
+            run.code == 0 && run.err.contains("Add this line"),
+            "{run:?}"
+        );
+        assert!(!solo.has("AGENTS.md"));
+    }
+}
+
+#[test]
 fn options_that_cannot_work_create_no_ledger() {
     let solo = Solo::unstarted();
     for (exit, code, options) in [
