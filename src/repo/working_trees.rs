@@ -23,6 +23,18 @@ impl Repo {
         Ok(target.trim_end().strip_prefix(&prefix).map(str::to_owned))
     }
 
+    /// Returns the names that the main branch may have, the most likely first. Asks no remote.
+    ///
+    /// The branch that is checked out may be a topic, so it comes last.
+    pub(crate) fn likely_main_branches(&self, remote: &str) -> Result<Vec<String>, RepoError> {
+        let usual = ["main", "master"].map(str::to_owned);
+        let default = self.default_branch(remote)?.into_iter();
+        let full = default
+            .chain(usual)
+            .map(|name| format!("refs/heads/{name}"));
+        Ok(full.chain(self.head()?).collect())
+    }
+
     /// Opens the working tree whose top is `directory`. Returns `None` if the directory has no
     /// `.git`.
     pub fn working_tree_at(&self, directory: &Path) -> Result<Option<Repo>, RepoError> {

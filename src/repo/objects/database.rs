@@ -139,6 +139,12 @@ impl Objects {
         Ok(Some((known_kind(oid, kind)?, size as u64)))
     }
 
+    /// Returns the size of an object in bytes. Fails if it is missing.
+    pub(crate) fn size_of(&self, oid: Oid) -> Result<u64, RepoError> {
+        let (_, size) = self.read_header(oid)?.ok_or(RepoError::Missing(oid))?;
+        Ok(size)
+    }
+
     /// Returns whether the object is in the database.
     pub fn contains(&self, oid: Oid) -> Result<bool, RepoError> {
         Ok(self.read_header(oid)?.is_some())

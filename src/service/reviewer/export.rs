@@ -49,7 +49,7 @@ pub(super) fn size_of(objects: &Objects, file: TreeFile) -> Result<u64, NoResult
     if file.is_submodule() {
         return Ok(0);
     }
-    Ok(objects.read_header(file.oid)?.map_or(0, |(_, size)| size))
+    Ok(objects.size_of(file.oid)?)
 }
 
 /// Writes files into an empty directory. None is executable, and a link becomes a file that holds
@@ -115,6 +115,20 @@ pub(super) fn original_path(inert: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn a_missing_object_does_not_count_as_an_empty_file() {
+        let sandbox = Sandbox::new();
+        let (here, there) = (sandbox.bare("here"), sandbox.bare("there"));
+        let oid = there.objects().unwrap().write_blob(b"text").unwrap();
+        let file = TreeFile {
+            mode: 0o100_644,
+            oid,
+        };
+        assert_eq!(size_of(&there.objects().unwrap(), file).unwrap(), 4);
+        assert!(size_of(&here.objects().unwrap(), file).is_err());
+    }
 
     #[test]
     fn names_that_agents_obey_are_renamed_at_every_depth_and_in_any_case() {

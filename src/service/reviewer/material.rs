@@ -96,12 +96,10 @@ impl Material {
             return self.leave_out(file, "removed binary file");
         }
         // Nobody may have read the old content. So it is new under another name or mode.
-        let (old_path, modes) = (
-            file.old_path(),
-            [file.old, file.new].map(|it| Some(it?.mode)),
-        );
+        let old_path = file.old_path();
         let is_uncovered = (was_generated || has_asset_name(old_path) || is_lock_file(old_path))
-            && matches!(modes, [Some(old), Some(new)] if old != new || old_path != file.path);
+            && matches!((file.old, file.new), (Some(old), Some(new))
+                if old.mode != new.mode || old_path != file.path);
         if is_uncovered || file.old.map(|it| it.oid) != file.new.map(|it| it.oid) {
             *compared += largest;
             if largest > MOST_BYTES.0 || *compared > MOST_BYTES.1 {
@@ -147,11 +145,16 @@ impl Material {
         from: Option<Oid>,
         patch: &Patch,
     ) -> Result<BTreeSet<Vec<u8>>, NoResult> {
-        let mut names = self.old_files.keys();
-        let has_attributes = names.any(|path| path.ends_with(b".gitattributes"));
-        let Some(base) = from.filter(|_| has_attributes) else {
+        let Some(base) = from else {
             return Ok(BTreeSet::new());
         };
+        if !self
+            .old_files
+            .keys()
+            .any(|path| path.ends_with(b".gitattributes"))
+        {
+            return Ok(BTreeSet::new());
+        }
         let paths: Vec<_> = patch
             .files()
             .iter()

@@ -41,6 +41,7 @@ pub(super) fn complete(site: &Site<'_>, request: &mut Start) -> Result<()> {
 /// Returns the command that prepares the tests of a project, and the one that runs them.
 fn tests_in(project: &Path) -> Option<(Option<&'static str>, &'static str)> {
     let has = |name: &str| project.join(name).exists();
+    // A file that cannot be read names no tests. The owner sees that none were found.
     let text = |name: &str| fs::read_to_string(project.join(name)).unwrap_or_default();
     let package = serde_json::from_str::<serde_json::Value>(&text("package.json"));
     let script = package
@@ -80,15 +81,10 @@ fn tests_in(project: &Path) -> Option<(Option<&'static str>, &'static str)> {
 }
 
 /// Returns the branch to protect, and the commit at which the ledger begins.
-///
-/// The branch that is checked out may be a topic, so it comes last.
 pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oid)> {
-    let candidates = if let Some(asked) = asked {
-        vec![asked.to_owned()]
-    } else {
-        let usual = ["main".to_owned(), "master".to_owned()];
-        let default = repo.default_branch(FORGE)?.into_iter();
-        default.chain(usual).chain(repo.head()?).collect()
+    let candidates = match asked {
+        Some(asked) => vec![asked.to_owned()],
+        None => repo.likely_main_branches(FORGE)?,
     };
     for name in &candidates {
         let branch = parse_pattern(name)?;

@@ -72,10 +72,7 @@ pub(super) fn no_remote(repo: &Repo, asked: Option<&str>) -> Result<Error> {
     let asked = asked.map(parse_pattern).transpose()?;
     let candidates = match asked {
         Some(asked) => vec![asked.to_string()],
-        None => {
-            let usual = ["refs/heads/main", "refs/heads/master"].map(str::to_owned);
-            usual.into_iter().chain(repo.head()?).collect()
-        }
+        None => repo.likely_main_branches("origin")?,
     };
     for name in &candidates {
         if let Some(short) = name.strip_prefix("refs/heads/")

@@ -83,7 +83,7 @@ impl FileChange {
         let mut text = String::new();
         for (side, file) in [("old", self.old), ("new", self.new)] {
             if let Some(file) = file.filter(|file| !file.is_submodule()) {
-                let (size, digest) = (size_of(objects, file)?, objects.blob_digest(file.oid)?);
+                let (size, digest) = (objects.size_of(file.oid)?, objects.blob_digest(file.oid)?);
                 text += &format!("{side}: {size} bytes, SHA-256 {digest}\n");
             }
         }
@@ -225,12 +225,6 @@ impl Section {
     }
 }
 
-fn size_of(objects: &Objects, file: TreeFile) -> Result<u64, RepoError> {
-    let header = objects.read_header(file.oid)?;
-    let (_, size) = header.ok_or(RepoError::Missing(file.oid))?;
-    Ok(size)
-}
-
 /// Returns the bytes that a patch compares. An absent file is empty.
 fn content(objects: &Objects, side: Option<TreeFile>) -> Result<Vec<u8>, RepoError> {
     match side {
@@ -250,7 +244,7 @@ fn text_of(
         Some(file) if file.is_regular() && !as_text => file,
         _ => return content(objects, side).map(Some),
     };
-    if size_of(objects, file)? > MAX_BYTES {
+    if objects.size_of(file.oid)? > MAX_BYTES {
         return Ok(None);
     }
     let bytes = content(objects, side)?;
