@@ -15,7 +15,6 @@ use crate::client::Result;
 use crate::client::session::Session;
 use crate::service::mirror::{DryPush, dry_push};
 use crate::service::reviewer::isolation::{Host, Isolation};
-use crate::service::reviewer::no_result::Reaction;
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
 use crate::service::state::directory::home_in;
@@ -111,7 +110,7 @@ fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &Atomic
         return Trial::Passed;
     };
     let words = failure.to_string();
-    if failure.reaction == Reaction::TellPerson && program.has_login() {
+    if failure.needs_login() && program.has_login() {
         return Trial::NeedsLogin { words };
     }
     Trial::Failed { words }

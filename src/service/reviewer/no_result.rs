@@ -45,6 +45,10 @@ impl NoResult {
         Self::new(Reaction::TellPerson, NEEDS_LOGIN)
     }
 
+    pub fn cannot_start() -> Self {
+        Self::new(Reaction::TellPerson, "it cannot start")
+    }
+
     pub fn needs_login(&self) -> bool {
         self.cause == NEEDS_LOGIN
     }

@@ -146,7 +146,7 @@ impl<'a> Output<'a> {
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
             }
-            Ending::Status(125..=127) => NoResult::new(Reaction::TellPerson, "it cannot start"),
+            Ending::Status(125..=127) => NoResult::cannot_start(),
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
             Ending::Killed => NoResult::retry("a signal ended it"),
         };

@@ -11,7 +11,7 @@ use super::export::{WORD_FILE, export};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation};
 use super::material::Material;
-use super::no_result::{NoResult, Reaction};
+use super::no_result::NoResult;
 use super::preset::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
@@ -39,22 +39,27 @@ const OUTPUT_BYTES: usize = 8 << 20;
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
 
+/// What programs print when the confinement denies a file, on Linux and on macOS.
+const DENIALS: [&str; 3] = ["Permission denied", "EACCES", "Operation not permitted"];
+
 const ANSWER_FILE: &str = "{answer_file}";
 
 /// A reviewer program, ready to run.
 #[derive(Debug)]
 pub(crate) struct Program {
     settings: ReviewerSettings,
-    installation: Installation,
+    /// Where relative paths of the command start.
+    base: PathBuf,
+    host: Host,
     isolation: Isolation,
     environment: Vec<(OsString, OsString)>,
     /// Its own home, which keeps its login.
     home: PathBuf,
-    scratch: PathBuf,
 }
 
-/// The directories of one run.
+/// The program and the directories of one run.
 struct Workspace {
+    installation: Installation,
     root: Scratch,
     files: PathBuf,
     temporary: PathBuf,
@@ -92,8 +97,8 @@ impl Program {
         Ok(Self {
             isolation: isolation.clone(),
             environment: host.variables(settings.env.as_deref().unwrap_or_default()),
-            scratch: host.options.scratch.clone(),
-            installation,
+            base: base.to_owned(),
+            host: host.clone(),
             settings,
             home,
         })
@@ -107,7 +112,7 @@ impl Program {
         stop: &AtomicBool,
     ) -> std::result::Result<Reading, NoResult> {
         let (material, prompt) = prompt_for(&self.settings, assignment)?;
-        let workspace = Workspace::new(&self.scratch)?;
+        let workspace = self.workspace()?;
         export(&material.objects, &material.new_files, &workspace.files)?;
         write(&workspace.files.join(WORD_FILE), &prompt.word_file)?;
         let program = self.name_and_version(&workspace, stop);
@@ -126,9 +131,14 @@ impl Program {
         }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
         if ran.ending != Ending::Status(0) {
-            return Err(self.with_login_hint(output.failure(ran.ending)));
+            return Err(self.with_hint(output.failure(ran.ending), &workspace));
         }
-        let bytes = if self.installation.args.iter().any(|it| it == ANSWER_FILE) {
+        let bytes = if workspace
+            .installation
+            .args
+            .iter()
+            .any(|it| it == ANSWER_FILE)
+        {
             workspace.answer()
         } else if self.settings.answer_at.is_some() {
             output.answer()
@@ -159,6 +169,13 @@ impl Program {
         })
     }
 
+    /// Finds the program again for each run, because agent programs update themselves.
+    fn workspace(&self) -> std::result::Result<Workspace, NoResult> {
+        let found = Installation::find(&self.settings, &self.base, &self.host, &self.isolation);
+        let installation = found.map_err(|it| NoResult::cannot_start().with_detail(it.message))?;
+        Ok(Workspace::new(installation, &self.host.options.scratch)?)
+    }
+
     pub fn has_login(&self) -> bool {
         self.settings.login_args.is_some()
     }
@@ -169,17 +186,15 @@ impl Program {
         const DENIED: i32 = 3;
         let script = format!("true <\"$0\" || exit {DENIED}");
         let words = vec!["/bin/sh".into(), "-c".into(), script.into(), file.into()];
-        let ran = Workspace::new(&self.scratch)
-            .map_err(NoResult::from)
-            .and_then(|workspace| {
-                self.run_words(
-                    &workspace,
-                    words,
-                    None,
-                    VERSION_TIMEOUT,
-                    &AtomicBool::new(false),
-                )
-            });
+        let ran = self.workspace().and_then(|workspace| {
+            self.run_words(
+                &workspace,
+                words,
+                None,
+                VERSION_TIMEOUT,
+                &AtomicBool::new(false),
+            )
+        });
         !ran.is_ok_and(|ran| ran.ending == Ending::Status(DENIED))
     }
 
@@ -187,7 +202,7 @@ impl Program {
     fn args(&self, workspace: &Workspace) -> Result<Vec<OsString>> {
         let settings = &self.settings;
         let mut args = Vec::new();
-        for arg in &self.installation.args {
+        for arg in &workspace.installation.args {
             match arg.to_str() {
                 Some("{schema}") => args.push(SCHEMA.into()),
                 Some("{schema_file}") => {
@@ -221,7 +236,7 @@ impl Program {
         time_limit: Duration,
         stop: &AtomicBool,
     ) -> std::result::Result<Filtered, NoResult> {
-        let words = [vec![self.installation.program.clone().into()], args].concat();
+        let words = [vec![workspace.installation.program.clone().into()], args].concat();
         self.run_words(workspace, words, input, time_limit, stop)
     }
 
@@ -247,17 +262,15 @@ impl Program {
             // Python would import the proposed files in place of its own modules.
             environment.push(("PYTHONSAFEPATH".into(), "1".into()));
         }
-        let prefix = self.isolation.prefix(&self.installation.readable)?;
+        let prefix = self.isolation.prefix(&workspace.installation.readable)?;
         let request = IsolatedCommand {
             command: [prefix, words].concat(),
             environment,
             time_limit,
-            scratch: self.scratch.clone(),
+            scratch: self.host.options.scratch.clone(),
         };
         let ran = request.filter(&workspace.files, input, OUTPUT_BYTES, stop);
-        ran.map_err(|error| {
-            NoResult::new(Reaction::TellPerson, "it cannot start").with_detail(error.to_string())
-        })
+        ran.map_err(|error| NoResult::cannot_start().with_detail(error.to_string()))
     }
 
     /// Asks each time, because agent programs update themselves.
@@ -268,9 +281,9 @@ impl Program {
             && ran.ending == Ending::Status(0)
         {
             let version = one_line(&String::from_utf8_lossy(&ran.stdout));
-            return format!("{} {version}", self.installation.name());
+            return format!("{} {version}", workspace.installation.name());
         }
-        self.installation.name_and_digest()
+        workspace.installation.name_and_digest()
     }
 
     /// Removes the values of variables and the paths of this machine. The ledger keeps a text for ever.
@@ -289,17 +302,29 @@ impl Program {
         text
     }
 
-    fn with_login_hint(&self, mut failure: NoResult) -> NoResult {
-        if let (Reaction::TellPerson, Some(args)) = (failure.reaction, &self.settings.login_args) {
+    /// Adds what the owner can do about a failure.
+    fn with_hint(&self, mut failure: NoResult, workspace: &Workspace) -> NoResult {
+        if failure.needs_login()
+            && let Some(args) = &self.settings.login_args
+        {
             failure.detail += &format!(
                 "\nTo log in: HOME={} {} {}",
                 quote::shell_path(&self.home),
-                quote::shell_path(&self.installation.program),
+                quote::shell_path(&workspace.installation.program),
                 args.join(" ")
             );
+        } else if self.isolation.is_confined() && may_be_denied(&failure) {
+            failure.detail += "\nIt runs confined. To let it read more, add this to its settings: \
+                               read = [\"DIRECTORY\"]";
         }
         failure
     }
+}
+
+/// Returns whether a failure looks like a denied file. A hidden program is just not found.
+fn may_be_denied(failure: &NoResult) -> bool {
+    failure.cause == NoResult::cannot_start().cause
+        || DENIALS.iter().any(|it| failure.detail.contains(it))
 }
 
 /// Returns the text to sign, after comparing each finding's place with the files.
@@ -329,13 +354,14 @@ fn located_text(
 }
 
 impl Workspace {
-    fn new(scratch: &Path) -> Result<Self> {
+    fn new(installation: Installation, scratch: &Path) -> Result<Self> {
         let root = tempfile::tempdir_in(scratch).map_err(|error| Error::file(scratch, error))?;
         let (files, temporary) = (root.path().join("files"), root.path().join("tmp"));
         for directory in [&files, &temporary] {
             fs::create_dir(directory).map_err(|error| Error::file(directory, error))?;
         }
         Ok(Self {
+            installation,
             root: Scratch(root),
             files,
             temporary,
@@ -346,7 +372,8 @@ impl Workspace {
         self.temporary.join("answer.json")
     }
 
-    /// Reads the answer file. The program made it, so a link could lead to a key.
+    /// Reads the answer file. The program made it, so a link could lead to a key. A file that cannot
+    /// be read is an empty answer, which is no result.
     fn answer(&self) -> Vec<u8> {
         let path = self.answer_file();
         match path.symlink_metadata() {

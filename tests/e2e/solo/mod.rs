@@ -4,6 +4,7 @@ mod agent;
 mod health;
 mod lazy_agent;
 mod life_cycle;
+mod repair;
 mod restore;
 mod server;
 mod start;
@@ -90,6 +91,21 @@ impl Solo {
 
     pub fn start(&self, options: &[&str]) -> Value {
         self.app.ok(&self.start_args(options))
+    }
+
+    /// Writes a script into a directory of the world, and puts that first on the `PATH` of `app`.
+    pub fn install(&mut self, directory: &str, name: &str, script: &str) {
+        std::fs::create_dir_all(self.world.path(directory)).unwrap();
+        self.world.script(format!("{directory}/{name}"), script);
+        self.search_first(directory);
+    }
+
+    /// Gives `app` the usual `PATH`, after a directory of the world.
+    pub fn search_first(&mut self, directory: &str) {
+        let (first, rest) = (self.world.path(directory), self.world.path_with_program());
+        self.app = self
+            .app
+            .with("PATH", &format!("{}:{rest}", first.display()));
     }
 
     /// Returns the data directory of the service.
