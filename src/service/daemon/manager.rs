@@ -1,8 +1,10 @@
 //! Starts, updates and ends the process of the service.
 
 use std::fs::{self, File};
+use std::io::{ErrorKind, Read as _, Write as _};
+use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use schemars::JsonSchema;
@@ -11,14 +13,17 @@ use serde::Serialize;
 use super::units::{self, LABEL, UNIT};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
-use crate::client::{Code, Error, NextStep, Result};
+use crate::client::{Code, Error, NextStep, Note, Result};
 use crate::http::Token;
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
 
-/// How long the service may take to listen, or to end.
-const DEADLINE: Duration = Duration::from_secs(30);
+/// How long the service may take to listen.
+const START_TIME: Duration = Duration::from_secs(30);
+
+/// How long the service or its manager may take to respond to a request or a signal.
+const RESPONSE_TIME: Duration = Duration::from_secs(15);
 
 /// The variables that a service manager passes on. A detached service inherits more.
 const PASSED: [&str; 4] = ["PATH", "TMPDIR", "XDG_CONFIG_HOME", "XDG_DATA_HOME"];
@@ -43,7 +48,7 @@ pub(crate) struct Service<'a> {
 
 impl Service<'_> {
     /// Makes sure that this very program runs as the service. `port` is a wish, and 0 is any.
-    pub fn start(&self, port: Option<u16>) -> Result<Address> {
+    pub fn start(&self, port: Option<u16>, notes: &mut Vec<Note>) -> Result<Address> {
         let address = self.home.address()?;
         let is_elsewhere = |port: &u16| {
             address
@@ -53,12 +58,15 @@ impl Service<'_> {
         let port = port.filter(is_elsewhere);
         let is_outdated = !has_same_bytes(&self.host.program, &self.home.program());
         if is_outdated || port.is_some() {
-            self.stop()?;
+            // `register` meets the same manager, and reports it if it hangs.
+            let _ = self.unregister();
+            self.end_process()?;
         }
         if is_outdated {
             self.copy_program()?;
         }
-        if !self.home.is_served() {
+        let is_served = self.home.is_served();
+        if !is_served {
             let token = address.as_ref().map(|it| it.token.clone());
             if let Some(port) = port.or(address.map(|it| it.port)) {
                 self.home.set_address(&Address {
@@ -67,9 +75,15 @@ impl Service<'_> {
                     process: None,
                 })?;
             }
-            self.launch()?;
         }
-        wait_for(|| self.listening()).ok_or_else(|| self.not_started())
+        let is_managed = self.register(is_served).unwrap_or_else(|error| {
+            notes.push(Note::Install(error.message));
+            false
+        });
+        if !is_served && !is_managed {
+            self.launch_detached()?;
+        }
+        wait_for(START_TIME, || self.listening()).ok_or_else(|| self.not_started())
     }
 
     /// Returns the address of the service. `None` until a running process has recorded it.
@@ -79,35 +93,69 @@ impl Service<'_> {
         (address.process.is_some() && self.home.is_served()).then_some(address)
     }
 
+    /// Returns whether the service has its port, and does not respond there. A sandbox that refuses
+    /// the connection shows nothing about the service.
+    pub fn is_frozen(&self) -> bool {
+        self.listening()
+            .is_some_and(|it| is_silent(it.port, RESPONSE_TIME))
+    }
+
     /// Ends the service until the next `start`. Returns whether it ran.
     pub fn stop(&self) -> Result<bool> {
         let was_served = self.home.is_served();
-        if let Some((manager, file)) = self.manager_file().filter(|(_, file)| file.exists()) {
-            match manager {
-                Manager::Launchd => self.run("launchctl", &["bootout", &launchd_target(LABEL)]),
-                _ => self.run("systemctl", &["--user", "disable", "--now", UNIT]),
-            };
-            remove_if_present(&file)?;
-        }
-        let mut is_asked = false;
-        let ended = wait_for(|| {
-            if !self.home.is_served() {
-                return Some(());
+        let unregistered = self.unregister();
+        self.end_process()?;
+        unregistered.map(|()| was_served)
+    }
+
+    /// Takes the service from its manager. If that hangs, the file stays for the next attempt.
+    fn unregister(&self) -> Result<()> {
+        let Some((manager, file)) = self.manager_file().filter(|(_, file)| file.exists()) else {
+            return Ok(());
+        };
+        // A manager that does not know the service fails, which is harmless.
+        match manager {
+            Manager::Launchd => self.run("launchctl", &["bootout", &launchd_target(LABEL)])?,
+            _ => self.run("systemctl", &["--user", "disable", "--now", UNIT])?,
+        };
+        remove_if_present(&file)
+    }
+
+    /// Asks the process to end, and kills it if it does not. That loses only its running jobs.
+    pub fn end_process(&self) -> Result<()> {
+        for by_force in [false, true] {
+            let mut is_sent = false;
+            let ended = wait_for(RESPONSE_TIME, || {
+                if !is_sent && let Some(process) = self.listening().and_then(|it| it.process) {
+                    is_sent = terminate(process, by_force);
+                }
+                (!self.home.is_served()).then_some(())
+            });
+            if ended.is_some() {
+                return Ok(());
             }
-            if !is_asked && let Some(process) = self.listening().and_then(|it| it.process) {
-                is_asked = terminate(process);
-            }
-            None
-        });
-        if ended.is_none() {
-            let next = "run the command outside of any sandbox, or end `git-quorum serve` by hand";
-            let error = Error::new(
-                Code::Locked,
-                "The service was asked to end, and still runs.",
-            );
-            return Err(error.next(NextStep::Do(next.to_owned())));
         }
-        Ok(was_served)
+        let next = "run the command outside of any sandbox, or end `git-quorum serve` by hand";
+        let error = Error::new(
+            Code::Locked,
+            "The service was asked to end, and still runs.",
+        );
+        Err(error.next(NextStep::Do(next.to_owned())))
+    }
+
+    /// Returns whether systemd ends the service at the user's last logout. `false` if unknown.
+    pub fn ends_at_logout(&self) -> bool {
+        if self.manager() != Manager::Systemd {
+            return false;
+        }
+        let mut command = self.command("loginctl".as_ref());
+        command.args(["show-user", &user_id(), "--property=Linger", "--value"]);
+        let ended = command
+            .stdout(Stdio::piped())
+            .spawn()
+            .ok()
+            .and_then(ended_in_time);
+        ended.is_some_and(|it| it.wait_with_output().is_ok_and(|it| it.stdout == b"no\n"))
     }
 
     /// Returns what keeps the running service alive.
@@ -150,13 +198,7 @@ impl Service<'_> {
         Some((Manager::Systemd, units.join(UNIT)))
     }
 
-    fn launch(&self) -> Result<()> {
-        if let Some((manager, file)) = self.manager_file() {
-            if self.launch_by(manager, &file).unwrap_or(false) {
-                return Ok(());
-            }
-            let _ = remove_if_present(&file);
-        }
+    fn launch_detached(&self) -> Result<()> {
         let log = self.home.log();
         let errors = File::create(&log).map_err(|error| Error::file(&log, error))?;
         let program = self.home.program();
@@ -169,9 +211,24 @@ impl Service<'_> {
         Ok(())
     }
 
-    /// Returns whether the manager has taken the service.
-    fn launch_by(&self, manager: Manager, file: &Path) -> Result<bool> {
-        if manager == Manager::Systemd && !self.run("systemctl", &["--user", "show-environment"]) {
+    /// Writes the file of the manager, and returns whether the manager has taken the service. A
+    /// service that `is_served` goes on, and only gets a lost or damaged file back.
+    fn register(&self, is_served: bool) -> Result<bool> {
+        let Some((manager, file)) = self.manager_file() else {
+            return Ok(false);
+        };
+        if is_served && fs::read_to_string(&file).is_ok_and(|text| units::is_whole(&text)) {
+            return Ok(true);
+        }
+        let is_taken = self.hand_over(manager, &file, is_served);
+        if !matches!(is_taken, Ok(true)) {
+            remove_if_present(&file)?;
+        }
+        is_taken
+    }
+
+    fn hand_over(&self, manager: Manager, file: &Path, is_served: bool) -> Result<bool> {
+        if manager == Manager::Systemd && !self.run("systemctl", &["--user", "show-environment"])? {
             return Ok(false);
         }
         let value = |name| Some((name, self.host.variable(name)?.to_str()?.to_owned()));
@@ -180,23 +237,36 @@ impl Service<'_> {
         create_private_directory(directory_of(file))?;
         if manager == Manager::Systemd {
             replace(file, units::systemd(&program, &variables).as_bytes())?;
-            return Ok(self.run("systemctl", &["--user", "daemon-reload"])
-                && self.run("systemctl", &["--user", "enable", "--now", UNIT]));
+            let now = if is_served { &[][..] } else { &["--now"] };
+            return Ok(self.run("systemctl", &["--user", "daemon-reload"])?
+                && self.run("systemctl", &[&["--user", "enable"], now, &[UNIT]].concat())?);
         }
         let log = self.home.log().display().to_string();
         replace(file, units::launchd(&program, &variables, &log).as_bytes())?;
+        if is_served {
+            return Ok(true);
+        }
         // An agent that has ended by itself is still loaded.
-        self.run("launchctl", &["bootout", &launchd_target(LABEL)]);
-        let (domain, file) = (launchd_target(""), file.display().to_string());
-        Ok(self.run(
-            "launchctl",
-            &["bootstrap", domain.trim_end_matches('/'), &file],
-        ))
+        self.run("launchctl", &["bootout", &launchd_target(LABEL)])?;
+        let (domain, file) = (format!("gui/{}", user_id()), file.display().to_string());
+        self.run("launchctl", &["bootstrap", &domain, &file])
     }
 
-    fn run(&self, program: &str, args: &[&str]) -> bool {
-        let status = self.command(program.as_ref()).args(args).status();
-        status.is_ok_and(|status| status.success())
+    /// Returns whether a command of the manager exists and succeeds. Fails if it hangs.
+    fn run(&self, program: &str, args: &[&str]) -> Result<bool> {
+        let Ok(child) = self.command(program.as_ref()).args(args).spawn() else {
+            return Ok(false);
+        };
+        let Some(mut ended) = ended_in_time(child) else {
+            let message = format!(
+                "`{program} {}` did not end within {} seconds. When that command works again, \
+                 repeat this one.",
+                args.join(" "),
+                RESPONSE_TIME.as_secs()
+            );
+            return Err(Error::new(Code::Io, message));
+        };
+        Ok(ended.wait().is_ok_and(|status| status.success()))
     }
 
     /// Returns a silent command without the variables that belong to one clone or one member.
@@ -216,6 +286,7 @@ impl Service<'_> {
     }
 
     fn not_started(&self) -> Error {
+        // Under systemd there is no such file.
         let log = fs::read_to_string(self.home.log()).unwrap_or_default();
         let message = format!("The service did not start. {}", start_of(&log, REASON));
         let next = format!("see why: {} serve", quote::shell_path(&self.home.program()));
@@ -227,9 +298,9 @@ fn has_same_bytes(a: &Path, b: &Path) -> bool {
     matches!((fs::read(a), fs::read(b)), (Ok(a), Ok(b)) if a == b)
 }
 
-fn wait_for<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
+fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let started = Instant::now();
-    while started.elapsed() < DEADLINE {
+    while started.elapsed() < limit {
         if let Some(found) = look() {
             return Some(found);
         }
@@ -238,24 +309,66 @@ fn wait_for<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
     None
 }
 
-#[cfg(unix)]
+/// Returns a process when it has ended. Kills it and returns `None` if that takes too long.
+fn ended_in_time(mut child: Child) -> Option<Child> {
+    if wait_for(RESPONSE_TIME, || child.try_wait().transpose()).is_some() {
+        return Some(child);
+    }
+    // This fails only if the process has just ended.
+    let _ = child.kill();
+    None
+}
+
+fn is_silent(port: u16, limit: Duration) -> bool {
+    let connected = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), limit);
+    let response = connected.and_then(|mut stream| {
+        stream.set_read_timeout(Some(limit))?;
+        stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
+        stream.read(&mut [0])
+    });
+    response.is_err_and(|it| matches!(it.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut))
+}
+
 fn launchd_target(label: &str) -> String {
-    format!("gui/{}/{label}", rustix::process::getuid().as_raw())
+    format!("gui/{}/{label}", user_id())
 }
 
 #[cfg(unix)]
-fn terminate(process: u32) -> bool {
+fn user_id() -> String {
+    rustix::process::getuid().as_raw().to_string()
+}
+
+/// Returns whether the signal was sent.
+#[cfg(unix)]
+fn terminate(process: u32, by_force: bool) -> bool {
     use rustix::process::{Pid, Signal, kill_process};
+    let signal = if by_force { Signal::KILL } else { Signal::TERM };
     let process = i32::try_from(process).ok().and_then(Pid::from_raw);
-    process.is_some_and(|process| kill_process(process, Signal::TERM).is_ok())
+    process.is_some_and(|process| kill_process(process, signal).is_ok())
 }
 
 #[cfg(not(unix))]
-fn launchd_target(_label: &str) -> String {
+fn user_id() -> String {
     String::new()
 }
 
 #[cfg(not(unix))]
-fn terminate(_process: u32) -> bool {
+fn terminate(_process: u32, _by_force: bool) -> bool {
     false
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn a_port_is_silent_only_while_nobody_reads_its_requests() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let port = listener.local_addr().unwrap().port();
+        assert!(is_silent(port, Duration::from_millis(20)));
+        std::thread::spawn(move || listener.incoming().for_each(drop));
+        assert!(!is_silent(port, Duration::from_secs(120)));
+    }
 }

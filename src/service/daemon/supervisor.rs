@@ -180,13 +180,13 @@ impl Keeper<'_> {
             return Ok(());
         }
         let host = settings.host(&self.serve.host);
-        let (_, isolation) = open_clone(settings, &self.context, &host, &self.serve.git)?;
+        let (repo, isolation) = open_clone(settings, &self.context, &host, &self.serve.git)?;
         if std::mem::take(&mut report.basis) != basis {
             report.proof = Proof::default();
         }
         report.proof.complete(&Bench {
             settings,
-            session: &session,
+            session: &crate::client::Session::open(repo, &self.context)?,
             host: &host,
             isolation: &isolation,
             stop: self.link.queue.waker.stop_flag(),

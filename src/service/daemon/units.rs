@@ -6,6 +6,11 @@ use maud::html;
 pub(super) const UNIT: &str = "git-quorum.service";
 pub(super) const LABEL: &str = "git-quorum.serve";
 
+/// Returns whether the text of a unit or of a property list has its last part.
+pub(super) fn is_whole(text: &str) -> bool {
+    text.contains("\nWantedBy=default.target") || text.contains("</plist>")
+}
+
 /// Returns a unit for `systemd --user`.
 pub(super) fn systemd(program: &str, variables: &[(&str, String)]) -> String {
     let mut environment = String::new();
@@ -63,6 +68,13 @@ mod tests {
     use super::*;
 
     const ODD: &str = "/a b/\"c\" <d> & 100%h $HOME\\";
+
+    #[test]
+    fn a_file_that_is_cut_short_is_not_whole() {
+        for text in [systemd(ODD, &[]), launchd(ODD, &[], "/log")] {
+            assert!(is_whole(&text) && !is_whole(&text[..text.len() - 2]));
+        }
+    }
 
     #[test]
     fn odd_paths_stay_one_word_in_a_unit() {

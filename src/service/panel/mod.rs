@@ -25,16 +25,17 @@ mod serve;
 pub(crate) mod settings;
 #[cfg(test)]
 mod simulator;
+pub(crate) mod ssh_agent;
 mod survey;
 mod testers;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use executor::{Panel, Polling};
 pub(crate) use notify::Notifier;
-pub(crate) use preflight::{check_settings, log_in};
+pub(crate) use preflight::{check_settings, log_in, longest_job};
 pub(crate) use proof::{Proof, Trial};
 pub(crate) use publisher::Publisher;
 pub(crate) use queue::Wake;
-pub(crate) use report::{Report, context_of_panel};
+pub(crate) use report::{Report, TriedNow, context_of_panel};
 pub(crate) use runner::{Link, PanelEvent, PanelNews, Runner, Serve, Wakers};
 pub(crate) use serve::serve;

@@ -15,7 +15,7 @@ pub(crate) fn open_clone(
     host: &Host,
     git: &Environment,
 ) -> Result<(Repo, Isolation)> {
-    let repo = Repo::discover_with(&settings.clone, git.clone())?;
+    let repo = Repo::discover_with(&settings.clone, settings.git(git)?)?;
     let secrets = settings.secrets().chain(context.sign_state.clone());
     let isolation = Isolation::probe(host, &repo, secrets.collect())?;
     Ok((repo, isolation))

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use super::settings::Settings;
 use crate::charter::MemberName;
@@ -11,7 +12,6 @@ use crate::repo::Repo;
 use crate::service::reviewer::installation::Installation;
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::state::directory::home_in;
-
 use crate::service::state::signed::SignedSettings;
 
 /// Variables that would lead an agent program to the user's own login.
@@ -38,6 +38,11 @@ pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) 
         Installation::of(command, settings.base(), &host)?;
     }
     Isolation::probe(&host, repo, Vec::new()).map(drop)
+}
+
+/// Returns how long the slowest job of a panel with these settings may take.
+pub(crate) fn longest_job(text: &str, file: &Path, host: &Host) -> Result<Duration> {
+    Ok(parse(text, file, host)?.longest_job(host))
 }
 
 /// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the

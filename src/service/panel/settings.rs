@@ -3,15 +3,18 @@
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use serde::Deserialize;
 
+use super::ssh_agent;
 use crate::charter::MemberName;
 use crate::client::file::directory_of;
 use crate::client::runtime::jobs::ExtraFiles;
 use crate::client::{Code, Error, Result, WriteOptions};
 use crate::quote;
 use crate::reader::read_text;
+use crate::repo::Environment;
 use crate::service::mirror::MirrorSettings;
 use crate::service::reviewer::isolation::Host;
 use crate::service::reviewer::settings::{ReviewerSettings, Words};
@@ -19,6 +22,23 @@ use crate::service::state::signed::SignedSettings;
 
 /// The largest settings file, in bytes.
 const FILE_BYTES: usize = 1 << 20;
+
+/// The variables that lead through a company's network.
+pub(crate) const NETWORK: [&str; 13] = [
+    "GIT_SSL_CAINFO",
+    "SSL_CERT_FILE",
+    "SSL_CERT_DIR",
+    "NODE_EXTRA_CA_CERTS",
+    "REQUESTS_CA_BUNDLE",
+    "PIP_CERT",
+    "ALL_PROXY",
+    "all_proxy",
+    "HTTPS_PROXY",
+    "https_proxy",
+    "http_proxy",
+    "NO_PROXY",
+    "no_proxy",
+];
 
 /// The settings of a panel. Its paths are absolute.
 #[derive(Debug, Clone, Deserialize)]
@@ -81,9 +101,16 @@ pub(crate) struct TesterSettings {
     #[serde(default)]
     pub files: ExtraFiles,
     /// How many seconds a run may take.
-    pub timeout: Option<NonZeroU64>,
+    timeout: Option<NonZeroU64>,
     #[serde(default = "yes")]
     pub confine: bool,
+}
+
+impl TesterSettings {
+    pub fn time_limit(&self, host: &Host) -> Duration {
+        let own = self.timeout.map(|it| Duration::from_secs(it.get()));
+        own.unwrap_or(host.options.time_limit)
+    }
 }
 
 fn yes() -> bool {
@@ -180,6 +207,29 @@ impl Settings {
             remote: self.remote.clone(),
             ..WriteOptions::default()
         }
+    }
+
+    /// Returns the environment of the panel's own Git. The service has none of the variables of the
+    /// owner's shell, so it takes those that `start` has recorded.
+    pub fn git(&self, process: &Environment) -> Result<Environment> {
+        let mut git = process.clone();
+        if !SignedSettings::exists(&self.file) {
+            return Ok(git);
+        }
+        for (name, value) in &self.environment {
+            if NETWORK.contains(&name.as_str()) {
+                git.set(name, value);
+            }
+        }
+        ssh_agent::choose(self.base(), &mut git)?;
+        Ok(git)
+    }
+
+    /// Returns how long the slowest review or run of a check may take.
+    pub fn longest_job(&self, host: &Host) -> Duration {
+        let tests = self.testers.values().map(|it| it.time_limit(host));
+        let reviews = self.reviewers.values().map(ReviewerSettings::time_limit);
+        tests.chain(reviews).max().unwrap_or(Duration::ZERO)
     }
 
     /// Returns the directory at which relative paths start.

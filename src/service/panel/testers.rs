@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicBool;
-use std::time::Duration;
 
 use super::cache::{CacheCopy, Caches};
 use super::planner::Tester;
@@ -166,9 +165,7 @@ impl Testers {
         let usual = &self.host.options;
         RunOptions {
             environment: self.host.variables(&tester.env),
-            time_limit: tester
-                .timeout
-                .map_or(usual.time_limit, |it| Duration::from_secs(it.get())),
+            time_limit: tester.time_limit(&self.host),
             scratch: usual.scratch.clone(),
         }
     }

@@ -83,6 +83,12 @@ fn prompt_for(
     Ok((material, prompt))
 }
 
+impl ReviewerSettings {
+    pub fn time_limit(&self) -> Duration {
+        Duration::from_secs(self.timeout.map_or(TIMEOUT, u64::from))
+    }
+}
+
 impl Program {
     /// Finds the program, and creates its home. Relative paths start at `base`.
     pub fn new(
@@ -119,7 +125,7 @@ impl Program {
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
-        let limit = Duration::from_secs(self.settings.timeout.map_or(TIMEOUT, u64::from));
+        let limit = self.settings.time_limit();
         let ran = self.run(&workspace, self.args(&workspace)?, Some(input), limit, stop)?;
         write(
             &kept.join("output"),

@@ -137,7 +137,9 @@ pub(super) struct Link<'a> {
 pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     let repo = site.repo;
     let short = link.branch.trim_start_matches("refs/heads/");
-    let is_new = repo.config(&format!("branch.{short}.remote"))?.as_deref() != Some(REMOTE);
+    // A renamed branch still tracks its old name.
+    let is_new = repo.config(&format!("branch.{short}.remote"))?.as_deref() != Some(REMOTE)
+        || repo.config(&format!("branch.{short}.merge"))?.as_deref() != Some(link.branch);
     configure(site, link)?;
     let tracking = format!("refs/remotes/{REMOTE}/{short}");
     repo.fetch(REMOTE, &[format!("+{}:{tracking}", link.branch)])?;

@@ -12,13 +12,13 @@ use super::forge_address::note_on_mirror;
 use super::instructions::Instructed;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
-use super::running::{await_report, deploy_key, run_logins};
+use super::running::{await_report, deploy_key, last_health, run_logins};
 use super::{create, team, update};
 use crate::charter::MemberName;
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::service::daemon::Manager;
-use crate::service::panel::Proof;
+use crate::service::panel::{Proof, Report, TriedNow, ssh_agent};
 
 /// A panel that the service runs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -49,12 +49,16 @@ pub(crate) struct Started {
     pub team: bool,
     /// The charter with the reviewers, which that team must approve.
     pub proposal: Option<EntryId>,
-    /// What the service has tried.
+    /// The latest result of each trial. A pass is not repeated while the settings stay the same.
     pub tried: Proof,
+    /// The trials of this run.
+    pub tried_now: TriedNow,
     /// Why the service cannot run the panel.
     pub failure: Option<String>,
     /// What keeps the service running.
     pub service: Manager,
+    /// Whether systemd ends the service at the user's last logout.
+    pub ends_at_logout: bool,
     /// The settings file of the panel.
     pub settings: PathBuf,
     /// The address of the dashboard.
@@ -78,6 +82,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     check_whole(site.repo)?;
     let _lock = lock(site)?;
+    // First, because a frozen service may hold locks.
+    if site.service().is_frozen() {
+        site.tell("The service does not respond, so it is started again.");
+        site.service().end_process()?;
+    }
     let situation = Situation::of(site)?;
     let mut instructed = Instructed::default();
     let (ledger, created) = match situation {
@@ -96,17 +105,34 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             return Err(usage(message, next));
         }
     };
+    let panel = site.home.panel(ledger);
+    let earlier = Report::read(&panel.0)?;
+    let health = last_health(&panel)?;
     let is_team = matches!(situation, Situation::Team(_));
     let (mut updated, proposal) = if is_team {
         team::update(site, request, ledger)?
     } else {
         (update::update(site, request, ledger, created)?, None)
     };
-    let panel = site.home.panel(ledger);
+    for other in site.home.panels()? {
+        if ssh_agent::renew(&other.home.0, site.host)? {
+            Report::request(&other.home.0)?;
+        }
+    }
     let deploy_key = deploy_key(&panel, &updated.document)?;
     run_logins(site, &panel, &request.logins)?;
     let has_changed = created || !updated.changes.is_empty() || !request.logins.is_empty();
-    let report = await_report(site, &panel, has_changed)?;
+    let mut report = await_report(site, (&panel, &updated.document), has_changed)?;
+    let tried_now = report.tried_since(earlier.as_ref());
+    for red in health.red_checks() {
+        if !tried_now.checks.contains(&red.check)
+            && report.proof.checks.remove(&red.check).is_some()
+        {
+            updated
+                .notes
+                .push(Note::Install(format!("The service has found that {red}.")));
+        }
+    }
     let reviewers = updated.document.reviewers()?;
     updated.notes.extend(note_on_others(request, &reviewers));
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
@@ -132,6 +158,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         team: is_team,
         proposal,
         tried: report.proof,
+        tried_now,
         // Reviewers that are no members yet cannot start.
         failure: if proposal.is_some() {
             None
@@ -139,6 +166,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             report.failure
         },
         service: site.service().manager(),
+        ends_at_logout: site.service().ends_at_logout(),
         settings: panel.settings(),
         dashboard: site
             .home

@@ -13,6 +13,7 @@ use super::instructions::{self, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
+use super::own_clone::COPIED;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
@@ -272,7 +273,7 @@ impl Plan {
         let clone = bare.clone_remote(&path_setting(&path)?, &clone, &[])?;
         // The directory will be renamed.
         clone.set_config("remote.origin.url", "../repo.git")?;
-        for name in ["quorum.runner", "core.sshCommand"] {
+        for name in COPIED {
             if let Some(value) = site.repo.local_config(name)? {
                 clone.set_config(name, &value)?;
             }

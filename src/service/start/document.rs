@@ -1,16 +1,16 @@
 //! Applies the options of `start` to the text of a panel's settings. The owner's own lines stay.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::copy;
+use super::environment::{is_in_clone, is_proxy, variables, with_real_directory};
 use super::forge_address::forge_address;
 use super::request::{Site, Start, usage};
 use crate::charter::MemberName;
 use crate::client::error::path_setting;
-use crate::client::file::directory_of;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
@@ -24,23 +24,6 @@ clone = \"clone\"
 directory = \".\"
 ";
 
-/// The variables that lead jobs to their toolchains, and through a company's network.
-const RECORDED: [&str; 13] = [
-    "PATH",
-    "RUSTUP_HOME",
-    "JAVA_HOME",
-    "LANG",
-    "SSL_CERT_FILE",
-    "SSL_CERT_DIR",
-    "NODE_EXTRA_CA_CERTS",
-    "REQUESTS_CA_BUNDLE",
-    "PIP_CERT",
-    "HTTPS_PROXY",
-    "https_proxy",
-    "NO_PROXY",
-    "no_proxy",
-];
-
 /// The member that runs the tests, and the name of their check.
 pub(super) const TESTER: &str = "tests";
 
@@ -48,6 +31,7 @@ pub(super) const TESTER: &str = "tests";
 pub(super) const DEPLOY_KEY: &str = "forge/deploy-key";
 
 /// The settings of a panel, while they change.
+#[derive(Clone)]
 pub(super) struct Document(DocumentMut);
 
 impl Document {
@@ -81,6 +65,13 @@ impl Document {
 
     pub fn mirror(&self) -> Option<&str> {
         self.0.get("mirror")?.get("url")?.as_str()
+    }
+
+    pub fn set_mirror_branch(&mut self, branch: &str) -> Result<()> {
+        if self.mirror().is_some() {
+            self.table(&["mirror"])?.insert("branch", value(branch));
+        }
+        Ok(())
     }
 
     /// Applies a request. `has_check` says whether the charter will have a check.
@@ -195,23 +186,17 @@ impl Document {
             paths.push(clone);
         }
         let table = self.table(&["environment"])?;
-        for name in RECORDED {
-            let Some(text) = site.host.variable(name).and_then(|it| it.to_str()) else {
-                continue;
-            };
-            if name == "PATH" {
-                let is_lasting =
-                    |it: &&str| it.starts_with('/') && !is_in_clone(site, Path::new(it));
-                table.insert(
-                    name,
-                    value(Vec::from_iter(text.split(':').filter(is_lasting)).join(":")),
-                );
-            } else if !text.contains('@') {
-                // The address of a proxy may hold a password, which unread code must not get.
-                table.insert(name, value(text));
-            }
+        for (name, text) in variables(site) {
+            table.insert(name, value(text));
         }
         Ok(())
+    }
+
+    /// Like [`Self::record_environment`], and also removes the proxies that her shell has no more.
+    pub fn renew_environment(&mut self, site: &Site<'_>) -> Result<()> {
+        let table = self.table(&["environment"])?;
+        table.retain(|name, _| !is_proxy(name) || site.host.variable(name).is_some());
+        self.record_environment(site)
     }
 
     /// Fails if a panel could not start with these settings.
@@ -258,20 +243,6 @@ fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Resul
     Ok(array)
 }
 
-/// Resolves all of a path but its last part. The `python` of a venv is a link, and must stay one.
-fn with_real_directory(path: &Path) -> PathBuf {
-    match (directory_of(path).canonicalize(), path.file_name()) {
-        (Ok(directory), Some(name)) => directory.join(name),
-        _ => path.to_owned(),
-    }
-}
-
-fn is_in_clone(site: &Site<'_>, path: &Path) -> bool {
-    let real = path.canonicalize().unwrap_or_default();
-    let mut forms = [with_real_directory(path), real].into_iter();
-    forms.any(|it| it.starts_with(site.top()) || it.starts_with(site.repo.work_dir()))
-}
-
 /// Returns the settings that are in only one of two texts. Comments and layout do not count, so they
 /// can hide nothing.
 pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
@@ -282,16 +253,29 @@ pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
     });
     let removed = old.iter().filter(|line| !new.contains(line));
     let added = new.iter().filter(|line| !old.contains(line));
-    let removed = removed.map(|line| format!("- {line}"));
-    removed
-        .chain(added.map(|line| format!("+ {line}")))
-        .collect()
+    let mut lines = Vec::from_iter(removed.map(|line| format!("- {line}")));
+    for line in added {
+        lines.push(format!("+ {line}"));
+        // A line at the end of the file belongs to the last table. Settings are in lower case.
+        if let Some((name, _)) = line
+            .strip_prefix("environment.")
+            .and_then(|it| it.split_once(' '))
+            && !name.contains(char::is_uppercase)
+            && !is_proxy(name)
+        {
+            lines.push(format!(
+                "  Below [environment], {name} is only a variable of jobs. A setting belongs above it."
+            ));
+        }
+    }
+    lines
 }
 
 /// Names the settings that differ between two texts. Their values may be secret.
 pub(super) fn changed_names(old: &str, new: &str) -> BTreeSet<String> {
     let lines = difference(old, new);
-    let names = lines.iter().filter_map(|line| line.split(' ').nth(1));
+    let changed = lines.iter().filter(|line| line.starts_with(['+', '-']));
+    let names = changed.filter_map(|line| line.split(' ').nth(1));
     names
         .map(|name| format!("the setting {name} changes"))
         .collect()
@@ -306,5 +290,19 @@ fn flatten(key: &str, value: &serde_json::Value, lines: &mut Vec<String>) {
     };
     for (name, inner) in table {
         flatten(&format!("{key}.{name}"), inner, lines);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_setting_that_is_appended_to_the_variables_gets_a_warning() {
+        let old = "[environment]\nnpm_config_x = '1'\n";
+        let added = |line| difference(old, &format!("{old}{line}"));
+        assert!(added("notify = 'true'")[1].contains("notify is only a variable"));
+        assert_eq!(added("CI = 'true'").len(), 1);
+        assert_eq!(added("no_proxy = '*'").len(), 1);
     }
 }

@@ -136,9 +136,14 @@ impl Site<'_> {
         Err(Error::new(Code::NotConfirmed, "Nothing was changed.").next(next))
     }
 
+    /// Returns whether a person or her key is present.
+    pub(super) fn has_owner(&self) -> bool {
+        self.person.is_some() || self.owner_key.is_some()
+    }
+
     /// Fails unless a person or her key is present. `what` says what needs her.
     pub(super) fn require_owner(&self, what: &str) -> Result<()> {
-        if self.person.is_some() || self.owner_key.is_some() {
+        if self.has_owner() {
             return Ok(());
         }
         let message = format!("Only the owner may {what}, and there is no terminal to ask her.");

@@ -1,20 +1,28 @@
 //! What every panel needs before it runs: signed settings, logins, and the service's proof.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use super::charter::key_in;
 use super::copies::named_in;
-use super::document::{DEPLOY_KEY, Document};
+use super::document::{DEPLOY_KEY, Document, difference};
 use super::request::Site;
 use crate::charter::{MemberName, Threshold};
 use crate::client::file::replace;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
-use crate::service::panel::{Report, log_in};
-use crate::service::state::PanelHome;
-use crate::service::state::SignedSettings;
+use crate::service::daemon::Service;
+use crate::service::mirror::MirrorState;
+use crate::service::panel::{Report, log_in, longest_job};
+use crate::service::state::directory::Recorded;
+use crate::service::state::{Health, PanelHome, ReviewerState, SignedSettings, StateFile};
 use crate::signer::Signer;
 use crate::wording::with_and;
+
+/// How long the service may take to try and open a panel, beside its jobs.
+const OPENING_TIME: Duration = Duration::from_secs(300);
+
+/// How often a waiting `start` checks that the service responds.
+const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Writes and signs the settings of a panel.
 pub(super) fn save_settings(
@@ -51,27 +59,89 @@ pub(super) fn run_logins(site: &Site<'_>, panel: &PanelHome, asked: &[MemberName
     })
 }
 
+/// Takes the variables of this shell if the panel has a failure, and could start with them. A
+/// panel that works keeps its own, so that `start` needs no signature.
+pub(super) fn renew_after_failure(
+    site: &Site<'_>,
+    panel: &PanelHome,
+    document: &mut Document,
+) -> Result<()> {
+    let mut renewed = document.clone();
+    renewed.renew_environment(site)?;
+    if !difference(&document.text(), &renewed.text()).is_empty()
+        && (has_failure(panel)? || document.check(site, panel).is_err())
+        && renewed.check(site, panel).is_ok()
+    {
+        *document = renewed;
+    }
+    Ok(())
+}
+
+/// Returns what a panel has recorded last, also if it does not run now.
+pub(super) fn last_health(panel: &PanelHome) -> Result<Health> {
+    let recorded = StateFile::HEALTH.read::<Recorded>(&panel.0)?;
+    Ok(recorded.unwrap_or_default().health)
+}
+
+fn has_failure(panel: &PanelHome) -> Result<bool> {
+    let health = last_health(panel)?;
+    Ok(Report::read(&panel.0)?.is_some_and(|it| !it.is_complete())
+        || health.red_checks().next().is_some()
+        || health
+            .reviewers
+            .values()
+            .any(|it| it.state == ReviewerState::CannotStart)
+        || is_mirror_stuck(panel)?)
+}
+
+/// Returns whether Git fails to bring the forge up to date.
+fn is_mirror_stuck(panel: &PanelHome) -> Result<bool> {
+    Ok(MirrorState::read(&panel.0)?.is_some_and(|it| it.condition.words().is_some()))
+}
+
 /// Waits until the service has tried a panel and opened it. `has_changed` asks for that anew.
 pub(super) fn await_report(
     site: &Site<'_>,
-    panel: &PanelHome,
+    (panel, document): (&PanelHome, &Document),
     has_changed: bool,
 ) -> Result<Report> {
     let last = Report::read(&panel.0)?;
-    if has_changed || last.is_none_or(|it| it.failure.is_some() || !it.proof.is_complete()) {
-        site.tell("The service tries the tests and the reviewers. That can take some minutes.");
+    if has_changed || last.is_none_or(|it| !it.is_complete()) || is_mirror_stuck(panel)? {
+        site.tell("The service tries the panel. That can take some minutes.");
         Report::request(&panel.0)?;
     }
-    while site.home.is_served() {
-        let process = site.home.address()?.and_then(|address| address.process);
+    let longest_job = longest_job(&document.text(), &panel.settings(), site.host)?;
+    wait(
+        &site.service(),
+        panel,
+        longest_job.saturating_add(OPENING_TIME),
+    )
+}
+
+fn wait(service: &Service<'_>, panel: &PanelHome, limit: Duration) -> Result<Report> {
+    let (started, mut probed) = (Instant::now(), Instant::now());
+    while service.home.is_served() {
+        let process = service.home.address()?.and_then(|address| address.process);
         if let Some(report) = Report::read(&panel.0)?
             && report.is_current(&panel.0, process)
         {
             return Ok(report);
         }
+        if started.elapsed() >= limit {
+            let seconds = limit.as_secs();
+            let message = format!("The service has not tried the panel within {seconds} seconds.");
+            let next = "restart it: git quorum stop && git quorum start".to_owned();
+            return Err(Error::new(Code::ServiceDown, message).next(NextStep::Do(next)));
+        }
+        if probed.elapsed() >= PROBE_INTERVAL {
+            if service.is_frozen() {
+                break;
+            }
+            probed = Instant::now();
+        }
         std::thread::sleep(Duration::from_millis(50));
     }
-    let message = "The service ended while it tried the panel.";
+    let message = "The service ended or froze while it tried the panel.";
     Err(Error::new(Code::ServiceDown, message).next(NextStep::StartService))
 }
 
@@ -89,4 +159,39 @@ pub(crate) fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
         text += &format!(" If one has no result for ten minutes, {quorum} are enough.");
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::runtime::jobs::RunOptions;
+    use crate::service::reviewer::isolation::Host;
+    use crate::service::state::Home;
+
+    #[test]
+    fn the_wait_for_a_service_that_never_reports_ends_with_a_next_step() {
+        let directory = tempfile::tempdir().unwrap();
+        let home = Home(directory.path().to_owned());
+        let lock = std::fs::File::create(home.lock_file()).unwrap();
+        lock.lock().unwrap();
+        let limit = Duration::from_millis(100);
+        let host = Host {
+            program: home.program(),
+            environment: Vec::new(),
+            options: RunOptions {
+                environment: Vec::new(),
+                time_limit: limit,
+                scratch: home.0.clone(),
+            },
+            secrets: Vec::new(),
+            is_unconfined: true,
+        };
+        let (home, host) = (&home, &host);
+        let error = wait(&Service { home, host }, &home.draft("x"), limit).unwrap_err();
+        assert!(error.message.contains("has not tried"), "{error:?}");
+        assert!(
+            format!("{error:?}").contains("git quorum stop"),
+            "{error:?}"
+        );
+    }
 }

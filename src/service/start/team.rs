@@ -3,18 +3,16 @@
 use super::charter::Wishes;
 use super::detect;
 use super::document::difference;
+use super::own_clone;
 use super::request::{Site, Start, usage};
-use super::running::save_settings;
+use super::running::{renew_after_failure, save_settings};
 use super::update::{Updated, next_charter, protected_branch, read_document};
 use crate::client::charter::propose::{ProposeCharter, propose_charter};
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
-use crate::client::setup::join::{Join, join};
-use crate::client::{Error, Result, WriteOptions, Writer, choose_remote};
+use crate::client::{Result, WriteOptions, Writer, choose_remote};
 use crate::id::EntryId;
-use crate::repo::remove_all;
-use crate::service::state::{Label, PanelHome};
-use crate::service::state::{SignedSettings, for_repair};
+use crate::service::state::{Label, SignedSettings, for_repair};
 use crate::wording::with_commas;
 
 /// Sets up the panel. Also returns the proposal that the team must approve, if one is needed.
@@ -55,17 +53,25 @@ pub(super) fn update(
         request.setup = None;
     }
     document.apply(site, &request, false)?;
-    let mut changes = Vec::new();
     if Some(&*document.text()) != signed {
         document.record_environment(site)?;
         document.check(site, &panel)?;
-        changes = difference(signed.unwrap_or_default(), &document.text());
+    } else if site.has_owner() {
+        renew_after_failure(site, &panel, &mut document)?;
+    }
+    let Some(remote) = choose_remote(site.repo, None)? else {
+        let next = "add the team's remote: git remote add origin URL";
+        return Err(usage("This clone has no remote.", next));
+    };
+    let changes = difference(signed.unwrap_or_default(), &document.text());
+    if Some(&*document.text()) != signed {
         site.confirm(&changes)?;
-        clone_ledger(site, &panel, ledger)?;
+        create_private_directory(&panel.0)?;
         let identity = crate::client::Identity::resolve(site.repo, &options)?;
         let (_, signer) = identity.signer(writer.session(), site.context)?;
         save_settings(site, (ledger, &panel), &document, &signer)?;
     }
+    own_clone::ensure(site, (ledger, &panel), &remote)?;
     let wishes = Wishes {
         panel: &panel,
         document: &document,
@@ -85,38 +91,18 @@ pub(super) fn update(
         };
         proposal = Some(propose_charter(&mut writer, &request)?.view.proposal.id);
     }
-    site.service().start(request.port)?;
+    let mut notes = Vec::new();
+    site.service().start(request.port, &mut notes)?;
     panel.put_in_use(&Label {
         name: site.name(),
+        // A team may protect only patterns.
         branch: protected_branch(&charter, &request).unwrap_or_default(),
     })?;
     let updated = Updated {
         document,
         charter,
         changes,
-        notes: Vec::new(),
+        notes,
     };
     Ok((updated, proposal))
-}
-
-/// Gives the panel a clone of its own, whole or not at all.
-fn clone_ledger(site: &Site<'_>, panel: &PanelHome, ledger: EntryId) -> Result<()> {
-    let (path, draft) = (panel.clone_directory(), panel.0.join("clone.new"));
-    if path.exists() {
-        return Ok(());
-    }
-    let Some(remote) = choose_remote(site.repo, None)? else {
-        let next = "add the team's remote: git remote add origin URL";
-        return Err(usage("This clone has no remote.", next));
-    };
-    create_private_directory(&panel.0)?;
-    let _ = remove_all(&draft);
-    site.repo
-        .clone_remote(&remote, &draft, &["core.sshCommand", "quorum.runner"])?;
-    let request = Join {
-        genesis: Some(ledger.to_string()),
-        ..Join::default()
-    };
-    join(&site.open(&draft)?, site.context, &request)?;
-    std::fs::rename(&draft, &path).map_err(|error| Error::file(&path, error))
 }

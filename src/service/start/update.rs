@@ -4,15 +4,18 @@ use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
 use super::document::{Document, difference};
 use super::lost_entries::{ensure_may_vote, recover};
+use super::own_clone;
 use super::owner::Owner;
+use super::rename::Rename;
 use super::request::{Site, Start, usage};
-use super::running::save_settings;
+use super::running::{renew_after_failure, save_settings};
 use crate::charter::{Charter, RefPattern};
 use crate::client::changes::overruling::ReviewOptions;
 use crate::client::changes::review::review_with;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::parse_pattern;
 use crate::client::charter::propose::{NextCharter, ProposeCharter, plan_charter, propose_charter};
+use crate::client::error::path_setting;
 use crate::client::runtime::sync::sync;
 use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
@@ -21,7 +24,7 @@ use crate::id::EntryId;
 use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::reader::read_text;
-use crate::service::panel::{Report, context_of_panel};
+use crate::service::panel::context_of_panel;
 use crate::service::restore::Gap;
 use crate::service::state::{Label, PanelHome};
 use crate::service::state::{SignedSettings, for_repair};
@@ -56,30 +59,31 @@ pub(super) fn update(
     is_new: bool,
 ) -> Result<Updated> {
     let panel = site.home.panel(ledger);
+    own_clone::ensure(site, (ledger, &panel), &path_setting(&panel.repository())?)?;
     recover(site, &panel, Gap::Forked)?;
     let session = site.session_of(&panel)?;
     let charter = session.charter()?.1.clone();
-    let branch = protected_branch(&charter, request)?;
+    let (branch, rename) = choose_branch(site, (&panel, &session), request)?;
     let signed = for_repair(SignedSettings::read(&panel.settings()))?
         .filter(|it| it.check(&session, true).is_ok());
     let signed = signed.as_ref().map(SignedSettings::text);
-    let has_owner = site.person.is_some() || site.owner_key.is_some();
     // An agent may start the service again. Edits that it cannot sign must not keep it from that.
     let mut document = match signed {
-        Some(text) if !has_owner => Document::parse(Some(text), &panel)?,
+        Some(text) if !site.has_owner() => Document::parse(Some(text), &panel)?,
         _ => read_document(&panel, signed)?,
     };
     let check = request.check.as_deref().or(check_of(&charter));
     document.apply(site, request, check.is_some())?;
-    let has_failed =
-        Report::read(&panel.0)?.is_some_and(|it| it.failure.is_some() || !it.proof.holds());
-    if has_owner && (has_failed || Some(&*document.text()) != signed) {
-        document.record_environment(site)?;
+    if rename.is_some() {
+        document.set_mirror_branch(branch.trim_start_matches("refs/heads/"))?;
     }
-    let text = document.text();
-    if Some(&*text) != signed {
+    let is_edited = Some(&*document.text()) != signed;
+    if is_edited {
         site.require_owner("change the panel")?;
+        document.record_environment(site)?;
         document.check(site, &panel)?;
+    } else if site.has_owner() {
+        renew_after_failure(site, &panel, &mut document)?;
     }
     let wishes = Wishes {
         panel: &panel,
@@ -87,7 +91,11 @@ pub(super) fn update(
         authors: authors(site.repo, Some(&charter), &request.authors)?,
         check,
     };
-    let next = next_charter(wishes.edits(&charter)?);
+    let author = wishes.authors.first().map(|(name, _)| name.clone());
+    let mut edits = wishes.edits(&charter)?;
+    edits.extend(rename.iter().flat_map(|it| it.edits(&charter)));
+    let next = next_charter(edits);
+    let text = document.text();
     let mut changes = difference(signed.unwrap_or_default(), &text);
     if let Some(next) = &next {
         changes.extend(plan_charter(&session, next)?.view.changes);
@@ -95,30 +103,46 @@ pub(super) fn update(
     if !panel.is_in_use() && !is_new {
         changes.push("The service runs this panel.".to_owned());
     }
-    if !changes.is_empty() || Some(&*text) != signed {
+    let is_only_renewal = !is_edited && next.is_none() && panel.is_in_use();
+    if !changes.is_empty() || is_edited {
         site.require_owner("change the panel")?;
-        site.confirm(&changes)?;
-        let owner = Owner::unlock(site, &panel, &charter)?;
-        if let Some(next) = next {
-            amend(site, &panel, &owner, next)?;
+        match site.confirm(&changes) {
+            // The panel goes on without her passphrase.
+            Err(declined) if is_only_renewal && declined.code == Code::NotConfirmed => {
+                (document, changes) = (Document::parse(signed, &panel)?, Vec::new());
+            }
+            confirmed => {
+                confirmed?;
+                let owner = Owner::unlock(site, &panel, &charter)?;
+                if let Some(rename) = &rename {
+                    rename.copy_branch(site, &panel, &charter)?;
+                }
+                if let Some(next) = next {
+                    amend(site, &panel, &owner, next)?;
+                }
+                save_settings(site, (ledger, &panel), &document, &owner.signer)?;
+            }
         }
-        save_settings(site, (ledger, &panel), &document, &owner.signer)?;
     } else if site.owner_key.is_some() {
         // The clone will remember the path.
         Owner::unlock(site, &panel, &charter)?;
     }
 
-    let address = site.service().start(request.port)?;
+    let mut notes = Vec::from_iter(rename.map(|Rename { old, new }| {
+        Note::Install(format!(
+            "{new} has taken the place of {old}. Propose open changes again, and correct AGENTS.md."
+        ))
+    }));
+    let address = site.service().start(request.port, &mut notes)?;
     open_gate(site, ledger, &branch)?;
-    let author = wishes.authors.first().map(|(name, _)| name);
     let link = Link {
         ledger,
         address: &address,
-        author: author.ok_or_else(|| Error::internal("The clone has no author."))?,
+        author: &author.ok_or_else(|| Error::internal("The clone has no author."))?,
         branch: &branch,
     };
-    let mut notes = attach(site, &link)?;
-    if !read_document(&panel, signed).is_ok_and(|it| it.text() == text) {
+    notes.extend(attach(site, &link)?);
+    if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
         let file = quote::path(panel.settings());
         notes.push(Note::Install(format!(
             "{file} has edits that the owner has not signed, so they are not used."
@@ -139,12 +163,36 @@ pub(super) fn next_charter(edits: Vec<CharterEdit>) -> Option<NextCharter> {
     })
 }
 
+/// Returns the full name of the branch that a panel will guard. Without `--protect` it stays.
+fn choose_branch(
+    site: &Site<'_>,
+    (panel, session): (&PanelHome, &Session),
+    request: &Start,
+) -> Result<(String, Option<Rename>)> {
+    let (_, charter) = session.charter()?;
+    if let Some(Label { branch, .. }) = for_repair(panel.label())? {
+        if let Some(rename) = Rename::of(site, session, &branch, request)? {
+            return Ok((rename.new.to_string(), Some(rename)));
+        }
+        if request.protect.is_none() && session.covers(&branch)? {
+            return Ok((branch, None));
+        }
+    }
+    let branch = protected_branch(charter, request)?;
+    if site.open(&panel.repository())?.read(&branch)?.is_none() {
+        let next = format!("propose its first commit: git quorum propose --wait --onto {branch}");
+        return Err(usage(format!("The panel has no {branch} yet."), &next));
+    }
+    Ok((branch, None))
+}
+
 /// Returns the full name of the branch that a panel guards.
 pub(super) fn protected_branch(charter: &Charter, request: &Start) -> Result<String> {
     let asked = request.protect.as_deref().map(parse_pattern).transpose()?;
     let mut branches = charter.protected().iter().filter(|it| it.exact().is_some());
     let is_meant = |it: &&RefPattern| asked.as_ref().is_none_or(|asked| asked == *it);
-    let next = "propose it, and approve that as the owner: git quorum charter protect BRANCH";
+    let next = "if the forge has renamed it, run `git fetch --prune origin` and repeat this; \
+                otherwise propose it, and approve that as the owner: git quorum charter protect BRANCH";
     match branches.find(is_meant) {
         Some(branch) => Ok(branch.to_string()),
         None => Err(usage("The charter does not protect that branch.", next)),

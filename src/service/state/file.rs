@@ -72,6 +72,8 @@ files! {
         NeedsStart("the panel does not run until the owner signs its settings again");
     /// The ledger that `start --again` has put in a panel's place.
     SUCCESSOR "successor" 1 Text NeedsOwner("this ledger counts as not replaced");
+    /// The socket of the ssh-agent with which a panel logs in.
+    SSH_AGENT "ssh-agent" 1 Text Rebuilt;
     REQUEST "request" 1 Text Rebuilt;
     REPORT "report.json" 1 Json Rebuilt;
     HEALTH "health.json" 1 Json Rebuilt;

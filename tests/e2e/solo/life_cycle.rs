@@ -7,13 +7,25 @@ use serde_json::json;
 
 use super::{PANEL, Solo};
 
-fn kill(solo: &Solo) {
+/// Stands in for `systemctl`, and records its calls.
+#[cfg(target_os = "linux")]
+const SYSTEMCTL: &str = "echo \"$*\" >>\"$HOME/calls\"\n\
+    [ \"$2 $3\" != 'enable --now' ] || \"$HOME/.local/share/git-quorum/bin/git-quorum\" serve &";
+
+#[cfg(target_os = "linux")]
+const UNIT: &str = "home/.config/systemd/user/git-quorum.service";
+
+fn signal(solo: &Solo, name: &str) {
     let process = solo.address()["process"].to_string();
     let mut command = solo.world.command("sh", &solo.app.dir);
     command
-        .args(["-c", "kill -9 $0", &process])
+        .args(["-c", "kill -s $0 $1", name, &process])
         .status()
         .unwrap();
+}
+
+fn kill(solo: &Solo) {
+    signal(solo, "KILL");
     let lock = fs::File::open(solo.home().join("service.lock")).unwrap();
     solo.wait(|| lock.try_lock_shared().is_ok());
 }
@@ -175,20 +187,10 @@ fn five_repositories_share_one_process_which_a_new_program_replaces() {
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn systemd_gets_a_unit_and_stop_takes_it_away() {
     let mut solo = Solo::unstarted();
-    fs::create_dir(solo.world.path("bin")).unwrap();
-    let systemctl = "echo \"$*\" >>\"$HOME/calls\"\n\
-        [ \"$2\" != enable ] || \"$HOME/.local/share/git-quorum/bin/git-quorum\" serve &";
-    solo.world.script("bin/systemctl", systemctl);
-    let path = format!(
-        "{}:{}",
-        solo.world.path("bin").display(),
-        solo.world.path_with_program()
-    );
-    solo.app = solo.app.with("PATH", &path);
+    solo.install("bin", "systemctl", SYSTEMCTL);
+    solo.install("bin", "loginctl", "echo yes");
     assert_eq!(solo.start(&PANEL)["service"], "systemd");
-    let unit = solo
-        .world
-        .path("home/.config/systemd/user/git-quorum.service");
+    let unit = solo.world.path(UNIT);
     assert!(
         fs::read_to_string(&unit)
             .unwrap()
@@ -202,6 +204,52 @@ fn systemd_gets_a_unit_and_stop_takes_it_away() {
             "enable --now git-quorum.service\n--user disable --now git-quorum.service\n"
         )
     );
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_running_service_gets_its_unit_back_and_lingering_is_offered() {
+    let mut solo = Solo::unstarted();
+    solo.install("bin", "systemctl", SYSTEMCTL);
+    solo.install("bin", "loginctl", "echo no");
+    let first = solo.app.run(&solo.start_args(&PANEL[..1]));
+    assert!(first.out.contains("loginctl enable-linger"), "{first:?}");
+    solo.install("bin", "loginctl", "echo yes");
+    let (process, unit) = (solo.address()["process"].clone(), solo.world.path(UNIT));
+    let whole = fs::read(&unit).unwrap();
+    fs::write(&unit, "").unwrap();
+    assert_eq!(solo.app.ok(&["start"])["ends_at_logout"], false);
+    assert_eq!(fs::read(&unit).unwrap(), whole);
+    assert_eq!(solo.address()["process"], process);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
+    let mut solo = Solo::unstarted();
+    solo.install("bin", "systemctl", SYSTEMCTL);
+    solo.install("bin", "loginctl", "echo yes");
+    solo.start(&PANEL[..1]);
+    solo.install("bin", "systemctl", "exec sleep 600");
+    let stopped = solo.app.no(1, "IO", &["stop"]);
+    assert!(stopped.to_string().contains("did not end"), "{stopped}");
+    solo.app.no(1, "SERVICE_DOWN", &["dashboard"]);
+    let started = solo.app.run(&["start"]);
+    assert!(started.err.contains("did not end"), "{started:?}");
+    solo.lands("one");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn start_replaces_a_frozen_service_and_stop_ends_one() {
+    let solo = Solo::new();
+    signal(&solo, "STOP");
+    solo.app.ok(&["start"]);
+    solo.lands("one");
+    signal(&solo, "STOP");
+    assert_eq!(solo.app.ok(&["stop"])["ended"], true);
 }
 
 #[test]

@@ -2,8 +2,11 @@
 
 use std::fs;
 use std::os::unix::fs::symlink;
+use std::os::unix::net::UnixListener;
 
-use super::{REVIEWER, Solo};
+use serde_json::json;
+
+use super::{PANEL, REVIEWER, Solo};
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
@@ -31,4 +34,175 @@ fn a_reviewer_that_may_not_read_its_program_is_not_told_to_log_in() {
     let run = solo.app.run(&solo.start_args(&["--reviewer=claude"]));
     assert!(run.err.contains("read = ["), "{run:?}");
     assert!(!run.err.contains("login"), "{run:?}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_agent_repairs_the_clone_of_the_panel_the_hooks_and_the_address() {
+    let solo = Solo::new();
+    solo.lands("one");
+    let clone = solo.panel().join("clone");
+    let hooks = solo.app.git(&["rev-parse", "--git-path", "hooks/pre-push"]);
+    let (hook, gate) = (
+        solo.app.dir.join(hooks),
+        solo.panel().join("repo.git/hooks"),
+    );
+    solo.app.ok(&["stop"]);
+    fs::remove_dir_all(&clone).unwrap();
+    fs::remove_file(&hook).unwrap();
+    fs::remove_dir_all(&gate).unwrap();
+    solo.app.git(&["remote", "remove", "quorum"]);
+    solo.app.ok(&["start"]);
+    assert!(hook.exists() && gate.exists());
+    solo.lands("two");
+
+    // The service runs meanwhile.
+    fs::write(clone.join(".git/HEAD"), "").unwrap();
+    solo.app.ok(&["start"]);
+    solo.lands("three");
+    solo.assert_sound();
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_second_run_claims_no_trial_and_names_a_red_main() {
+    let mut solo = Solo::unstarted();
+    solo.install("bin", "suite", "true");
+    let first = solo.start(&[PANEL[0], "--check=suite"]);
+    let all = json!({"checks": ["tests"], "reviewers": ["a"], "mirror": true});
+    assert_eq!(first["tried_now"], all);
+    solo.app.ok(&["stop"]);
+    solo.install("bin", "suite", "false");
+    let second = solo.app.run(&["start"]);
+    assert!(
+        second.code == 0 && !second.out.contains("Tried"),
+        "{second:?}"
+    );
+
+    solo.write("code", "fine\n");
+    solo.app.run(&["propose", "--wait"]);
+    solo.wait(|| solo.app.run(&["start"]).err.contains("tests fails on main"));
+    assert_eq!(solo.app.ok(&["start"])["tried"]["checks"], json!({}));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn path_is_recorded_without_the_links_of_a_shell_and_only_the_owner_renews_it() {
+    let mut solo = Solo::unstarted();
+    solo.install("node-1", "judge", REVIEWER);
+    let link = solo.world.path("fnm_multishells");
+    symlink("node-1", &link).unwrap();
+    solo.search_first("fnm_multishells");
+    solo.start(&["--reviewer=a=judge"]);
+    fs::remove_file(link).unwrap();
+    solo.lands("one");
+
+    // While the panel works, another `PATH` changes nothing.
+    solo.install("node-2", "judge", REVIEWER);
+    assert_eq!(solo.start(&[])["changes"], json!([]));
+
+    solo.app.ok(&["stop"]);
+    fs::remove_dir_all(solo.world.path("node-1")).unwrap();
+    solo.app.no(6, "TRIAL_FAILED", &["start"]);
+    solo.app.ok(&["stop"]);
+    fs::remove_file(solo.panel().join("report.json")).unwrap();
+    assert!(solo.start(&[])["changes"].to_string().contains("node-2"));
+    solo.lands("two");
+}
+
+/// Makes the forge reachable through a stand-in for ssh, which opens no connection. It admits the
+/// service if the shell condition holds.
+fn behind_ssh(solo: &mut Solo, condition: &str) {
+    let ssh = format!(
+        "[ \"$1\" != -G ] || exit 0\nfor last; do :; done\n{condition} && exec sh -c \"$last\"\n\
+         echo 'git@forge: Permission denied (publickey).' >&2; exit 255"
+    );
+    solo.install("bin", "ssh", &ssh);
+    let url = format!("git@forge.invalid:{}", solo.forge.display());
+    solo.app.git(&["remote", "set-url", "origin", &url]);
+}
+
+fn wait_for_forge(solo: &Solo) {
+    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn anybody_replaces_a_dead_ssh_agent_and_nobody_a_living_one() {
+    let mut solo = Solo::unstarted();
+    behind_ssh(&mut solo, "[ -e \"$SSH_AUTH_SOCK.keys\" ]");
+    let [old, new] = ["old", "new"].map(|name| solo.world.path(name));
+    let (old_agent, _new_agent) = (UnixListener::bind(&old), UnixListener::bind(&new));
+    fs::write(old.with_extension("keys"), "").unwrap();
+    solo.app = solo.app.with("SSH_AUTH_SOCK", old.to_str().unwrap());
+    solo.start(&PANEL[..1]);
+    solo.app = solo.app.with("SSH_AUTH_SOCK", new.to_str().unwrap());
+    assert_eq!(
+        solo.app.ok(&["start"])["tried"]["mirror"]["push"],
+        "possible"
+    );
+
+    // The file of the socket stays.
+    drop(old_agent);
+    fs::rename(old.with_extension("keys"), new.with_extension("keys")).unwrap();
+    solo.lands("one");
+    solo.app.ok(&["start"]);
+    wait_for_forge(&solo);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
+    let mut solo = Solo::unstarted();
+    let condition = "[ \"$https_proxy $GIT_SSL_CAINFO\" = \"$(cat \"$HOME/network\")\" ]";
+    behind_ssh(&mut solo, condition);
+    let network = solo.world.path("home/network");
+    fs::write(&network, "proxy.invalid office.pem").unwrap();
+    let office = solo.app.with("https_proxy", "proxy.invalid");
+    office
+        .with("GIT_SSL_CAINFO", "office.pem")
+        .ok(&solo.start_args(&PANEL[..1]));
+    solo.app.ok(&["stop"]);
+    solo.app.ok(&["start"]);
+    solo.lands("one");
+    wait_for_forge(&solo);
+
+    fs::write(&network, " office.pem").unwrap();
+    solo.lands("two");
+    solo.wait(|| {
+        solo.start(&[])["changes"]
+            .to_string()
+            .contains("- environment.https_proxy")
+    });
+    wait_for_forge(&solo);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_panel_follows_a_branch_that_the_forge_has_renamed() {
+    let solo = Solo::new();
+    solo.lands("one");
+    wait_for_forge(&solo);
+    let rename = solo.start_args(&["--protect=trunk"]);
+    solo.world
+        .git(&solo.forge, &["branch", "-m", "main", "trunk"]);
+    let early = solo.app.no(2, "USAGE", &rename);
+    assert!(
+        early.to_string().contains("git fetch --prune origin"),
+        "{early}"
+    );
+    solo.app.git(&["fetch", "-q", "--prune", "origin"]);
+    assert_eq!(solo.app.ok(&rename)["branch"], "trunk");
+    assert_eq!(solo.app.ok(&["start"])["branch"], "trunk");
+
+    solo.app.git(&["switch", "-q", "-c", "topic", "trunk"]);
+    solo.app.commit("two", "fine\n");
+    solo.app.ok(&["propose", "--wait"]);
+    solo.wait(|| {
+        solo.world
+            .git(&solo.forge, &["ls-tree", "trunk"])
+            .contains("two")
+    });
+    assert_eq!(solo.world.git(&solo.forge, &["branch"]), "* trunk");
+    solo.app.ok(&["verify", "--backed", "trunk"]);
 }

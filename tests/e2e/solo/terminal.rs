@@ -143,6 +143,19 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     assert!(right.contains("+ reviewers.a.key"), "{right}");
     assert!(right.contains("a and codex approve"), "{right}");
 
+    // The mirror fails, and her shell has other variables. She need not sign them.
+    let away = solo.forge.with_extension("away");
+    fs::rename(&solo.forge, &away).unwrap();
+    solo.lands("before");
+    solo.wait(|| solo.app.ok(&["start"])["tried"]["mirror"]["push"] != "possible");
+    let kept = converse(
+        &solo,
+        "env JAVA_HOME=/jdk git quorum start",
+        &[("[y/N] ", "n")],
+    );
+    assert!(kept.contains("a and codex approve"), "{kept}");
+    fs::rename(&away, &solo.forge).unwrap();
+
     // She has forgotten the passphrase.
     let answers = [&[("name, app: ", "app")], &new("other")[..]].concat();
     let again = converse(&solo, "git quorum start --again", &answers);

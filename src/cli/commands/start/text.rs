@@ -54,22 +54,34 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     }
     if view.service == Manager::Detached {
         lines.push(
-            "No service manager was found. After a reboot, run `git quorum start`.".to_owned(),
+            "No service manager has the service. After a reboot, run `git quorum start`."
+                .to_owned(),
+        );
+    } else if view.ends_at_logout {
+        lines.push(
+            "The service ends when you log out. To keep it: loginctl enable-linger".to_owned(),
         );
     }
     Text::from(lines.join("\n"))
 }
 
+/// Names only what this run has tried.
 fn tried(view: &Started) -> String {
-    let tests = if view.tried.checks.is_empty() {
+    let now = &view.tried_now;
+    let tests = if now.checks.is_empty() {
         String::new()
     } else {
         format!("the tests pass on {}, ", view.branch)
     };
-    let (answer, none) = match view.reviewers.len() {
-        1 => ("the reviewer answers", "it cannot"),
-        2 => ("both reviewers answer", "neither can"),
-        _ => ("all reviewers answer", "none can"),
+    let (answer, none) = match (now.reviewers.len(), view.reviewers.len()) {
+        (0, _) if tests.is_empty() => {
+            return "The service runs. No test and no reviewer ran again.".to_owned();
+        }
+        (0, _) => return format!("Tried: {tests}and no reviewer ran again."),
+        (1, 1) => ("the reviewer answers", "it cannot"),
+        (2, 2) => ("both reviewers answer", "neither can"),
+        (tried, all) if tried == all => ("all reviewers answer", "none can"),
+        _ => ("each reviewer that had failed answers", "none can"),
     };
     if view.tried.reads_keys {
         return format!("Tried: {tests}{answer}. Nothing keeps jobs from reading the keys.");
@@ -96,6 +108,7 @@ fn mirror(view: &Started) -> Vec<String> {
     };
     let (forge, branch) = (quote::line(forge), &view.branch);
     match push {
+        DryPush::Possible { .. } if !view.tried_now.mirror => Vec::new(),
         DryPush::Possible { branch: there } => {
             let mut lines = vec![
                 format!("Each landing now pushes {branch} to {forge}, which may deploy."),
