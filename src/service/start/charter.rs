@@ -10,7 +10,7 @@ use crate::charter::{
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble_in, broken_rule};
 use crate::client::charter::workflow::parse_paths;
-use crate::client::file::directory_of;
+use crate::client::file::{directory_of, remove_if_present};
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
 use crate::service::reviewer::export::OBEYED;
@@ -59,7 +59,7 @@ pub(super) fn key_in(file: &std::path::Path) -> Result<PublicKey> {
     if !file.exists() {
         let name = file.file_name().unwrap_or_default().to_string_lossy();
         // A lost private key may have left its public key behind.
-        let _ = std::fs::remove_file(file.with_file_name(format!("{name}.pub")));
+        remove_if_present(&file.with_file_name(format!("{name}.pub")))?;
         crate::signer::keygen(directory_of(file), &name, None)?;
     }
     public_key(file)

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::request::{Site, usage};
 use crate::client::error::path_setting;
-use crate::client::file::{create_private_directory, directory_of};
+use crate::client::file::{create_private_directory, directory_of, remove_if_present};
 use crate::client::{Error, Result};
 use crate::id::Digest;
 use crate::quote;
@@ -29,7 +29,7 @@ pub(super) fn copy(site: &Site<'_>, file: &Path) -> Result<String> {
     let copy = path_of_copy(site, file)?;
     if !is_intact(site, &copy) {
         create_private_directory(directory_of(&copy))?;
-        let _ = fs::remove_file(&copy);
+        remove_if_present(&copy)?;
     }
     // Also for an intact copy, whose original may have become executable.
     let permissions =
@@ -42,14 +42,12 @@ pub(super) fn copy(site: &Site<'_>, file: &Path) -> Result<String> {
 /// Lists the copies that the text of settings names. Fails if one was edited.
 pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
     let mut named = Vec::new();
-    for directory in fs::read_dir(site.home.copies())
-        .into_iter()
-        .flatten()
-        .flatten()
-    {
-        if text.contains(&*directory.file_name().to_string_lossy()) {
-            let files = fs::read_dir(directory.path()).into_iter().flatten();
-            named.extend(files.flatten().map(|file| file.path()));
+    for directory in entries_of(&site.home.copies())? {
+        if directory
+            .file_name()
+            .is_some_and(|name| text.contains(&*name.to_string_lossy()))
+        {
+            named.extend(entries_of(&directory)?);
         }
     }
     named.retain(|file| file.is_file());
@@ -61,4 +59,13 @@ pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
         ));
     }
     Ok(named)
+}
+
+/// Lists a directory, which may be missing. An unlisted copy would go unsigned, so any error counts.
+fn entries_of(directory: &Path) -> Result<Vec<PathBuf>> {
+    if !directory.exists() {
+        return Ok(Vec::new());
+    }
+    let listed = fs::read_dir(directory).and_then(|all| all.map(|it| Ok(it?.path())).collect());
+    listed.map_err(|error| Error::file(directory, error))
 }

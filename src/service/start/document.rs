@@ -248,6 +248,7 @@ fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Resul
 pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
     let [old, new] = [old, new].map(|text| {
         let mut lines = Vec::new();
+        // Both texts were parsed before.
         flatten("", &toml::from_str(text).unwrap_or_default(), &mut lines);
         lines
     });

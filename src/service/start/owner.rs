@@ -24,7 +24,7 @@ impl Owner {
     pub fn create(site: &Site<'_>, panel: &PanelHome) -> Result<(Self, PublicKey)> {
         let own = panel.owner_key();
         // The person of an interrupted run may have been somebody else.
-        let _ = remove_all(directory_of(&own));
+        remove_all(directory_of(&own)).map_err(|error| Error::file(directory_of(&own), error))?;
         if let Some(person) = site.person {
             let name = own.file_name().unwrap_or_default().to_string_lossy();
             keygen(directory_of(&own), &name, Some(&person.new_passphrase()?))?;
