@@ -4,7 +4,7 @@
 //! [`Participant`] for either. It calls *actions* ([`actions`]) and reads *views* ([`views`]).
 //! Each returns an [`Answer`] with plain data, or an [`Error`] with a stable [`Code`].
 //!
-//! Inputs are values. This module knows no command line, no environment variable, no working
+//! Inputs are values. This module reads no argument, no environment variable, no working
 //! directory and no terminal, and it holds no process-wide state: the caller passes a [`Context`].
 //! `examples/orchestrator.rs` is a complete program.
 

@@ -102,7 +102,7 @@ impl MirrorState {
     /// [`quote::continued`].
     pub fn describe(&self) -> String {
         let name = self.branch.as_str();
-        let branch = name.strip_prefix("refs/heads/").unwrap_or(name);
+        let branch = RefName::shorten(name);
         let quoting = |what: &str, words: &str| {
             let lines = words.lines().map(|line| format!("\n  {}", line.trim()));
             format!("{what}:{}", String::from_iter(lines))

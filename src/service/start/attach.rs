@@ -8,7 +8,7 @@ use super::locate::DRAFT_KEY;
 use super::names::{AUTHOR, OWNER, REMOTE};
 use super::owner;
 use super::request::{Site, usage};
-use crate::charter::{Charter, MemberName, PublicKey};
+use crate::charter::{Charter, MemberName, PublicKey, RefName};
 use crate::client::error::path_setting;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
 use crate::client::session::service::PANEL_KEY;
@@ -136,7 +136,7 @@ pub(super) struct Link<'a> {
 /// Sets the remote, the author and the hooks, and brings the protected branch up to date.
 pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     let repo = site.repo;
-    let short = link.branch.trim_start_matches("refs/heads/");
+    let short = RefName::shorten(link.branch);
     // A renamed branch still tracks its old name.
     let is_new = repo.config(&format!("branch.{short}.remote"))?.as_deref() != Some(REMOTE)
         || repo.config(&format!("branch.{short}.merge"))?.as_deref() != Some(link.branch);
@@ -248,7 +248,7 @@ pub(super) fn detach(repo: &Repo, branch: &str) -> Result<()> {
     if repo.remote_exists(REMOTE)? {
         repo.remove_remote(REMOTE)?;
     }
-    let short = branch.trim_start_matches("refs/heads/");
+    let short = RefName::shorten(branch);
     if repo.remote_exists(FORGE)? {
         repo.set_config(&format!("branch.{short}.remote"), FORGE)?;
         repo.set_config(&format!("branch.{short}.merge"), branch)?;

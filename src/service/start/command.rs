@@ -14,7 +14,7 @@ use super::locate::Situation;
 use super::request::{Site, Start, usage};
 use super::running::{await_report, deploy_key, last_health, run_logins};
 use super::{create, team, update};
-use crate::charter::MemberName;
+use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::service::daemon::Manager;
@@ -148,7 +148,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         created,
         changes: updated.changes,
         instructed: instructed.files,
-        branch: branch.trim_start_matches("refs/heads/").to_owned(),
+        branch: RefName::shorten(&branch).to_owned(),
         reviewers,
         f: updated.charter.threshold().f,
         check: check_of(&updated.charter).map(str::to_owned),

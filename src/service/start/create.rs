@@ -17,7 +17,7 @@ use super::own_clone::COPIED;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
-use crate::charter::RefPattern;
+use crate::charter::{RefName, RefPattern};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::events::EventKind;
@@ -192,7 +192,7 @@ impl Plan {
         if old.is_none() && site.repo.remote_exists(FORGE)? {
             request.mirror.get_or_insert(true);
         }
-        request.protect = Some(branch.as_str().trim_start_matches("refs/heads/").to_owned());
+        request.protect = Some(RefName::shorten(branch.as_str()).to_owned());
         let mut document = Document::parse(old, &draft)?;
         document.apply(site, &request, request.check.is_some())?;
         document.record_environment(site)?;
@@ -208,7 +208,7 @@ impl Plan {
     }
 
     fn short_branch(&self) -> &str {
-        self.branch.as_str().trim_start_matches("refs/heads/")
+        RefName::shorten(self.branch.as_str())
     }
 
     fn lines(&self) -> Result<Vec<String>> {

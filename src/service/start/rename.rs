@@ -2,7 +2,7 @@
 
 use super::detect::FORGE;
 use super::request::{Site, Start};
-use crate::charter::{Charter, RefPattern};
+use crate::charter::{Charter, RefName, RefPattern};
 use crate::client::Result;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::parse_pattern;
@@ -63,7 +63,7 @@ impl Rename {
 }
 
 fn is_on_forge(site: &Site<'_>, branch: &RefPattern) -> Result<bool> {
-    let short = branch.as_str().trim_start_matches("refs/heads/");
+    let short = RefName::shorten(branch.as_str());
     Ok(site
         .repo
         .read(&format!("refs/remotes/{FORGE}/{short}"))?

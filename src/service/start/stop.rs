@@ -12,6 +12,7 @@ use super::locate::Situation;
 use super::owner::require_key_or_word;
 use super::request::{Site, Start, usage};
 use super::update::protected_branch;
+use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
 use crate::client::{Answer, Result};
@@ -88,7 +89,7 @@ fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<Stri
     let session = Session::open(source, site.context)?;
     let (_, charter) = session.charter()?;
     let branch = protected_branch(charter, &Start::default())?;
-    let short = branch.trim_start_matches("refs/heads/");
+    let short = RefName::shorten(&branch);
     let plan = [format!(
         "{short} will no longer be protected. The ledger stays."
     )];

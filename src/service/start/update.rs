@@ -9,7 +9,7 @@ use super::owner::Owner;
 use super::rename::Rename;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use crate::charter::{Charter, RefPattern};
+use crate::charter::{Charter, RefName, RefPattern};
 use crate::client::changes::overruling::ReviewOptions;
 use crate::client::changes::review::review_with;
 use crate::client::charter::edit::CharterEdit;
@@ -75,7 +75,7 @@ pub(super) fn update(
     let check = request.check.as_deref().or(check_of(&charter));
     document.apply(site, request, check.is_some())?;
     if rename.is_some() {
-        document.set_mirror_branch(branch.trim_start_matches("refs/heads/"))?;
+        document.set_mirror_branch(RefName::shorten(&branch))?;
     }
     let is_edited = Some(&*document.text()) != signed;
     if is_edited {
