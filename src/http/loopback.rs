@@ -19,3 +19,19 @@ pub(crate) fn is_silent(port: u16, timeout: Duration) -> bool {
     };
     ask().is_err_and(|error| matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut))
 }
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpListener;
+
+    use super::*;
+
+    #[test]
+    fn a_port_is_silent_only_while_nobody_reads_its_requests() {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let port = listener.local_addr().unwrap().port();
+        assert!(is_silent(port, Duration::from_millis(20)));
+        std::thread::spawn(move || listener.incoming().for_each(drop));
+        assert!(!is_silent(port, Duration::from_secs(120)));
+    }
+}

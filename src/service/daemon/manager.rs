@@ -1,8 +1,6 @@
 //! Starts, updates and ends the process of the service.
 
 use std::fs::{self, File};
-use std::io::{ErrorKind, Read as _, Write as _};
-use std::net::{Ipv4Addr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -14,7 +12,7 @@ use super::units::{self, LABEL, UNIT};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::client::{Code, Error, NextStep, Note, Result};
-use crate::http::Token;
+use crate::http::{Token, is_silent};
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
@@ -319,16 +317,6 @@ fn ended_in_time(mut child: Child) -> Option<Child> {
     None
 }
 
-fn is_silent(port: u16, limit: Duration) -> bool {
-    let connected = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), limit);
-    let response = connected.and_then(|mut stream| {
-        stream.set_read_timeout(Some(limit))?;
-        stream.write_all(b"GET / HTTP/1.0\r\n\r\n")?;
-        stream.read(&mut [0])
-    });
-    response.is_err_and(|it| matches!(it.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut))
-}
-
 fn launchd_target(label: &str) -> String {
     format!("gui/{}/{label}", user_id())
 }
@@ -355,20 +343,4 @@ fn user_id() -> String {
 #[cfg(not(unix))]
 fn terminate(_process: u32, _by_force: bool) -> bool {
     false
-}
-
-#[cfg(test)]
-mod tests {
-    use std::net::TcpListener;
-
-    use super::*;
-
-    #[test]
-    fn a_port_is_silent_only_while_nobody_reads_its_requests() {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let port = listener.local_addr().unwrap().port();
-        assert!(is_silent(port, Duration::from_millis(20)));
-        std::thread::spawn(move || listener.incoming().for_each(drop));
-        assert!(!is_silent(port, Duration::from_secs(120)));
-    }
 }
