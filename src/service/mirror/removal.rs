@@ -36,7 +36,7 @@ pub(crate) struct ForgeTip {
     pub commit: Oid,
     /// Whether it has commits that have not landed.
     pub is_ahead: bool,
-    /// Whether it lacks commits that have landed.
+    /// Whether it lacks landed commits that the panel may have pushed.
     pub is_behind: bool,
     /// Whether it lacks landed commits that the remembered commit has.
     pub has_shrunk: bool,
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lost_memory_returns_only_when_the_forge_has_all_that_has_landed() {
+    fn a_lost_memory_returns_only_when_the_forge_has_all_that_it_may_have_got() {
         let of = |is_ahead, is_behind| {
             let tip = ForgeTip {
                 is_ahead,

@@ -55,6 +55,8 @@ pub(super) struct Tracker<'a> {
     visit: Option<Receiver<VisitReport>>,
     /// The commit that had landed when the last visit began.
     visited: Option<Oid>,
+    /// The last landed commit that the panel may have pushed. Without its memory, it pushes none.
+    maybe_pushed: Oid,
     /// The foreign commit at which the last visit found the branch.
     foreign: Option<Oid>,
 }
@@ -99,6 +101,7 @@ impl<'a> Tracker<'a> {
             forge: ForgeRemote::new(&session.repo, settings)?,
             merger: ForgeMerger::new(context, settings.member.clone(), setup.options.clone()),
             schedule: Schedule::new(polls, pushes, last_push),
+            maybe_pushed: landed.commit,
             landed,
             entries: 0,
             saved: state.clone(),
@@ -153,6 +156,9 @@ impl<'a> Tracker<'a> {
             return Err(error);
         }
         if is_due {
+            if self.state.memory != Some(ForgeMemory::Lost) {
+                self.maybe_pushed = self.landed.commit;
+            }
             self.visit = Some(self.next_visit(now).start(alarm.clone()));
         }
         Ok(())
@@ -274,6 +280,7 @@ impl<'a> Tracker<'a> {
             forge: self.forge.clone(),
             landed: self.landed.clone(),
             memory: self.state.memory.unwrap_or(ForgeMemory::Lost),
+            maybe_pushed: self.maybe_pushed,
             fetched: self.foreign,
             may_push: self.schedule.may_push(now),
             was_refused: matches!(self.state.condition, MirrorCondition::Refused { .. }),

@@ -19,6 +19,8 @@ pub(super) struct Visit {
     pub forge: ForgeRemote,
     pub landed: LandedBranch,
     pub memory: ForgeMemory,
+    /// The last landed commit that the panel may have pushed.
+    pub maybe_pushed: Oid,
     /// The foreign commit that the last visit found, and fetched.
     pub fetched: Option<Oid>,
     pub may_push: bool,
@@ -141,7 +143,8 @@ impl Visit {
         Ok(Sighting::Branch(ForgeTip {
             commit,
             is_ahead,
-            is_behind: !objects.is_ancestor(landed, commit)?,
+            is_behind: !objects.is_ancestor(landed, commit)?
+                && !contains(&objects, commit, self.maybe_pushed)?,
             has_shrunk,
         }))
     }
