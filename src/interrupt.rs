@@ -22,11 +22,15 @@ pub(crate) use unix::{PromptDetector, extend_grace};
 
 pub(crate) use usage::Usage;
 
-/// Makes this process independent of the terminal and the process group that started it.
+/// Makes this process independent of the terminal and the process group that started it. Its children
+/// do not inherit that `nohup` or a shell ignores a signal.
 pub(crate) fn leave_session() {
     #[cfg(unix)]
-    // This fails only in a process that already leads a group of its own.
-    let _ = rustix::process::setsid();
+    {
+        // This fails only in a process that already leads a group of its own.
+        let _ = rustix::process::setsid();
+        unix::catch_ignored_signals();
+    }
 }
 
 #[cfg(unix)]
@@ -34,13 +38,13 @@ mod unix {
     use std::fs::{self, File};
     use std::io;
     use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
-    use std::sync::{Mutex, OnceLock};
+    use std::sync::{Arc, Mutex, OnceLock};
     use std::thread;
     use std::time::{Duration, Instant};
 
     use rustix::process::{Signal, getpgrp};
     use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+    use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
     use signal_hook::iterator::Signals;
     use signal_hook::low_level::emulate_default_handler;
 
@@ -74,6 +78,18 @@ mod unix {
             .into_iter()
             .filter(|signal| !is_in_mask(*signal, ignored));
         end_on(handled.collect());
+    }
+
+    /// Gives ignored signals a handler that does nothing, because a new program keeps no handler.
+    /// [`expect_end`] does the like for SIGINT and SIGTERM.
+    pub(super) fn catch_ignored_signals() {
+        let ignored = ignored_signals();
+        for signal in [SIGHUP, SIGQUIT] {
+            if is_in_mask(signal, ignored) {
+                // If this fails, the signal stays ignored.
+                let _ = signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false)));
+            }
+        }
     }
 
     /// Starts a thread that ends the process when one of these signals arrives.

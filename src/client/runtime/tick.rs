@@ -154,6 +154,12 @@ impl Ticker {
         Ok(tick)
     }
 
+    /// Returns why the last sync and the last landing failed, if they did.
+    pub(crate) fn failures(&self) -> impl Iterator<Item = &str> {
+        let troubles = self.outage.iter().chain(&self.landing);
+        troubles.map(|trouble| trouble.message.as_str())
+    }
+
     /// Makes sure that the next tick is not skipped.
     pub(crate) fn wake(&mut self) {
         self.is_idle = false;

@@ -7,6 +7,12 @@ use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
+    /// Returns whether Git finds every object that the refs reach whole.
+    pub(crate) fn passes_fsck(&self) -> Result<bool, RepoError> {
+        let command = self.git("fsck").args(["--no-dangling", "--no-progress"]);
+        Ok(command.output()?.status.success())
+    }
+
     /// Packs the objects in a git directory, if it has more than `most` loose ones. Git gets the
     /// environment of this repository.
     ///

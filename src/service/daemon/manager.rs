@@ -1,6 +1,7 @@
 //! Starts, updates and ends the process of the service.
 
 use std::fs::{self, File};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -16,6 +17,7 @@ use crate::http::{Token, is_silent};
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
 use crate::service::state::home::{Address, Home};
+use crate::service::state::lock;
 
 /// How long the service may take to listen.
 const START_TIME: Duration = Duration::from_secs(30);
@@ -47,6 +49,8 @@ pub(crate) struct Service<'a> {
 impl Service<'_> {
     /// Makes sure that this very program runs as the service. `port` is a wish, and 0 is any.
     pub fn start(&self, port: Option<u16>, notes: &mut Vec<Note>) -> Result<Address> {
+        // Agents in several repositories may run `start` at once. Each step of the others has a deadline.
+        let _turn = lock::wait_for(&self.home.start_lock_file())?;
         let address = self.home.address()?;
         let is_elsewhere = |port: &u16| {
             address
@@ -54,7 +58,7 @@ impl Service<'_> {
                 .is_none_or(|it| ![0, it.port].contains(port))
         };
         let port = port.filter(is_elsewhere);
-        let is_outdated = !has_same_bytes(&self.host.program, &self.home.program());
+        let is_outdated = !is_same_program(&self.host.program, &self.home.program());
         if is_outdated || port.is_some() {
             // `register` meets the same manager, and reports it if it hangs.
             let _ = self.unregister();
@@ -199,6 +203,9 @@ impl Service<'_> {
     fn launch_detached(&self) -> Result<()> {
         let log = self.home.log();
         let errors = File::create(&log).map_err(|error| Error::file(&log, error))?;
+        // The service must not keep what the caller has open, such as the lock of `flock`.
+        #[cfg(target_os = "linux")]
+        close_fds::set_fds_cloexec_threadsafe(3, &[]);
         let program = self.home.program();
         let mut command = self.command(&program);
         command
@@ -292,8 +299,10 @@ impl Service<'_> {
     }
 }
 
-fn has_same_bytes(a: &Path, b: &Path) -> bool {
-    matches!((fs::read(a), fs::read(b)), (Ok(a), Ok(b)) if a == b)
+/// Compares bytes and permissions. A restored backup can lack the right to execute.
+fn is_same_program(a: &Path, b: &Path) -> bool {
+    let read = |path| io::Result::Ok((fs::metadata(path)?.permissions(), fs::read(path)?));
+    matches!((read(a), read(b)), (Ok(a), Ok(b)) if a == b)
 }
 
 fn wait_for<T>(limit: Duration, mut look: impl FnMut() -> Option<T>) -> Option<T> {

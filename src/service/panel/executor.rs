@@ -179,7 +179,11 @@ impl<'a> Panel<'a> {
                 pause = pause.min(RETRY);
             }
             errors.extend(self.directory.keep_up(&self.observer.session).err());
-            self.directory.record_failures(&errors);
+            // Ticks have published their failures themselves.
+            let of_ticks = ticker.failures().chain(self.members.failures());
+            let all = errors.iter().map(|it| it.message.as_str()).chain(of_ticks);
+            self.directory
+                .record_failures(all.map(str::to_owned).collect());
             self.publisher.publish_failures(link, &errors);
             // While the members have work for each other, their own syncs are enough.
             let is_watching = !pause.is_zero() && ticker.outage.is_none();
@@ -212,6 +216,7 @@ impl<'a> Panel<'a> {
             let notes = session.daily_notes(None);
             self.publisher.publish_notes(link, notes);
         }
+        self.directory.keep_scratch()?;
         let plan = self.plan_and_start(link, errors)?;
         self.publisher.publish(link, plan.events);
         for rejection in plan.rejections {

@@ -59,7 +59,7 @@ struct MemberState {
     /// Whether its last tick failed. Then it gets none before its timer.
     has_failed: bool,
     /// The last failure that no retry fixes.
-    reported: String,
+    reported: Option<String>,
     /// The planner returns the same statements until the ledger has them. These never get there.
     refused: BTreeSet<Digest>,
 }
@@ -73,7 +73,7 @@ impl Members {
                 last: None,
                 timer: None,
                 has_failed: false,
-                reported: String::new(),
+                reported: None,
                 refused: BTreeSet::new(),
             };
             members.insert(name, state);
@@ -98,6 +98,12 @@ impl Members {
             }
         }
         events
+    }
+
+    /// Returns why the last ticks of members failed.
+    pub fn failures(&self) -> impl Iterator<Item = &str> {
+        let states = self.0.values();
+        states.flat_map(|it| it.ticker.failures().chain(it.reported.as_deref()))
     }
 
     /// Returns how long it takes until a timer of a member ends.
@@ -152,15 +158,14 @@ impl MemberState {
             Ok(tick) => {
                 self.has_failed = self.ticker.outage.is_some();
                 self.timer = tick.timer.and_then(|timer| uptime.checked_add(timer));
-                self.reported.clear();
+                self.reported = None;
                 tick.events
             }
             Err(error) => {
                 (self.has_failed, self.timer) = (true, Some(uptime + REST));
-                if self.reported == error.to_string() {
+                if self.reported.replace(error.to_string()) == Some(error.to_string()) {
                     return Vec::new();
                 }
-                self.reported = error.to_string();
                 vec![Event::of_remote(EventKind::Failed, error.to_string())]
             }
         }

@@ -12,11 +12,12 @@ use super::forge_address::note_on_mirror;
 use super::instructions::Instructed;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
-use super::running::{await_report, deploy_key, last_health, run_logins};
+use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::{create, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
+use crate::quote;
 use crate::service::daemon::Manager;
 use crate::service::panel::{Proof, Report, TriedNow, ssh_agent};
 
@@ -100,14 +101,19 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         }
         Situation::Own(ledger) | Situation::Team(ledger) => (ledger, false),
         Situation::Lost(ledger) => {
-            let message = format!("This user has no panel for the ledger {}.", ledger.short());
+            let message = format!(
+                "{} has no panel for the ledger {}. The panel may be another user's, or XDG_DATA_HOME may \
+                 have had another value.",
+                quote::path(&site.home.0),
+                ledger.short()
+            );
             let next = "if its keys are lost, the owner runs: git quorum start --again";
             return Err(usage(message, next));
         }
     };
     let panel = site.home.panel(ledger);
     let earlier = Report::read(&panel.0)?;
-    let health = last_health(&panel)?;
+    let health = last_record(&panel)?.health;
     let is_team = matches!(situation, Situation::Team(_));
     let (mut updated, proposal) = if is_team {
         team::update(site, request, ledger)?

@@ -3,6 +3,7 @@
 use std::fs;
 
 use super::request::Site;
+use super::running::last_record;
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
 use crate::client::setup::join::{Join, join};
@@ -27,7 +28,11 @@ pub(super) fn ensure(
     let session = site
         .open(&path)
         .and_then(|clone| Session::open(clone, site.context));
-    if session.is_ok_and(|it| it.ledger() == ledger) {
+    if let Ok(session) = session
+        && session.ledger() == ledger
+        // Reading all objects takes long, so it needs a reason.
+        && (last_record(panel)?.failures.is_empty() || session.repo.passes_fsck()?)
+    {
         return Ok(());
     }
     create_private_directory(&panel.0)?;

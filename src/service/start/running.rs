@@ -14,7 +14,7 @@ use crate::service::daemon::Service;
 use crate::service::mirror::MirrorState;
 use crate::service::panel::{Report, log_in, longest_job};
 use crate::service::state::directory::Recorded;
-use crate::service::state::{Health, PanelHome, ReviewerState, SignedSettings, StateFile};
+use crate::service::state::{PanelHome, ReviewerState, SignedSettings, StateFile};
 use crate::signer::Signer;
 use crate::wording::with_and;
 
@@ -78,13 +78,12 @@ pub(super) fn renew_after_failure(
 }
 
 /// Returns what a panel has recorded last, also if it does not run now.
-pub(super) fn last_health(panel: &PanelHome) -> Result<Health> {
-    let recorded = StateFile::HEALTH.read::<Recorded>(&panel.0)?;
-    Ok(recorded.unwrap_or_default().health)
+pub(super) fn last_record(panel: &PanelHome) -> Result<Recorded> {
+    Ok(StateFile::HEALTH.read(&panel.0)?.unwrap_or_default())
 }
 
 fn has_failure(panel: &PanelHome) -> Result<bool> {
-    let health = last_health(panel)?;
+    let health = last_record(panel)?.health;
     Ok(Report::read(&panel.0)?.is_some_and(|it| !it.is_complete())
         || health.red_checks().next().is_some()
         || health

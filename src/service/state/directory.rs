@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
-use std::io::Write as _;
+use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -97,8 +97,7 @@ impl Directory {
     }
 
     /// Adds to the health what has failed in the last round, so that the owner is told.
-    pub fn record_failures(&mut self, errors: &[Error]) {
-        let failures = BTreeSet::from_iter(errors.iter().map(|error| error.message.clone()));
+    pub fn record_failures(&mut self, failures: BTreeSet<String>) {
         self.is_written &= self.recorded.failures == failures;
         self.recorded.failures = failures;
         if let Err(error) = self.write() {
@@ -125,6 +124,25 @@ impl Directory {
     pub fn scratch(&self) -> &Path {
         self.scratch.0.path()
     }
+
+    /// Makes that directory again if it is gone. Shells and systems clear temporary directories.
+    pub fn keep_scratch(&self) -> Result<()> {
+        let path = self.scratch();
+        create_private_directory(path)?;
+        // Once it was gone, another user could take its name.
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::MetadataExt as _;
+            let found = path
+                .symlink_metadata()
+                .map_err(|it| Error::file(path, it))?;
+            if found.uid() != rustix::process::geteuid().as_raw() {
+                let why = io::Error::other("another user owns it. Restart the service");
+                return Err(Error::file(path, why));
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Appends a line to the log of a panel. A full disk loses the line, and stops nothing.
@@ -134,10 +152,52 @@ pub(crate) fn append_to_log(directory: &Path, line: &str) {
         if path.metadata().is_ok_and(|file| file.len() > LOG_BYTES) {
             fs::rename(&path, directory.join("events.old.jsonl"))?;
         }
-        let mut file = File::options().create(true).append(true).open(&path)?;
-        file.write_all(format!("{line}\n").as_bytes())
+        let mut file = File::options()
+            .create(true)
+            .read(true)
+            .append(true)
+            .open(&path)?;
+        let start = if ends_in_a_line(&mut file)? { "\n" } else { "" };
+        file.write_all(format!("{start}{line}\n").as_bytes())
     };
     if let Err(error) = append() {
         tracing::warn!(%error, "an event was not logged");
+    }
+}
+
+/// Returns whether a crash or a full disk has cut the last line of a file short.
+fn ends_in_a_line(file: &mut File) -> io::Result<bool> {
+    if file.metadata()?.len() == 0 {
+        return Ok(false);
+    }
+    let mut last = [0];
+    file.seek(SeekFrom::End(-1))?;
+    file.read_exact(&mut last)?;
+    Ok(last != *b"\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_after_a_torn_line_gets_a_line_of_its_own() {
+        let directory = tempfile::tempdir().unwrap();
+        let log = directory.path().join("events.jsonl");
+        fs::write(&log, "{\"to").unwrap();
+        append_to_log(directory.path(), "{}");
+        append_to_log(directory.path(), "{}");
+        assert_eq!(fs::read_to_string(log).unwrap(), "{\"to\n{}\n{}\n");
+    }
+
+    #[test]
+    fn the_directory_of_jobs_is_made_again_with_its_parent() {
+        let top = tempfile::tempdir().unwrap();
+        let temporary = top.path().join("tmp");
+        fs::create_dir(&temporary).unwrap();
+        let directory = Directory::open(&top.path().join("panel"), &temporary).unwrap();
+        fs::remove_dir_all(temporary).unwrap();
+        directory.keep_scratch().unwrap();
+        assert!(directory.scratch().is_dir());
     }
 }

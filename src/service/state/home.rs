@@ -57,6 +57,11 @@ impl Home {
         self.0.join("service.lock")
     }
 
+    /// The file that `start` keeps locked while it starts or replaces the service.
+    pub(crate) fn start_lock_file(&self) -> PathBuf {
+        self.0.join("start.lock")
+    }
+
     /// The standard error of a service that systemd does not run.
     pub(crate) fn log(&self) -> PathBuf {
         self.0.join("service.log")

@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::client::file::{create_private_directory, directory_of};
 use crate::client::{Error, Result};
 
 /// Locks a file until the value is dropped. Returns `None` if another process keeps it locked.
@@ -19,6 +20,15 @@ pub(crate) fn acquire(path: &Path) -> Result<Option<File>> {
         }
     }
     Ok(None)
+}
+
+/// Locks a file until the value is dropped, after another process has released it.
+pub(crate) fn wait_for(path: &Path) -> Result<File> {
+    create_private_directory(directory_of(path))?;
+    let file = File::create(path).map_err(|error| Error::file(path, error))?;
+    // A file system without locks keeps nobody out.
+    let _ = file.lock();
+    Ok(file)
 }
 
 pub(super) fn is_held(path: &Path) -> Result<bool> {

@@ -1,7 +1,7 @@
 //! `start` makes the machine match the settings, and says only what it has seen.
 
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::net::UnixListener;
 
 use serde_json::json;
@@ -205,4 +205,52 @@ fn the_panel_follows_a_branch_that_the_forge_has_renamed() {
     });
     assert_eq!(solo.world.git(&solo.forge, &["branch"]), "* trunk");
     solo.app.ok(&["verify", "--backed", "trunk"]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
+    let solo = Solo::new();
+    solo.lands("one");
+    solo.app.ok(&["stop"]);
+    let program = solo.home().join("bin/git-quorum");
+    fs::set_permissions(program, PermissionsExt::from_mode(0o644)).unwrap();
+    let tree = solo.app.git(&["rev-parse", "HEAD^{tree}"]);
+    let objects = solo.panel().join("clone/.git/objects");
+    let object = objects.join(&tree[..2]).join(&tree[2..]);
+    fs::remove_file(&object).unwrap();
+    fs::write(&object, "").unwrap();
+    solo.app.run(&["start"]);
+    solo.write("two", "fine\n");
+    solo.app.run(&["propose"]);
+    solo.wait(|| solo.app.ok(&["status"])["panel"]["failures"] != json!([]));
+    solo.app.ok(&["start"]);
+    solo.wait(|| solo.has("two"));
+
+    fs::write(solo.panel().join("repo.git/refs/heads/main.lock"), "").unwrap();
+    solo.write("three", "fine\n");
+    solo.app.run(&["propose"]);
+    solo.wait(|| solo.app.run(&["next"]).out.contains("main.lock"));
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn starts_at_once_take_turns_and_the_service_inherits_no_file_and_no_ignored_signal() {
+    let mut solo = Solo::new();
+    solo.app.ok(&["stop"]);
+    let lock = solo.world.path("callers-lock");
+    let script = format!(
+        "trap '' HUP QUIT; exec 7>{}; git quorum start & git quorum start && wait $!",
+        lock.display()
+    );
+    solo.install("bin", "git-twice", &script);
+    fs::write(solo.home().join("bin/git-quorum"), "older").unwrap();
+    solo.app.git(&["twice"]);
+    let process = format!("/proc/{}", solo.address()["process"]);
+    let mut open = fs::read_dir(format!("{process}/fd")).unwrap().flatten();
+    assert!(open.all(|it| fs::read_link(it.path()).ok().as_ref() != Some(&lock)));
+    let status = fs::read_to_string(format!("{process}/status")).unwrap();
+    let mask = status.lines().find_map(|it| it.strip_prefix("SigIgn:\t"));
+    assert_eq!(u64::from_str_radix(mask.unwrap(), 16).unwrap() & 0b111, 0);
 }
