@@ -222,14 +222,14 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
     fs::write(&object, "").unwrap();
     solo.app.run(&["start"]);
     solo.write("two", "fine\n");
-    solo.app.run(&["propose"]);
+    solo.app.ok(&["propose", "-m", "Work"]);
     solo.wait(|| solo.app.ok(&["status"])["panel"]["failures"] != json!([]));
     solo.app.ok(&["start"]);
     solo.wait(|| solo.has("two"));
 
     fs::write(solo.panel().join("repo.git/refs/heads/main.lock"), "").unwrap();
     solo.write("three", "fine\n");
-    solo.app.run(&["propose"]);
+    solo.app.ok(&["propose", "-m", "Work"]);
     solo.wait(|| solo.app.run(&["next"]).out.contains("main.lock"));
 }
 
@@ -237,16 +237,20 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
 #[cfg(target_os = "linux")]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn starts_at_once_take_turns_and_the_service_inherits_no_file_and_no_ignored_signal() {
-    let mut solo = Solo::new();
+    let solo = Solo::new();
+    let other = Solo::beside(solo.world.clone(), "other");
+    other.start(&PANEL[..1]);
     solo.app.ok(&["stop"]);
     let lock = solo.world.path("callers-lock");
     let script = format!(
-        "trap '' HUP QUIT; exec 7>{}; git quorum start & git quorum start && wait $!",
+        "trap '' HUP QUIT; exec 7>{}; git -C ../other quorum start & git quorum start && wait $!",
         lock.display()
     );
-    solo.install("bin", "git-twice", &script);
-    fs::write(solo.home().join("bin/git-quorum"), "older").unwrap();
-    solo.app.git(&["twice"]);
+    fs::remove_file(solo.home().join("bin/git-quorum")).unwrap();
+    let mut shell = solo.world.command("sh", &solo.app.dir);
+    shell.env("PATH", solo.world.path_with_program());
+    let output = shell.args(["-c", &script]).output().unwrap();
+    assert!(output.status.success(), "{output:?}");
     let process = format!("/proc/{}", solo.address()["process"]);
     let mut open = fs::read_dir(format!("{process}/fd")).unwrap().flatten();
     assert!(open.all(|it| fs::read_link(it.path()).ok().as_ref() != Some(&lock)));
