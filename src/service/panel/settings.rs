@@ -53,6 +53,8 @@ pub(crate) struct Settings {
     /// A clone of the repository.
     pub clone: PathBuf,
     pub remote: Option<String>,
+    /// The clone in which people work. Checks get its tags, submodules and files of Git LFS.
+    pub source: Option<PathBuf>,
     /// Where the panel keeps verdicts, homes, caches and its log. Empty until the file is read.
     #[serde(default)]
     pub directory: PathBuf,
@@ -107,6 +109,11 @@ pub(crate) struct TesterSettings {
 }
 
 impl TesterSettings {
+    /// Returns whether its variables or files could be secrets.
+    pub fn has_secrets(&self) -> bool {
+        !self.files.is_empty() || self.env.iter().any(|variable| !variable.contains('='))
+    }
+
     pub fn time_limit(&self, host: &Host) -> Duration {
         let own = self.timeout.map(|it| Duration::from_secs(it.get()));
         own.unwrap_or(host.options.time_limit)
@@ -152,7 +159,7 @@ impl Settings {
         }
         let mut keys = Vec::new();
         let mut paths = vec![&mut settings.clone, &mut settings.directory];
-        paths.extend(&mut settings.hide);
+        paths.extend(settings.hide.iter_mut().chain(&mut settings.source));
         for (name, reviewer) in &mut settings.reviewers {
             let completed = std::mem::take(reviewer).with_preset(name.as_str());
             *reviewer = completed.map_err(|error| invalid(file, &error.message))?;

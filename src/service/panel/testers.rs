@@ -92,9 +92,7 @@ impl Testers {
 
     /// Whether a member may run code that nobody has read. Its variables and files could be secrets.
     fn runs_early(&self, name: &MemberName) -> bool {
-        let has_no_secrets = self.settings_of(name).is_some_and(|tester| {
-            tester.files.is_empty() && tester.env.iter().all(|variable| variable.contains('='))
-        });
+        let has_no_secrets = self.settings_of(name).is_some_and(|it| !it.has_secrets());
         has_no_secrets && self.is_confined(name) && self.isolation.blocks_sockets()
     }
 

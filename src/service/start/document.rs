@@ -179,6 +179,7 @@ impl Document {
     /// which may lie in a directory that jobs can read, such as `/opt`.
     pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let clone = path_setting(site.top())?;
+        self.0.insert("source", value(&clone));
         let hidden = self.0.entry("hide").or_insert(value(Array::new()));
         if let Some(paths) = hidden.as_array_mut()
             && paths.iter().all(|known| known.as_str() != Some(&clone))
