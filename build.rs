@@ -30,6 +30,7 @@ const NEEDS: &[Need] = &[
         program("bash") && git.exists()
     }),
     need("has_fish", "comfort", || program("fish")),
+    need("has_git_lfs", "comfort", || program("git-lfs")),
     need("has_make", "comfort", || program("make")),
     need("has_man", "comfort", || program("man")),
     need("has_mandoc", "comfort", || program("mandoc")),

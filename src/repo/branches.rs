@@ -1,23 +1,30 @@
 //! The everyday commands that `start` runs on a user's behalf: commit, fast-forward, track.
 
+use super::process::git::parse_oid;
 use super::{Expect, RefEdit, Repo, RepoError};
 use crate::id::Oid;
 
 impl Repo {
-    /// Commits these files of the working tree, even ignored ones. Runs no hook, and signs nothing.
-    /// `identity` is a name and an email address.
+    /// Adds a commit to a branch that is at `parent` and is not checked out. It writes these files
+    /// into the top directory, and is not signed. `identity` is a name and an email address.
     pub(crate) fn commit_files(
         &self,
-        files: &[&str],
+        (branch, parent): (&str, Oid),
+        files: &[(&str, Vec<u8>)],
         message: &str,
         identity: (&str, &str),
     ) -> Result<(), RepoError> {
-        self.git("add").args(["--force", "--"]).args(files).run()?;
-        self.git("commit")
+        let tree = self.objects()?.tree_with_files(parent, files)?;
+        let output = self
+            .git("commit-tree")
             .config("user.name", identity.0)
             .config("user.email", identity.1)
-            .config("core.hooksPath", "/dev/null")
-            .args(["--quiet", "--no-gpg-sign", "--message", message])
+            .args(["--no-gpg-sign", "-m", message, "-p"])
+            .args([parent.to_string(), tree.to_string()])
+            .run()?;
+        let commit = parse_oid("commit-tree", output.stdout.trim_ascii())?;
+        self.git("update-ref")
+            .args([branch, &commit.to_string()])
             .run()?;
         Ok(())
     }

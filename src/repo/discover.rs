@@ -135,7 +135,7 @@ fn path(bytes: &[u8]) -> Result<PathBuf, RepoError> {
 /// clone or a linked worktree.
 ///
 /// Relative addresses of remotes start there, also if the user is in the git directory.
-fn beside_git_dir(own_dir: &Path) -> Option<PathBuf> {
+pub(super) fn beside_git_dir(own_dir: &Path) -> Option<PathBuf> {
     let linked = std::fs::read_to_string(own_dir.join("gitdir")).ok();
     let dot_git = match &linked {
         Some(text) => own_dir.join(text.trim_end_matches('\n')),

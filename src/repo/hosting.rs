@@ -6,6 +6,7 @@ use std::path::Path;
 use std::process::Child;
 
 use super::process::git::GitCommand;
+use super::remotes::transport::fetch_options;
 use super::{Environment, GitError, Repo, RepoError};
 
 /// What a client of the smart HTTP protocol wants.
@@ -112,8 +113,13 @@ impl Drop for RunningCall {
 }
 
 impl Repo {
-    /// Creates an empty bare repository with this one's format of objects. `branch` is a full name.
-    pub(crate) fn create_bare(&self, path: &Path, branch: &str) -> Result<Repo, RepoError> {
+    /// Creates a bare repository with these refspecs of this one. `branch` is a full name.
+    pub(crate) fn copy_to_bare(
+        &self,
+        path: &Path,
+        branch: &str,
+        refspecs: &[String],
+    ) -> Result<Repo, RepoError> {
         GitCommand::new(&self.env, &self.work_dir, "init")
             .args(["--quiet", "--bare", "--template="])
             .arg(format!("--object-format={}", self.object_format().name()))
@@ -123,6 +129,17 @@ impl Repo {
             ))
             .arg(path)
             .run()?;
-        Repo::open_with(path, self.env.clone())
+        let bare = Repo::open_with(path, self.with_lasting_settings().env)?;
+        bare.set_own_settings(true)?;
+        fetch_options(bare.git("fetch"))
+            // Old histories have flaws, and she has these objects already.
+            .config("fetch.fsckObjects", "false")
+            // `safe.directory` may name only her working tree, and Git asks about the git directory.
+            .arg("--upload-pack=git -c 'safe.directory=*' upload-pack")
+            .args(["--stdin", "--"])
+            .arg(self.git_dir())
+            .input(format!("{}\n", refspecs.join("\n")).into_bytes())
+            .run()?;
+        Ok(bare)
     }
 }

@@ -22,6 +22,7 @@ mod repository;
 mod scratch;
 mod settings;
 mod sharing;
+mod sources;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text;
@@ -72,6 +73,7 @@ pub use refs::{RefValue, valid_ref_name};
 pub(crate) use remotes::configured::remote_label;
 pub use remotes::configured::{TrackingRef, public_address};
 pub use remotes::error::TransportError;
+pub(crate) use remotes::lfs::{lfs_address, skip_lfs_key};
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
 pub(crate) use remotes::unattended::Login;

@@ -44,6 +44,8 @@ pub struct Repo {
     pub(super) deadline: Option<Instant>,
     /// Whether the remote lists its refs at once if it works (`remotes/deadline.rs`).
     pub(super) expects_quick_listing: bool,
+    /// The clones that provide submodules and files of Git LFS (`sources.rs`).
+    pub(super) sources: Arc<[Repo]>,
 }
 
 impl Repo {
@@ -102,6 +104,7 @@ impl Repo {
             local_remote: None,
             deadline: None,
             expects_quick_listing: false,
+            sources: Arc::default(),
         }
     }
 

@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use tempfile::TempDir;
 
+use super::process::git::GitCommand;
 use super::{Repo, RepoError};
 
 impl Repo {
@@ -37,10 +38,12 @@ impl Repo {
             source,
         })?;
         let path = directory.path().to_string_lossy().into_owned();
-        self.git("init")
+        // A submodule has this variable, and Git creates no bare repository with it.
+        let mut env = self.env.clone();
+        env.unset("GIT_WORK_TREE");
+        GitCommand::new(&env, &self.work_dir, "init")
             .arg(format!("--object-format={}", self.object_format().name()))
             .args(["--quiet", "--bare", "--template=", &path])
-            .without_repository()
             .run()?;
         Ok(directory)
     }

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use super::process::git::{GitCommand, parse_oid};
-use super::{Repo, RepoError};
+use super::{HOOKS_PATH, Repo, RepoError};
 use crate::id::Oid;
 
 /// What a rebase or a merge leaves in the git directory while it may hold stashed changes.
@@ -98,16 +98,49 @@ impl Repo {
         directory: &Path,
         settings: &[&str],
     ) -> Result<Repo, RepoError> {
+        let command = GitCommand::new(&self.env, &self.work_dir, "clone").arg("--no-local");
+        self.run_clone(command, remote, directory, settings)
+    }
+
+    /// Clones for a panel, without a checkout, the user's templates and her hooks. `is_local` says
+    /// that `remote` is the path of the panel's repository, whose files are then copied.
+    pub(crate) fn clone_for_panel(
+        &self,
+        (remote, is_local): (&str, bool),
+        directory: &Path,
+        settings: &[&str],
+    ) -> Result<Repo, RepoError> {
+        let mut command = GitCommand::new(&self.env, &self.work_dir, "clone");
+        for file in self.includes_beyond(directory)? {
+            command = command.config("include.path", &file);
+        }
+        command = if is_local {
+            command.config("protocol.file.allow", "always")
+        } else {
+            command.arg("--no-local")
+        };
+        command = command.config(HOOKS_PATH, "/dev/null");
+        command = command.args(["--no-checkout", "--no-hardlinks", "--template="]);
+        self.run_clone(command, remote, directory, settings)
+    }
+
+    fn run_clone(
+        &self,
+        command: GitCommand,
+        remote: &str,
+        directory: &Path,
+        settings: &[&str],
+    ) -> Result<Repo, RepoError> {
         let mut copied = Vec::new();
         for key in settings {
             if let Some(value) = self.local_config(key)? {
                 copied.push(format!("--config={key}={value}"));
             }
         }
-        GitCommand::new(&self.env, &self.work_dir, "clone")
+        command
             .limited(self.time_limit(remote)?)
             .args(copied)
-            .args(["--quiet", "--no-local", "--origin=origin", "--"])
+            .args(["--quiet", "--origin=origin", "--"])
             .arg(self.fetch_address(remote)?)
             .arg(directory)
             .run()?;

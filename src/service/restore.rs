@@ -33,6 +33,12 @@ struct KnownClones {
     created: Option<SystemTime>,
 }
 
+/// Returns the git directories of the clones in which `start` has run for a panel.
+pub(crate) fn known_clones(directory: &Path) -> Result<BTreeSet<PathBuf>> {
+    let known: Option<KnownClones> = StateFile::CLONES.read(directory)?;
+    Ok(known.unwrap_or_default().clones)
+}
+
 /// How the ledger of a panel differs from a copy that has more entries of its members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Gap {

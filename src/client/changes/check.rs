@@ -18,7 +18,8 @@ use crate::client::{Code, NextStep};
 use crate::confine;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{CheckReport, Statement};
-use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, RepoError, StartError};
+use crate::quote;
+use crate::repo::{Ending, IsolatedCommand, Lacking, Prepared, Ran, Repo, RepoError, StartError};
 
 /// How a command ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -194,23 +195,42 @@ pub(crate) fn refuse_lacking(
     proposal: EntryId,
     lacking: &Lacking,
 ) -> Result<()> {
+    let commit = proposed_commit(session, proposal)?;
+    let change = session.loaded.tally.ref_change(proposal);
+    let from = change.and_then(|change| change.from);
+    refuse_lacking_in(&session.repo, (from, commit), lacking)
+}
+
+/// The same for the change from one commit to another.
+pub(crate) fn refuse_lacking_in(
+    repo: &Repo,
+    (from, commit): (Option<Oid>, Oid),
+    lacking: &Lacking,
+) -> Result<()> {
+    let lacking = repo.needed_of(lacking, (from, commit))?;
     if lacking.is_empty() {
         return Ok(());
     }
-    let commit = proposed_commit(session, proposal)?;
-    let message = format!(
+    let steps = fetch_steps(&lacking, commit);
+    let mut message = format!(
         "This clone lacks {lacking}, so the command was not run. Without them, a test could pass \
          because it finds no input. Nothing was signed."
     );
-    let next = NextStep::Do(fetch_advice(lacking, commit));
+    // A panel shows only the message.
+    if let Some(source) = repo.source_directory().map(quote::path) {
+        message = format!("The clone {source} lacks {lacking}. Run this there: {steps}");
+    }
+    let next = NextStep::Do(format!(
+        "bring them: {steps}\nor check the rest, and let the report say so: --incomplete"
+    ));
     let details = json!({"submodules": lacking.submodules, "lfs": lacking.large_files});
     Err(Error::new(Code::FilesMissing, message)
         .next(next)
         .details(details))
 }
 
-/// How to bring the missing files into this clone.
-fn fetch_advice(lacking: &Lacking, commit: Oid) -> String {
+/// Returns the commands that bring the missing files into a clone.
+fn fetch_steps(lacking: &Lacking, commit: Oid) -> String {
     let mut steps = Vec::new();
     if !lacking.submodules.is_empty() {
         steps.push(format!(
@@ -220,8 +240,7 @@ fn fetch_advice(lacking: &Lacking, commit: Oid) -> String {
     if !lacking.large_files.is_empty() {
         steps.push(format!("git lfs fetch REMOTE {commit}"));
     }
-    let steps = steps.join("; ");
-    format!("bring them: {steps}\nor check the rest, and let the report say so: --incomplete")
+    steps.join("; ")
 }
 
 /// Runs a command on files that [`prepare_check`] wrote. `output` receives what the command prints.

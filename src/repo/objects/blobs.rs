@@ -23,12 +23,7 @@ impl Objects {
         if !self.remembers_digests || !self.is_large(oid)? {
             return self.hash_blob(oid);
         }
-        if let Some(digest) = self.repo().known_digest(oid) {
-            return Ok(digest);
-        }
-        let digest = self.hash_blob(oid)?;
-        self.repo().remember_digest(oid, digest);
-        Ok(digest)
+        self.repo().digest_of(oid, || self.hash_blob(oid))
     }
 
     fn is_large(&self, oid: Oid) -> Result<bool, RepoError> {
@@ -188,6 +183,22 @@ mod tests {
         assert_eq!(streamed, large(b'2'), "what would be taken for it");
         let error = objects.blob_digest(one).unwrap_err().to_string();
         assert!(error.contains("do not have this id"), "{error}");
+    }
+
+    #[test]
+    fn all_files_of_a_commit_are_hashed_once_by_those_who_remember() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let commit = Some(sandbox.commit_text(&repo, &[], &[("f", "1")]));
+        let (plain, mut remembering) = (repo.objects().unwrap(), repo.objects().unwrap());
+        remembering.remember_digests();
+        let digest = remembering.state_root(commit).unwrap();
+        // A wrong line shows who reads the file.
+        let (file, wrong) = (repo.git_dir().join("quorum/digests"), Digest::of(b"wrong"));
+        let line = std::fs::read_to_string(&file).unwrap();
+        std::fs::write(&file, line.replace(&digest.to_string(), &wrong.to_string())).unwrap();
+        assert_eq!(remembering.state_root(commit).unwrap(), wrong);
+        assert_eq!(plain.state_root(commit).unwrap(), digest);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
-use super::database::{ObjectKind, Objects};
+use super::database::Objects;
 use super::tree::{self, TreeEntry};
 use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
@@ -37,6 +37,10 @@ impl TreeFile {
     /// Returns whether this is neither a symbolic link nor a submodule.
     pub fn is_regular(self) -> bool {
         matches!(self.mode, 0o100_644 | 0o100_664 | 0o100_755)
+    }
+
+    pub(crate) fn is_link(self) -> bool {
+        self.mode == 0o120_000
     }
 
     pub(crate) fn is_submodule(self) -> bool {
@@ -93,7 +97,13 @@ impl Objects {
 
     /// Returns the digest of the change from nothing to a commit, which covers all its files.
     pub fn state_root(&self, commit: Option<Oid>) -> Result<Digest, RepoError> {
-        self.change_digest(None, commit)
+        let tree = self.tree_of_side(commit)?;
+        match tree.filter(|_| self.remembers_digests) {
+            Some(tree) => self
+                .repo()
+                .digest_of(tree, || self.change_digest(None, commit)),
+            None => self.change_digest(None, commit),
+        }
     }
 
     /// Returns the digest of the state that a change leads to.
@@ -292,12 +302,7 @@ impl Walk<'_> {
 
     /// Returns the raw bytes of a tree. An absent tree is empty.
     fn raw(&self, tree: Option<Oid>) -> Result<Vec<u8>, RepoError> {
-        match tree {
-            None => Ok(Vec::new()),
-            // Git need not store the empty tree.
-            Some(oid) if oid == oid.format().empty_tree() => Ok(Vec::new()),
-            Some(oid) => self.objects.expect(oid, ObjectKind::Tree),
-        }
+        tree.map_or(Ok(Vec::new()), |oid| self.objects.raw_tree(oid))
     }
 }
 
@@ -313,10 +318,7 @@ fn check_limit(oid: Oid, count: usize, limit: usize, unit: &str) -> Result<(), R
 }
 
 fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
-    let Some(oid) = oid else {
-        return Ok(Vec::new());
-    };
-    tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
+    oid.map_or(Ok(Vec::new()), |oid| super::paths::entries(oid, raw))
 }
 
 fn item(entry: TreeEntry<'_>) -> TreeFile {

@@ -21,6 +21,7 @@ mod known_digests;
 pub mod merge;
 mod packing;
 pub mod patch;
+mod paths;
 mod rev_list;
 pub(crate) mod stacks;
 mod tree;

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use super::lfs::skip_lfs_key;
 use crate::fault;
 use crate::id::Oid;
 use crate::repo::process::cause::{
@@ -146,6 +147,9 @@ impl Repo {
         if self.remote_exists(remote)? && self.config(&mirror)?.is_some() {
             command = command.config(&mirror, "false");
         }
+        if self.remote_exists(remote)? && self.is_on(&skip_lfs_key(remote))? {
+            command = command.env("GIT_LFS_SKIP_PUSH", "1");
+        }
         let command = command.args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
         Ok(command.watched(&self.watcher))
     }
@@ -274,7 +278,7 @@ fn plain_push(command: GitCommand) -> GitCommand {
         .config("push.gpgSign", "false")
 }
 
-pub(super) fn fetch_options(command: GitCommand) -> GitCommand {
+pub(in crate::repo) fn fetch_options(command: GitCommand) -> GitCommand {
     without_colours(command)
         .config("fetch.prune", "false")
         .config("fetch.writeCommitGraph", "false")

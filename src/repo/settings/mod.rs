@@ -4,4 +4,5 @@ pub(super) mod cache;
 pub(super) mod config;
 mod editor;
 pub(super) mod hooks;
+mod own;
 mod worktree;

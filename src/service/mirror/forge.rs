@@ -54,6 +54,14 @@ impl ForgeRemote {
         fetched.map_err(|error| self.condition_of(&error))
     }
 
+    /// Uploads the files of Git LFS that a move of the branch needs.
+    pub fn push_lfs_files(&self, branch: &RefName, old: Option<Oid>, new: Oid) -> ForgeResult<()> {
+        let pushed = self
+            .repo
+            .push_lfs_files(&self.url, branch.as_str(), (old, new));
+        pushed.map_err(|error| self.condition_of(&error))
+    }
+
     /// Moves refs forward in one push, which need not be atomic.
     pub fn push(&self, branch: &RefName, refs: &BTreeMap<String, Oid>) -> ForgeResult<()> {
         let pushes = Vec::from_iter(refs.iter().map(|(name, value)| forward(name, *value)));

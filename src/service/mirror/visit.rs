@@ -113,6 +113,8 @@ impl Visit {
             standing = ForgeStanding::Behind;
         }
         report.has_pushed = true;
+        self.forge
+            .push_lfs_files(branch, report.mirrored, *commit)?;
         self.forge.push(branch, &due)?;
         (report.mirrored, report.memory) = (Some(*commit), ForgeMemory::Held(*commit));
         Ok(standing)

@@ -1,6 +1,6 @@
 //! The loop of one panel: it syncs, asks the planner, does what the plan says, and waits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -22,6 +22,7 @@ use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Context, Error, Result, WriteOptions};
+use crate::id::Oid;
 use crate::service::mirror::Mirror;
 use crate::service::reviewer::program::Program;
 use crate::service::state::Health;
@@ -60,6 +61,8 @@ pub(crate) struct Panel<'a> {
     members: Members,
     mirror: Option<Mirror<'a>>,
     publisher: Publisher<'a>,
+    /// The proposed commits whose files of Git LFS were copied from the sources.
+    copied: BTreeSet<Oid>,
     opened: Instant,
     is_interrupted: fn() -> bool,
     /// Dropped last, because jobs run in it.
@@ -126,6 +129,7 @@ impl<'a> Panel<'a> {
             members: Members::new(settings.keys.keys().cloned()),
             mirror: Mirror::of(mirror, &settings.directory, context),
             publisher,
+            copied: BTreeSet::new(),
             opened: Instant::now(),
             is_interrupted: request.is_interrupted,
             directory,
@@ -267,6 +271,16 @@ impl<'a> Panel<'a> {
         let situation = self
             .survey
             .situation(&sources, self.opened.elapsed(), errors)?;
+        for open in &situation.changes {
+            if let Some(change) = session.loaded.tally.ref_change(open.id)
+                && let Some(to) = change.to
+                && self.copied.insert(to)
+                && let Err(error) = session.repo.keep_lfs_files(change.from, to)
+            {
+                // Checks and the mirror look into the sources again.
+                tracing::warn!(%error, "files of Git LFS were not copied");
+            }
+        }
 
         // No other panel starts a job between this plan and its permits.
         let mut load = link.load.lock();

@@ -6,6 +6,7 @@ use crate::client::{
     Code, Context, Error, Identity, NextStep, Participant, Result, Retry, WriteOptions,
 };
 use crate::repo::{Environment, Repo};
+use crate::service::restore::known_clones;
 use crate::service::reviewer::isolation::{Host, Isolation};
 
 /// Opens the clone of a panel, and finds out what confines its jobs.
@@ -16,6 +17,8 @@ pub(crate) fn open_clone(
     git: &Environment,
 ) -> Result<(Repo, Isolation)> {
     let repo = Repo::discover_with(&settings.clone, settings.git(git)?)?;
+    let named = settings.source.iter().map(|top| top.join(".git"));
+    let repo = repo.with_sources(named.chain(known_clones(&settings.directory)?));
     let secrets = settings.secrets().chain(context.sign_state.clone());
     let isolation = Isolation::probe(host, &repo, secrets.collect())?;
     Ok((repo, isolation))

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use super::charter::key_in;
 use super::detect::FORGE;
+use super::forge_address::push_addresses;
 use super::locate::DRAFT_KEY;
 use super::names::{AUTHOR, OWNER, REMOTE};
 use super::owner;
@@ -19,7 +20,7 @@ use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
 use crate::quote;
-use crate::repo::{Repo, remove_all};
+use crate::repo::{Repo, lfs_address, remove_all, skip_lfs_key};
 use crate::service::state::Address;
 
 /// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
@@ -190,7 +191,7 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
     let token = panel.token()?;
     let token = token.ok_or_else(|| Error::internal("The panel has no token."))?;
     if repo.config(&url_key())?.is_some_and(|old| old != url) {
-        forget_token(repo)?;
+        forget_address(repo)?;
     }
     let key = author_key(repo, None);
     // A relative path moves with the clone. It starts at the directory that contains `.git`.
@@ -199,12 +200,23 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         Some(relative) => relative.display().to_string(),
         None => path_setting(&key)?,
     };
+    // An empty value drops her own headers, which may hold a login for another host.
+    let (header_key, header) = (header_key(&url), format!("Authorization: Bearer {token}"));
+    if !repo
+        .config_all(&header_key)?
+        .ends_with(&[String::new(), header.clone()])
+    {
+        repo.set_config(&header_key, "")?;
+        repo.add_config(&header_key, &header)?;
+    }
+    // Her rules for other addresses, such as from `http://` to `https://`, yield to a longer one.
+    let [for_fetches, for_pushes] = rewrite_keys(&url);
     let settings = [
         (PANEL_KEY, link.ledger.to_string()),
-        (
-            &format!("http.{url}.extraHeader"),
-            format!("Authorization: Bearer {token}"),
-        ),
+        (&for_fetches, url.clone()),
+        (&for_pushes, url.clone()),
+        // The service takes the files of Git LFS from this clone, and serves none.
+        (&skip_lfs_key(REMOTE), "true".to_owned()),
         (&url_key(), url),
         (REMOTE_KEY, REMOTE.to_owned()),
         (MEMBER_KEY, link.author.to_string()),
@@ -227,6 +239,10 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         // The token must not travel through the user's proxy.
         repo.set_config(&format!("remote.{REMOTE}.proxy"), "")?;
     }
+    // Git LFS downloads from the remote that a branch tracks.
+    if let Some(forge) = push_addresses(site, Some(link.branch))?.first() {
+        repo.set_config(&format!("remote.{REMOTE}.lfsurl"), &lfs_address(forge))?;
+    }
     Ok(())
 }
 
@@ -234,9 +250,20 @@ fn url_key() -> String {
     format!("remote.{REMOTE}.url")
 }
 
-fn forget_token(repo: &Repo) -> Result<()> {
+fn header_key(url: &str) -> String {
+    format!("http.{url}.extraHeader")
+}
+
+fn rewrite_keys(url: &str) -> [String; 2] {
+    ["insteadOf", "pushInsteadOf"].map(|name| format!("url.{url}.{name}"))
+}
+
+/// Removes the settings for the address that the service had so far, with its token.
+fn forget_address(repo: &Repo) -> Result<()> {
     if let Some(url) = repo.config(&url_key())? {
-        repo.unset_config(&format!("http.{url}.extraHeader"))?;
+        for key in rewrite_keys(&url).into_iter().chain([header_key(&url)]) {
+            repo.unset_config(&key)?;
+        }
     }
     Ok(())
 }
@@ -244,7 +271,7 @@ fn forget_token(repo: &Repo) -> Result<()> {
 /// Removes the hooks, the remote and the settings. The ledger and the author's key stay.
 pub(super) fn detach(repo: &Repo, branch: &str) -> Result<()> {
     uninstall(repo, Uninstall::Clone)?;
-    forget_token(repo)?;
+    forget_address(repo)?;
     if repo.remote_exists(REMOTE)? {
         repo.remove_remote(REMOTE)?;
     }

@@ -13,7 +13,7 @@ use super::instructions::{self, Instructed};
 use super::locate::DRAFT_KEY;
 use super::lost_entries::recover;
 use super::names::OWNER;
-use super::own_clone::COPIED;
+use super::own_clone;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start};
 use super::running::{rule_text, save_settings};
@@ -65,11 +65,12 @@ pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instru
         site.confirm(&[plan.lines()?, vec![commit]].concat())?;
     }
     let (owner, init) = plan.charter(site)?;
-    let clone = plan.repositories(site, site.repo, commit, Vec::new())?;
-    let instructed = instructions::commit(site, &clone, plan.short_branch())?;
-    let own = format!("{0}:{0}", plan.branch);
-    site.open(&plan.draft.repository())?
-        .fetch(&path_setting(clone.work_dir())?, &[own])?;
+    let bare = plan.repository(site.repo, commit, Vec::new())?;
+    let instructed = instructions::commit(site, &bare, plan.branch.as_str(), commit)?;
+    let clone = plan.own_clone(site)?;
+    if let Some(first) = bare.read(plan.branch.as_str())? {
+        bare.remember_state_root(first, &[&clone, site.repo])?;
+    }
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
     plan.finish(site, ledger, &owner)?;
     Ok((ledger, instructed))
@@ -116,8 +117,8 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     let why = successor_text(changes, notice(&session, site.context)?);
     announce(site, &session, EventKind::Replacing, why.clone())?;
 
-    let clone = plan.repositories(site, &source, commit, ledger_refspecs(&source)?)?;
-    let bare = site.open(&plan.draft.repository())?;
+    let bare = plan.repository(&source, commit, ledger_refspecs(&source)?)?;
+    let clone = plan.own_clone(site)?;
     remember(&bare, old, None)?;
     let request = Join {
         genesis: Some(old.to_string()),
@@ -252,33 +253,21 @@ impl Plan {
         Ok((owner, init))
     }
 
-    /// Creates the bare repository with the branch and these refspecs of `source`. Returns its clone.
+    /// Creates the bare repository with the branch and these refspecs of `source`.
     ///
     /// Nobody has seen what an interrupted run left here, so that is thrown away.
-    fn repositories(
-        &self,
-        site: &Site<'_>,
-        source: &Repo,
-        commit: Oid,
-        mut refspecs: Vec<String>,
-    ) -> Result<Repo> {
+    fn repository(&self, source: &Repo, commit: Oid, mut refspecs: Vec<String>) -> Result<Repo> {
         let (path, clone) = (self.draft.repository(), self.draft.clone_directory());
         for old in [&path, &clone].into_iter().filter(|it| it.exists()) {
             remove_all(old).map_err(|error| Error::file(old, error))?;
         }
-        site.repo.create_bare(&path, self.branch.as_str())?;
-        let bare = site.open(&path)?;
         refspecs.push(format!("{commit}:{}", self.branch));
-        bare.fetch(&path_setting(source.git_dir())?, &refspecs)?;
-        let clone = bare.clone_remote(&path_setting(&path)?, &clone, &[])?;
-        // The directory will be renamed.
-        clone.set_config("remote.origin.url", "../repo.git")?;
-        for name in COPIED {
-            if let Some(value) = site.repo.local_config(name)? {
-                clone.set_config(name, &value)?;
-            }
-        }
-        Ok(clone)
+        Ok(source.copy_to_bare(&path, self.branch.as_str(), &refspecs)?)
+    }
+
+    fn own_clone(&self, site: &Site<'_>) -> Result<Repo> {
+        let remote = path_setting(&self.draft.repository())?;
+        own_clone::create(site, &self.draft, &remote, &self.draft.clone_directory())
     }
 
     /// Signs the settings, and makes the draft a panel.

@@ -4,9 +4,11 @@ use std::fs;
 use std::path::Path;
 
 use super::request::Site;
+use crate::charter::RefName;
 use crate::client::{Error, Note, Result};
+use crate::id::Oid;
 use crate::reader::read_bytes;
-use crate::repo::Repo;
+use crate::repo::{ObjectKind, Objects, Repo, TreeFile};
 
 /// How the line begins, whatever the branch is called.
 const START: &str = "Never push or merge to `";
@@ -52,67 +54,86 @@ fn read(file: &Path) -> Result<Option<Vec<u8>>> {
         .map_err(|error| Error::file(file, error))
 }
 
-fn is_present(file: &Path) -> bool {
-    file.symlink_metadata().is_ok()
+/// Returns the content of a plain file or a link in a commit. `None` for anything else.
+fn content(objects: &Objects, entry: Option<TreeFile>) -> Result<Option<Vec<u8>>> {
+    match entry {
+        Some(file) if file.is_regular() || file.is_link() => {
+            Ok(Some(objects.expect(file.oid, ObjectKind::Blob)?))
+        }
+        _ => Ok(None),
+    }
 }
 
-/// Adds the line in the working tree of `clone`, and commits it under the person's name. That
-/// happens before the ledger exists, because afterwards these files need her approval.
-pub(super) fn commit(site: &Site<'_>, clone: &Repo, branch: &str) -> Result<Instructed> {
-    let (line, committed) = (line(branch), clone.work_dir().join(AGENTS));
+/// Commits the line under the person's name, to a branch of `bare` that is at `parent`. That happens
+/// before the ledger exists, because afterwards these files need her approval.
+pub(super) fn commit(
+    site: &Site<'_>,
+    bare: &Repo,
+    branch: &str,
+    parent: Oid,
+) -> Result<Instructed> {
+    let (short, objects) = (RefName::shorten(branch), bare.objects()?);
+    let line = line(short);
     let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
     trees.push(site.repo.work_dir().to_owned());
     // Git overwrites an ignored file when it checks out a commit that has the same path.
     let hers = trees
         .iter()
         .map(|tree| tree.join(AGENTS))
-        .find(|it| is_present(it));
+        .find(|it| it.symlink_metadata().is_ok());
     let mut changed = Vec::new();
     for name in FILES {
-        let file = clone.work_dir().join(name);
-        let old = if name == AGENTS && !is_present(&file) && hers.is_none() {
-            Some(Vec::new())
-        } else {
-            read(&file)?
+        let old = match objects.entry_at(parent, name.as_bytes())? {
+            None if name == AGENTS && hers.is_none() => Some(Vec::new()),
+            entry => content(&objects, entry.filter(|it| it.is_regular()))?,
         };
         if let Some(new) = old.and_then(|old| with_line(&old, &line)) {
-            fs::write(&file, new).map_err(|error| Error::file(&file, error))?;
-            changed.push(name);
+            changed.push((name, new));
         }
     }
     if !changed.is_empty() {
         let name = site.repo.config("user.name")?;
         let email = site.repo.config("user.email")?.unwrap_or_default();
         let identity = (name.as_deref().unwrap_or("owner"), email.as_str());
-        clone.commit_files(
-            &changed,
-            "Tell coding agents how to propose a change",
-            identity,
-        )?;
+        let message = "Tell coding agents how to propose a change";
+        bare.commit_files((branch, parent), &changed, message, identity)?;
     }
-    let (seen, why) = match hers {
-        Some(file) if !is_present(&committed) => (file, format!("{branch} does not track it")),
-        _ => (committed, "it is not a plain text file".to_owned()),
+    let commit = bare.read(branch)?.unwrap_or(parent);
+    let (seen, why) = match (objects.entry_at(commit, AGENTS.as_bytes())?, hers) {
+        (None, Some(file)) => {
+            let text = file.is_file().then(|| read_bytes(&file, 1 << 20));
+            (
+                text.and_then(|it| it.ok()),
+                format!("{short} does not track it"),
+            )
+        }
+        (mut entry, _) => {
+            if entry.is_some_and(TreeFile::is_link) {
+                let target = content(&objects, entry)?.unwrap_or_default();
+                entry = objects.entry_at(commit, target.strip_prefix(b"./").unwrap_or(&target))?;
+            }
+            (
+                content(&objects, entry)?,
+                "it is not a plain text file".to_owned(),
+            )
+        }
     };
+    let has_line = seen.is_some_and(|it| String::from_utf8_lossy(&it).contains(COMMAND));
     let missing = format!(
         "{AGENTS} was left as it is, because {why}. Add this line where your agents read it: {line}"
     );
     Ok(Instructed {
-        files: changed.into_iter().map(str::to_owned).collect(),
-        note: (!has_line(&seen)).then_some(Note::Install(missing)),
+        files: changed.iter().map(|(name, _)| (*name).to_owned()).collect(),
+        note: (!has_line).then_some(Note::Install(missing)),
     })
 }
 
-/// Returns whether an agent that reads a file, also through a link, finds the line.
-fn has_line(file: &Path) -> bool {
-    file.is_file()
-        && read_bytes(file, 1 << 20).is_ok_and(|it| String::from_utf8_lossy(&it).contains(COMMAND))
-}
-
-/// Returns a text with the line as its last paragraph. `None` if it needs none, or is UTF-16.
+/// Returns a text with the line as its last paragraph. `None` if it needs none, is UTF-16, or is
+/// a pointer of Git LFS.
 fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
-    if text.contains(COMMAND) || text.contains("@AGENTS.md") || old.contains(&0) {
+    let is_no_text = old.contains(&0) || text.starts_with("version https://git-lfs");
+    if text.contains(COMMAND) || text.contains("@AGENTS.md") || is_no_text {
         return None;
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };

@@ -1,6 +1,7 @@
 //! The clone in the directory of a panel. It holds nothing that cannot be made again.
 
 use std::fs;
+use std::path::Path;
 
 use super::request::Site;
 use super::running::last_record;
@@ -9,12 +10,12 @@ use crate::client::session::Session;
 use crate::client::setup::join::{Join, join};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
-use crate::repo::remove_all;
+use crate::repo::{Repo, remove_all};
 use crate::service::panel::Report;
 use crate::service::state::PanelHome;
 
 /// The settings that the clone of a panel takes from the user's clone.
-pub(super) const COPIED: [&str; 2] = ["core.sshCommand", "quorum.runner"];
+const COPIED: [&str; 3] = ["core.sshCommand", "lfs.url", "quorum.runner"];
 
 /// Clones `remote` for a panel whose clone is missing or damaged, whole or not at all. A damaged
 /// one is set aside.
@@ -33,25 +34,51 @@ pub(super) fn ensure(
         // Reading all objects takes long, so it needs a reason.
         && (last_record(panel)?.failures.is_empty() || session.repo.passes_fsck()?)
     {
-        return Ok(());
+        return configure(site, panel, &session.repo);
     }
     create_private_directory(&panel.0)?;
     let damaged = panel.0.join("clone.damaged");
     for old in [&draft, &damaged] {
         remove_all(old).map_err(|error| Error::file(old, error))?;
     }
-    let clone = site.repo.clone_remote(remote, &draft, &COPIED)?;
-    if panel.repository().exists() {
-        clone.set_config("remote.origin.url", "../repo.git")?;
-    }
+    let clone = create(site, panel, remote, &draft)?;
     let request = Join {
         genesis: Some(ledger.to_string()),
         ..Join::default()
     };
-    join(&site.open(&draft)?, site.context, &request)?;
+    join(&clone, site.context, &request)?;
     if path.exists() {
         fs::rename(&path, &damaged).map_err(|error| Error::file(&path, error))?;
     }
     fs::rename(&draft, &path).map_err(|error| Error::file(&path, error))?;
     Report::request(&panel.0)
+}
+
+/// Clones `remote` into a directory of a panel.
+pub(super) fn create(
+    site: &Site<'_>,
+    panel: &PanelHome,
+    remote: &str,
+    path: &Path,
+) -> Result<Repo> {
+    let is_local = panel.repository().exists();
+    site.repo
+        .clone_for_panel((remote, is_local), path, &COPIED)?;
+    let clone = site.open(path)?;
+    if is_local {
+        // The directory of a new panel will be renamed.
+        clone.set_config("remote.origin.url", "../repo.git")?;
+    }
+    configure(site, panel, &clone)?;
+    Ok(clone)
+}
+
+/// Fits the repositories of a panel to the user's present settings.
+fn configure(site: &Site<'_>, panel: &PanelHome, clone: &Repo) -> Result<()> {
+    let is_local = panel.repository().exists();
+    if is_local {
+        site.open(&panel.repository())?.set_own_settings(true)?;
+    }
+    clone.include_settings_of(site.repo)?;
+    Ok(clone.set_own_settings(is_local)?)
 }

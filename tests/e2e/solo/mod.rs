@@ -7,6 +7,7 @@ mod life_cycle;
 mod repair;
 mod restore;
 mod server;
+mod sources;
 mod start;
 mod takeover;
 mod terminal;

@@ -1,7 +1,7 @@
 //! Puts files of Git LFS in place of their pointers.
 //!
-//! With Git LFS, a commit holds a small pointer, and the file itself is in a store of the clone.
-//! Downloads nothing.
+//! With Git LFS, a commit holds a small pointer, and the file itself is in a store of the clone,
+//! or of one of its sources. Downloads nothing.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read as _, Write as _};
@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 use sha2::{Digest as _, Sha256};
 
 use super::budget::Budget;
-use crate::id::Digest;
-use crate::repo::process::git::{self, GitCommand};
+use crate::id::{Digest, Oid};
+use crate::repo::process::git::{self, GitCommand, parse_oid};
 use crate::repo::{Repo, RepoError};
 
 /// A pointer of Git LFS is shorter than this many bytes.
@@ -36,6 +36,18 @@ pub(super) struct Pointer {
     content: Digest,
 }
 
+/// The directories in which Git LFS keeps files: that of a repository, then those of its sources.
+pub(super) struct Stores(Vec<PathBuf>);
+
+/// Returns whether a working tree has the file itself at this path, and not its pointer.
+pub(in crate::repo) fn is_filled(path: &Path) -> bool {
+    let Ok(file) = path.metadata() else {
+        return false;
+    };
+    let is_pointer = || fs::read(path).is_ok_and(|bytes| Pointer::parse(path, &bytes).is_some());
+    file.is_file() && (file.len() >= POINTER_BYTES as u64 || !is_pointer())
+}
+
 impl Pointer {
     /// Parses the whole content of the file at `path`. Returns `None` if it is no pointer.
     pub fn parse(path: &Path, bytes: &[u8]) -> Option<Self> {
@@ -53,14 +65,38 @@ impl Pointer {
         })
     }
 
-    /// Replaces the pointer by its file. Returns `false` if the store lacks the file, or has other
-    /// bytes in its place.
-    pub fn fill(&self, store: &Path, budget: &mut Budget) -> Result<bool, RepoError> {
+    fn path_in(&self, store: &Path) -> PathBuf {
         let name = self.content.to_string();
         let (first, rest) = name.split_at(2);
         let (second, _) = rest.split_at(2);
-        let source = store.join("objects").join(first).join(second).join(&name);
-        let Ok(mut stored) = File::open(&source) else {
+        store.join("objects").join(first).join(second).join(&name)
+    }
+
+    /// Opens the file in the first store that has it.
+    fn open(&self, stores: &Stores) -> Option<File> {
+        let mut paths = stores.0.iter().map(|store| self.path_in(store));
+        File::open(paths.find(|path| path.is_file())?).ok()
+    }
+
+    /// Copies the file to `target`, whole or not at all, if a store has it.
+    fn keep(&self, stores: &Stores, target: &Path) -> io::Result<()> {
+        if !target.exists()
+            && let (Some(mut stored), Some(directory)) = (self.open(stores), target.parent())
+        {
+            fs::create_dir_all(directory)?;
+            let mut draft = tempfile::NamedTempFile::new_in(directory)?;
+            if copy(&mut stored, draft.as_file_mut())? == self.content {
+                draft.as_file().sync_all()?;
+                draft.persist(target)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Replaces the pointer by its file. Returns `false` if the stores lack the file, or have other
+    /// bytes in its place.
+    pub fn fill(&self, stores: &Stores, budget: &mut Budget) -> Result<bool, RepoError> {
+        let Some(mut stored) = self.open(stores) else {
             return Ok(false);
         };
         let failed = RepoError::io(&self.path);
@@ -95,8 +131,43 @@ fn copy(from: &mut File, to: &mut File) -> io::Result<Digest> {
 }
 
 impl Repo {
-    /// Returns the directory in which Git LFS keeps its files for this clone.
-    pub(super) fn lfs_store(&self) -> Result<PathBuf, RepoError> {
+    /// Returns where Git LFS keeps its files for this clone and for its sources.
+    pub(super) fn lfs_store(&self) -> Result<Stores, RepoError> {
+        let stores = self.and_sources().map(Repo::own_lfs_store);
+        Ok(Stores(stores.collect::<Result<_, _>>()?))
+    }
+
+    /// Copies into this clone the files that `new` and its history name, and `old` does not. So they
+    /// outlast `git lfs prune` in a source. Returns whether the commits name any.
+    pub(crate) fn keep_lfs_files(&self, old: Option<Oid>, new: Oid) -> Result<bool, RepoError> {
+        let (stores, mut has_pointers) = (self.lfs_store()?, false);
+        if !stores.0.iter().any(|store| store.join("objects").is_dir()) {
+            return Ok(false);
+        }
+        let listed = self
+            .git("rev-list")
+            .args(["--objects", "--filter=object:type=blob"])
+            .arg(format!("--filter=blob:limit={POINTER_BYTES}"))
+            .arg(new.to_string())
+            .args(old.map(|old| format!("^{old}")))
+            .arg("--")
+            .run()?;
+        let (objects, own) = (self.objects()?, self.own_lfs_store()?);
+        let text = String::from_utf8_lossy(&listed.stdout);
+        // The line of a commit has no path.
+        for (id, path) in text.lines().filter_map(|line| line.split_once(' ')) {
+            let blob = objects.read_whole(parse_oid("rev-list", id.as_bytes())?)?;
+            if let Some(pointer) = Pointer::parse(Path::new(path), &blob.data) {
+                let target = pointer.path_in(&own);
+                let kept = pointer.keep(&stores, &target);
+                kept.map_err(RepoError::io(&target))?;
+                has_pointers = true;
+            }
+        }
+        Ok(has_pointers)
+    }
+
+    fn own_lfs_store(&self) -> Result<PathBuf, RepoError> {
         // Git LFS starts a relative path in the git directory, and expands no `~`.
         let setting = self.config("lfs.storage")?.unwrap_or_default();
         let store = if setting.is_empty() { "lfs" } else { &setting };

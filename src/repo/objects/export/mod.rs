@@ -3,6 +3,6 @@
 mod budget;
 mod conversions;
 mod files;
-mod lfs;
+pub(in crate::repo) mod lfs;
 mod submodules;
 pub(in crate::repo) mod whole;

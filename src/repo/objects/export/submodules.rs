@@ -1,11 +1,13 @@
-//! Opens the object databases of the submodules that this clone has.
+//! Opens the object databases of the submodules that this clone and its sources have.
 //!
 //! A commit names each submodule by the id of a commit, so any database that has this commit will
-//! do. No name or address that a proposal contains leads to a directory here.
+//! do. No address is used, and no name in a proposal leads to a directory here.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use crate::repo::discover::beside_git_dir;
+use crate::repo::process::git::GitCommand;
 use crate::repo::settings::cache::SettingsCache;
 use crate::repo::{Objects, Repo};
 
@@ -13,13 +15,16 @@ use crate::repo::{Objects, Repo};
 const MOST_DIRECTORIES: usize = 4096;
 
 impl Repo {
-    /// Returns the object databases of all submodules in this clone, also of submodules of
-    /// submodules. Leaves out those that cannot be opened.
+    /// Returns the object databases of all submodules in this clone and its sources, also of
+    /// submodules of submodules. Leaves out those that cannot be opened.
     pub(in crate::repo) fn submodules(&self) -> Vec<Objects> {
+        let mut directories = Vec::new();
         // A linked worktree has submodules of its own.
-        let mut directories = vec![self.git_dir().join("modules")];
-        if self.worktree_git_dir() != self.git_dir() {
-            directories.push(self.worktree_git_dir().join("modules"));
+        for git_dir in self.and_sources().flat_map(Repo::worktrees).flatten() {
+            directories.push(git_dir.join("modules"));
+            // `git submodule add` leaves the `.git` of an existing repository where it is.
+            let trees = beside_git_dir(&git_dir).map(|top| self.submodule_trees(&top));
+            directories.extend(trees.iter().flatten().map(|tree| tree.join(".git")));
         }
         let mut found = Vec::new();
         let mut looked_at = 0;
@@ -39,6 +44,32 @@ impl Repo {
             }
         }
         found
+    }
+
+    /// Returns the directories of the submodules that are checked out in a working tree, at any depth.
+    pub(in crate::repo) fn submodule_trees(&self, top: &Path) -> Vec<PathBuf> {
+        if !top.join(".gitmodules").is_file() {
+            return Vec::new();
+        }
+        let listed = GitCommand::new(&self.env, top, "config")
+            .args(["--file=.gitmodules", "--null", "--get-regexp"])
+            .arg(r"^submodule\..*\.path$")
+            .run();
+        // A file that Git cannot read names no submodule.
+        let bytes = listed.map(|output| output.stdout).unwrap_or_default();
+        let (text, mut trees) = (String::from_utf8_lossy(&bytes), Vec::new());
+        for (_key, path) in text.split('\0').filter_map(|it| it.split_once('\n')) {
+            let tree = top.join(path);
+            // An author writes this file, so a path or a link could lead to any other repository.
+            if let (Ok(top), Ok(git)) = (top.canonicalize(), tree.join(".git").canonicalize())
+                && git.starts_with(&top)
+                && git.parent() != Some(&top)
+            {
+                trees.extend(self.submodule_trees(&tree));
+                trees.push(tree);
+            }
+        }
+        trees
     }
 
     /// Returns the submodule with this git directory.

@@ -1,0 +1,54 @@
+//! Reads and writes single files of a commit, without a walk through its whole tree.
+
+use super::tree::{TreeEntry, encode_tree, parse_tree};
+use super::{ObjectKind, Objects};
+use crate::id::Oid;
+use crate::repo::{RepoError, TreeFile};
+
+impl Objects {
+    /// Returns what a commit has at a path, which may be a directory. Follows no link.
+    pub(crate) fn entry_at(&self, commit: Oid, path: &[u8]) -> Result<Option<TreeFile>, RepoError> {
+        let (mut tree, mut found) = (Some(self.tree_of(self.peel(commit)?)?), None);
+        for name in path.split(|byte| *byte == b'/') {
+            let Some(oid) = tree else {
+                return Ok(None);
+            };
+            let raw = self.raw_tree(oid)?;
+            let entry = entries(oid, &raw)?.into_iter().find(|it| it.name == name);
+            tree = entry.filter(TreeEntry::is_tree).map(|it| it.oid);
+            found = entry.map(|TreeEntry { mode, oid, .. }| TreeFile { mode, oid });
+        }
+        Ok(found)
+    }
+
+    /// Stores the tree of a commit with these files in its top directory. A file keeps its mode.
+    pub(in crate::repo) fn tree_with_files(
+        &self,
+        commit: Oid,
+        files: &[(&str, Vec<u8>)],
+    ) -> Result<Oid, RepoError> {
+        let tree = self.tree_of(commit)?;
+        let raw = self.raw_tree(tree)?;
+        let mut all = entries(tree, &raw)?;
+        for (name, content) in files {
+            let (name, oid, mode) = (name.as_bytes(), self.write_blob(content)?, 0o100_644);
+            match all.iter_mut().find(|it| it.name == name) {
+                Some(entry) => entry.oid = oid,
+                None => all.push(TreeEntry { name, mode, oid }),
+            }
+        }
+        self.write(ObjectKind::Tree, &encode_tree(all))
+    }
+
+    /// Returns the raw bytes of a tree. Git need not store the empty tree.
+    pub(super) fn raw_tree(&self, oid: Oid) -> Result<Vec<u8>, RepoError> {
+        if oid == oid.format().empty_tree() {
+            return Ok(Vec::new());
+        }
+        self.expect(oid, ObjectKind::Tree)
+    }
+}
+
+pub(super) fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
+    parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
+}

@@ -1,0 +1,92 @@
+//! The settings of the service's own repositories. They shield these from the user's settings for
+//! all repositories, and bring in those that she has only for some.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use super::hooks::HOOKS_PATH;
+use crate::repo::process::git::GitCommand;
+use crate::repo::{Repo, RepoError};
+
+/// How the lines begin that [`Repo::include_settings_of`] writes. Git never writes this form.
+const INCLUDE: &str = "[include] path = ";
+
+impl Repo {
+    /// Overrides the user's settings that would break a repository of the service. `is_local` says
+    /// that it is the repository with the gate, or a clone of that.
+    pub(crate) fn set_own_settings(&self, is_local: bool) -> Result<(), RepoError> {
+        let mut settings = vec![(HOOKS_PATH, if self.bare { "hooks" } else { "/dev/null" })];
+        if is_local {
+            settings.extend([("protocol.file.allow", "always"), ("push.gpgSign", "false")]);
+        }
+        if self.bare {
+            settings.push(("receive.advertisePushOptions", "true"));
+            // Otherwise one malformed object would get in, and stop the fetches of every clone.
+            if self.is_on("fetch.fsckObjects")? {
+                settings.push(("receive.fsckObjects", "true"));
+            }
+        }
+        for (key, value) in settings {
+            if self.config(key)?.as_deref() != Some(value) {
+                self.set_config(key, value)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes this repository read the files that `includeIf` gives to the user's clone. They stand
+    /// first, so this repository's own settings win.
+    pub(crate) fn include_settings_of(&self, user: &Repo) -> Result<(), RepoError> {
+        let mut lines = String::new();
+        for file in user.includes_beyond(self.git_dir())? {
+            let escaped = file.replace('\\', r"\\").replace('"', "\\\"");
+            lines += &format!("{INCLUDE}\"{}\"\n", escaped.replace('\n', r"\n"));
+        }
+        self.edit_config(|old| {
+            let all = old.split_inclusive(|byte| *byte == b'\n');
+            let others = all.filter(|line| !line.starts_with(INCLUDE.as_bytes()));
+            lines.bytes().chain(others.flatten().copied()).collect()
+        })?;
+        Ok(())
+    }
+
+    /// Returns the files that the user's settings include for this repository, and not for the one in
+    /// `other`, which need not exist. Leaves out what these files include in turn.
+    pub(in crate::repo) fn includes_beyond(&self, other: &Path) -> Result<Vec<String>, RepoError> {
+        let known = BTreeSet::from_iter(self.origins_in(other)?);
+        let mut files = Vec::new();
+        for pair in self.origins_in(&self.own_dir)?.windows(2) {
+            // Git lists the settings of a file right after the setting that includes it.
+            if let [parent, file] = pair
+                && known.contains(parent)
+                && !known.contains(file)
+                && !files.contains(file)
+            {
+                files.push(file.clone());
+            }
+        }
+        Ok(files)
+    }
+
+    /// Returns the file of each setting that a git directory gets from the user or the system.
+    fn origins_in(&self, git_dir: &Path) -> Result<Vec<String>, RepoError> {
+        let output = GitCommand::new(&self.env, &self.work_dir, "config")
+            .git_dir(git_dir)
+            .args([
+                "--list",
+                "--null",
+                "--name-only",
+                "--show-scope",
+                "--show-origin",
+            ])
+            .run()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let mut files = Vec::new();
+        for [scope, origin, _key] in Vec::from_iter(text.split('\0')).as_chunks::<3>().0 {
+            if ["system", "global"].contains(scope) {
+                files.extend(origin.strip_prefix("file:").map(str::to_owned));
+            }
+        }
+        Ok(files)
+    }
+}
