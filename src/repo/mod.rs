@@ -26,6 +26,7 @@ mod sources;
 #[cfg(test)]
 pub(crate) mod testing;
 mod text;
+mod warm;
 mod way_back;
 mod work_tree;
 mod working_trees;
@@ -81,6 +82,7 @@ pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;
 pub use sharing::{FileKind, Sharing};
 pub use text::{clean_text, is_unprintable};
+pub(crate) use warm::{Checkout, WarmDirectory, Warmth};
 
 // The released name.
 pub use WorkDone as Progress;

@@ -44,6 +44,10 @@ fn needs_of_panel(
         let title = "Something fails in the panel";
         needs.push(Need::of(NeedKind::Failure, title, failure, Vec::new()));
     }
+    if let Some(why) = &health.warm_off {
+        let title = "The checks run cold";
+        needs.push(Need::of(NeedKind::Failure, title, why, Vec::new()));
+    }
     for (name, reviewer) in &health.work.reviewers {
         if !paused.contains(name) {
             needs.extend(need_of_reviewer(owner, name, reviewer));

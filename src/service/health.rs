@@ -36,6 +36,9 @@ pub(crate) struct PanelHealth {
     /// Where the forge stands. Absent without a mirror, and unless the panel runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub mirror: Option<MirrorState>,
+    /// Why all checks run cold, and what ends that. Absent while they may run warm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warm_off: Option<String>,
 }
 
 /// Whether a panel runs, and why not.
@@ -99,6 +102,7 @@ impl PanelHealth {
             health.work = recorded.health;
             health.failures.extend(recorded.failures);
             health.mirror = health.or_failure(MirrorState::read(directory))?;
+            health.warm_off = health.or_failure(StateFile::WARM_OFF.read(directory))?;
         }
         Ok(health)
     }
@@ -109,6 +113,7 @@ impl PanelHealth {
             work: Health::default(),
             failures: BTreeSet::new(),
             mirror: None,
+            warm_off: None,
         }
     }
 

@@ -13,13 +13,15 @@ use super::removal::Scratch;
 use super::runner;
 use crate::id::Oid;
 use crate::repo::objects::export::whole::Lacking;
-use crate::repo::{Objects, RepoError, StartError};
+use crate::repo::{Objects, Repo, RepoError, StartError};
 
 /// The files of a commit in a temporary directory, ready for a command. Dropping the value removes
 /// them.
 #[derive(Debug)]
 pub struct Prepared {
-    scratch: Scratch,
+    /// The directory above the files.
+    top: PathBuf,
+    _scratch: Scratch,
     files: PathBuf,
     home: PathBuf,
     temporary: PathBuf,
@@ -46,7 +48,8 @@ impl Objects {
         }
         let lacking = self.export_whole(commit, &files)?;
         Ok(Prepared {
-            scratch: Scratch(scratch),
+            top: scratch.path().to_owned(),
+            _scratch: Scratch(scratch),
             files,
             home,
             temporary,
@@ -58,6 +61,27 @@ impl Objects {
 }
 
 impl Prepared {
+    /// Returns the files, the home and the cache that are ready in `top`. Only the temporary
+    /// directory, which is made in `parent`, goes with the value.
+    pub(in crate::repo) fn within(
+        repo: &Repo,
+        top: PathBuf,
+        parent: &Path,
+        lacking: Lacking,
+    ) -> Result<Self, RepoError> {
+        let scratch = tempfile::tempdir_in(parent).map_err(RepoError::io(parent))?;
+        Ok(Self {
+            files: top.join("files"),
+            home: top.join("home"),
+            cache: top.join("cache"),
+            temporary: scratch.path().to_owned(),
+            for_runner: runner::user_variables(repo.environment()),
+            _scratch: Scratch(scratch),
+            top,
+            lacking,
+        })
+    }
+
     /// Returns the top directory of the files.
     pub(crate) fn path(&self) -> &Path {
         &self.files
@@ -90,7 +114,7 @@ impl Prepared {
                 ("HOME", self.home.as_os_str()),
                 ("TMPDIR", self.temporary.as_os_str()),
                 // Without these, git would look for a repository in the directories above.
-                ("GIT_CEILING_DIRECTORIES", self.scratch.0.path().as_os_str()),
+                ("GIT_CEILING_DIRECTORIES", self.top.as_os_str()),
                 ("GIT_CONFIG_NOSYSTEM", "1".as_ref()),
             ],
             for_runner: &self.for_runner,

@@ -48,7 +48,7 @@ fn unlock_all(top: &Path) -> io::Result<()> {
 }
 
 /// Lets the owner of a directory list, enter and change it. The path must not be a link.
-pub(super) fn unlock(directory: &Path) -> io::Result<()> {
+pub(in crate::repo) fn unlock(directory: &Path) -> io::Result<()> {
     #[cfg(unix)]
     {
         use std::os::unix::fs::PermissionsExt as _;

@@ -31,6 +31,9 @@ const POLL: Duration = Duration::from_secs(1);
 /// The first and the longest pause before a panel that has failed is opened again.
 const RETRY: (Duration, Duration) = (Duration::from_secs(2), Duration::from_secs(60));
 
+/// How long a new panel waits for the request of `start`, which would end a trial that has begun.
+const FIRST_REQUEST: Duration = Duration::from_secs(60);
+
 /// A panel that the service should run.
 pub(crate) struct Supervised {
     pub name: String,
@@ -98,8 +101,12 @@ impl Keeper<'_> {
         // Without the last report, the trials run again.
         let last = Report::read(self.directory());
         let mut report = last.ok().flatten().unwrap_or_default();
+        if report.basis.is_none() && self.request.is_empty() {
+            self.rest(FIRST_REQUEST);
+        }
         let (mut pause, mut told) = (RETRY.0, None);
-        while let Err(error) = self.run(&mut report)
+        while !self.has_ended()
+            && let Err(error) = self.run(&mut report)
             && !self.has_ended()
         {
             report.failure = Some(error.message);
@@ -109,11 +116,18 @@ impl Keeper<'_> {
                 self.tell(report.failure.clone().unwrap_or_default());
                 told.clone_from(&report.failure);
             }
-            let failed = Instant::now();
-            while failed.elapsed() < pause && !self.has_ended() {
-                self.link.queue.wait(pause.saturating_sub(failed.elapsed()));
-            }
+            self.rest(pause);
             pause = pause.saturating_mul(2).min(RETRY.1);
+        }
+    }
+
+    /// Waits for a time, unless the panel is ended before.
+    fn rest(&self, pause: Duration) {
+        let started = Instant::now();
+        while started.elapsed() < pause && !self.has_ended() {
+            self.link
+                .queue
+                .wait(pause.saturating_sub(started.elapsed()));
         }
     }
 

@@ -179,6 +179,10 @@ impl<'a> Panel<'a> {
                     Err(error) => errors.push(error),
                 }
             }
+            // What a signal has made fail must not be recorded as damage.
+            if (self.is_interrupted)() {
+                return Ok(());
+            }
             if !errors.is_empty() {
                 pause = pause.min(RETRY);
             }

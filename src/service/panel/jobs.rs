@@ -9,10 +9,10 @@ use super::main_branch::run_on;
 use super::planner::{JobId, JobResult, Load, NewJob, Priority, Work};
 use super::runner::Shared;
 use super::survey::date;
-use super::testers::Testers;
+use super::testers::{TestRun, Testers};
 use crate::charter::MemberName;
 use crate::client::runtime::events::{Event, EventKind};
-use crate::client::runtime::jobs::{Alarm, CheckRun, Job, outcome_text};
+use crate::client::runtime::jobs::{Alarm, Job, describe_run, outcome_text};
 use crate::client::session::Session;
 use crate::client::{Clock, Error, Result};
 use crate::id::EntryId;
@@ -145,20 +145,23 @@ impl Jobs {
             Work::Check(id) => {
                 let names = (&id.member, &id.check);
                 let run = self.testers.on_proposal(session, names, id.proposal)?;
-                let text = run.check.description();
+                let text = describe_run(&id.check, run.name_and_log().1);
                 around.report(EventKind::Checking, &id.member, id.proposal, text);
-                let description = around.describe(&id.member, Some(id.proposal), Some(&run.check));
-                let task = move |stop: &AtomicBool| JobResult::Check(id, run.run(stop));
+                let description = around.describe(&id.member, Some(id.proposal), Some(&run));
+                let task = move |stop: &AtomicBool| {
+                    JobResult::Check(id, run.run(stop).map(|(outcome, _)| outcome))
+                };
                 Ok((Box::new(task), description))
             }
             Work::Main {
                 check,
                 tester,
                 branch,
+                must_run,
             } => {
                 let names = (&tester, &check);
-                let run = self.testers.on_main(session, names, branch.commit)?;
-                let description = around.describe(&tester, None, Some(&run.check));
+                let run = self.testers.on_main(session, names, &branch, must_run)?;
+                let description = around.describe(&tester, None, Some(&run));
                 let logs = self.testers.logs.clone();
                 let task = move |stop: &AtomicBool| {
                     JobResult::Main(check, run_on(&branch, run, &logs, stop))
@@ -228,14 +231,15 @@ impl Surroundings<'_> {
         &self,
         member: &MemberName,
         proposal: Option<EntryId>,
-        check: Option<&CheckRun>,
+        run: Option<&TestRun>,
     ) -> RunningJob {
+        let (check, log) = run.map(TestRun::name_and_log).unzip();
         RunningJob {
             member: member.clone(),
-            check: check.map(|run| run.name.clone()),
+            check: check.cloned(),
             change: proposal.map(|id| self.session.change_id(id)),
             since: u64::try_from(self.clock.now() / 1000).unwrap_or(0),
-            log: check.and_then(|run| run.log.path()).map(Path::to_owned),
+            log: log.flatten().map(Path::to_owned),
         }
     }
 }

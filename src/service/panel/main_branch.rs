@@ -1,5 +1,6 @@
 //! Runs checks on the main branch.
 
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use super::planner::{MainBranch, checks_with_commands};
@@ -23,7 +24,7 @@ pub(super) fn check_main(
     };
     let mut results = Vec::new();
     for check in checks_with_commands(session.charter()?.1) {
-        let run = testers.on_main(session, (tester, check), main.commit)?;
+        let run = testers.on_main(session, (tester, check), &main, true)?;
         results.push(run_on(&main, run, &testers.logs, stop)?);
     }
     Ok(results)
@@ -45,11 +46,16 @@ pub(super) fn run_on(
     logs: &Logs,
     stop: &AtomicBool,
 ) -> Result<MainCheck> {
-    let check = run.check.name.clone();
-    let outcome = run.run(stop)?;
-    let mut result = branch.result(&check, outcome.passed, outcome.text);
-    if !outcome.passed {
-        result.log = logs.failure(outcome.log);
-    }
-    Ok(result)
+    let (check, log) = run.name_and_log();
+    let (check, log) = (check.clone(), log.map(Path::to_owned));
+    let (outcome, longest_run) = run.run(stop)?;
+    Ok(MainCheck {
+        log: if outcome.passed {
+            log.filter(|it| it.exists())
+        } else {
+            logs.failure(outcome.log)
+        },
+        longest_run,
+        ..branch.result(&check, outcome.passed, outcome.text)
+    })
 }

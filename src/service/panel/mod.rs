@@ -7,6 +7,8 @@
 
 mod by_hand;
 mod cache;
+mod check_directory;
+mod company;
 mod executor;
 mod jobs;
 mod keys;
@@ -28,6 +30,7 @@ mod simulator;
 pub(crate) mod ssh_agent;
 mod survey;
 mod testers;
+mod warm_run;
 
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use executor::{Panel, Polling};

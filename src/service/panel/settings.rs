@@ -1,7 +1,7 @@
 //! The settings file of a panel (`docs/reference/panels.md`, "Settings").
 
 use std::collections::BTreeMap;
-use std::num::NonZeroU64;
+use std::num::{NonZeroU8, NonZeroU64};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -106,6 +106,12 @@ pub(crate) struct TesterSettings {
     timeout: Option<NonZeroU64>,
     #[serde(default = "yes")]
     pub confine: bool,
+    /// How many jobs of one check run at once, each in a fixed directory. Without it, any number run,
+    /// in new directories.
+    pub parallel: Option<NonZeroU8>,
+    /// Whether a job in a fixed directory starts with the ignored files of the main branch.
+    #[serde(default = "yes")]
+    pub warm: bool,
 }
 
 impl TesterSettings {

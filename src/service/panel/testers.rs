@@ -1,19 +1,32 @@
 //! How the testers of a panel run the command of a check: setup, files, cache and confinement.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use super::cache::{CacheCopy, Caches};
-use super::planner::Tester;
+use super::check_directory::CheckDirectory;
+use super::company::{CHECKS, Company};
+use super::main_branch::main_branch;
+use super::planner::{MainBranch, Tester};
 use super::settings::{Settings, TesterSettings};
+use super::warm_run::{Directories, Tested, WarmRun};
 use crate::charter::MemberName;
 use crate::client::changes::by_hand::command_of;
-use crate::client::changes::check::CheckOutcome;
-use crate::client::runtime::jobs::{CheckCommand, CheckRun, Logs, RunOptions, shell_command};
+use crate::client::changes::check::{CheckOutcome, proposed_commit};
+use crate::client::runtime::jobs::{
+    CheckCommand, CheckRun, Logs, RunOptions, create_log, shell_command,
+};
 use crate::client::session::Session;
 use crate::client::{Error, Result};
-use crate::id::{EntryId, Oid};
+use crate::id::EntryId;
+use crate::repo::Checkout;
 use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::state::checks_directory;
 
 /// Runs the line `$0`, and then the arguments. Each has its own shell, so a `cd` does not last.
 const AFTER_SETUP: &str = r#"/bin/sh -c "$0" && exec "$@""#;
@@ -27,16 +40,23 @@ pub(super) struct Testers {
     host: Host,
     isolation: Isolation,
     caches: Caches,
+    /// The directory of the panel.
+    panel: PathBuf,
+    /// The fixed directories that jobs have used, by the start of their paths.
+    directories: RefCell<BTreeMap<PathBuf, Directories>>,
     pub logs: Logs,
 }
 
 /// A run that is ready for another thread.
-pub(super) struct TestRun {
-    pub check: CheckRun,
-    /// The cache of a confined command.
-    cache: Option<CacheCopy>,
-    /// Only a pass on the main branch may replace the lasting cache.
-    keeps_cache: bool,
+pub(super) enum TestRun {
+    InFixedDirectory(WarmRun),
+    InNewDirectory {
+        check: CheckRun,
+        /// The cache of a confined command.
+        cache: Option<CacheCopy>,
+        /// Only a pass on the main branch may replace the lasting cache.
+        keeps_cache: bool,
+    },
 }
 
 impl Testers {
@@ -52,6 +72,8 @@ impl Testers {
             host: host.clone(),
             isolation: isolation.clone(),
             caches: Caches::open(&settings.directory)?,
+            panel: settings.directory.components().collect(),
+            directories: RefCell::default(),
             logs: Logs::at(&settings.directory),
         })
     }
@@ -64,7 +86,8 @@ impl Testers {
             let tester = Tester {
                 is_stand_in: !self.settings.contains_key(name),
                 runs_early: self.runs_early(name),
-                fills_cache: self.is_confined(name),
+                fills_cache: self.is_confined(name) || self.has_fixed_directories(name),
+                parallel: self.settings_of(name).and_then(|it| it.parallel),
             };
             roles.insert(name.clone(), tester);
         }
@@ -76,11 +99,23 @@ impl Testers {
         self.settings.keys().min_by_key(|it| !self.is_confined(it))
     }
 
-    fn settings_of(&self, name: &MemberName) -> Option<&TesterSettings> {
-        match self.settings.get(name) {
-            None if self.stand_ins.contains(name) => self.settings.values().next(),
+    /// Returns the tester whose settings a member uses, and these.
+    fn entry_of(&self, name: &MemberName) -> Option<(&MemberName, &TesterSettings)> {
+        match self.settings.get_key_value(name) {
+            None if self.stand_ins.contains(name) => self.settings.first_key_value(),
             own => own,
         }
+    }
+
+    fn settings_of(&self, name: &MemberName) -> Option<&TesterSettings> {
+        Some(self.entry_of(name)?.1)
+    }
+
+    /// The container of a runner may leave files of another user, which nobody here could remove.
+    fn has_fixed_directories(&self, name: &MemberName) -> bool {
+        self.settings_of(name)
+            .is_some_and(|it| it.parallel.is_some())
+            && !self.isolation.has_runner()
     }
 
     /// A runner takes the place of the confinement, because it needs the socket of its engine.
@@ -103,37 +138,127 @@ impl Testers {
         (tester, check): (&MemberName, &MemberName),
         proposal: EntryId,
     ) -> Result<TestRun> {
-        let is_approved = session.loaded.tally.is_reviewed(proposal);
-        let (command, cache) = self.command(session, tester, check, is_approved)?;
-        Ok(TestRun {
+        let tally = &session.loaded.tally;
+        if let Some(change) = tally.ref_change(proposal)
+            && self.has_fixed_directories(tester)
+        {
+            let commit = proposed_commit(session, proposal)?;
+            let checkout =
+                Checkout::new(&session.repo, change.name.as_str(), (change.from, commit));
+            let tested = Tested::Proposal {
+                before: change.from,
+            };
+            return self.warm_run(
+                session,
+                (tester, check),
+                (checkout, tested),
+                &proposal.short(),
+            );
+        }
+        let (command, cache) =
+            self.cached(session, (tester, check), tally.is_reviewed(proposal))?;
+        Ok(TestRun::InNewDirectory {
             check: CheckRun::on_proposal(session, proposal, check, command, &self.logs)?,
             cache,
             keeps_cache: false,
         })
     }
 
-    /// Prepares a run on the value of the main branch.
+    /// Prepares a run on the value of the main branch. Unless it `must_run`, a fixed directory may
+    /// know its result.
     pub fn on_main(
         &self,
         session: &Session,
         (tester, check): (&MemberName, &MemberName),
-        commit: Oid,
+        main: &MainBranch,
+        must_run: bool,
     ) -> Result<TestRun> {
-        let (command, cache) = self.command(session, tester, check, true)?;
-        Ok(TestRun {
+        let commit = main.commit;
+        if self.has_fixed_directories(tester) {
+            let checkout = Checkout::new(&session.repo, main.name.as_str(), (None, commit));
+            let tested = Tested::Main { must_run };
+            return self.warm_run(
+                session,
+                (tester, check),
+                (checkout, tested),
+                &commit.short(),
+            );
+        }
+        let (command, cache) = self.cached(session, (tester, check), true)?;
+        Ok(TestRun::InNewDirectory {
             check: CheckRun::on_commit(&session.repo, commit, check, command, &self.logs)?,
             cache,
             keeps_cache: true,
         })
     }
 
-    fn command(
+    /// Prepares a run in a fixed directory. `id` begins the name of its log.
+    fn warm_run(
+        &self,
+        session: &Session,
+        (name, check): (&MemberName, &MemberName),
+        (checkout, tested): (Checkout, Tested),
+        id: &str,
+    ) -> Result<TestRun> {
+        let (tester, words) = self.words(session, name, check)?;
+        let command = CheckCommand {
+            request: self.options(tester).request(&session.repo, &words)?,
+            files: tester.files.clone(),
+        };
+        let objects = session.loaded.objects();
+        let main = match tested {
+            Tested::Main { .. } => Some(checkout.commit),
+            Tested::Proposal { .. } => main_branch(session)?.map(|main| main.commit),
+        };
+        let confinement = (self.isolation.clone(), tester.read.clone());
+        Ok(TestRun::InFixedDirectory(WarmRun {
+            directories: self.directories(name, check)?,
+            main_tree: main.map(|commit| objects.tree_of(commit)).transpose()?,
+            log: create_log(
+                &session.repo,
+                &self.logs,
+                &format!("{id}.{check}"),
+                &command,
+            )?,
+            check: check.clone(),
+            command,
+            confinement: self.is_confined(name).then_some(confinement),
+            has_secrets: tester.has_secrets(),
+            may_be_warm: tester.warm,
+            checkout,
+            tested,
+            panel: self.panel.clone(),
+        }))
+    }
+
+    /// Returns the directories of a check. Each tester has its own, because one may have secrets.
+    fn directories(&self, name: &MemberName, check: &MemberName) -> Result<Directories> {
+        let Some((name, tester)) = self.entry_of(name) else {
+            return Err(Error::internal("A run has no tester."));
+        };
+        let temporary = self.host.variable("TMPDIR").map(Path::new);
+        let places = checks_directory::ensure(&self.panel, temporary)?.join(check.as_str());
+        let stores = self.panel.join("warm").join(check.as_str());
+        let (key, mut known) = (places.join(name.as_str()), self.directories.borrow_mut());
+        if let Some(directories) = known.get(&key) {
+            return Ok(directories.clone());
+        }
+        let mut directories = Vec::new();
+        for number in 1..=tester.parallel.map_or(1, |count| count.get()) {
+            let name = format!("{name}.{number}");
+            let directory = CheckDirectory::open(places.join(&name), stores.join(&name))?;
+            directories.push(Mutex::new(directory));
+        }
+        Ok(known.entry(key).or_insert(directories.into()).clone())
+    }
+
+    /// Returns the settings of a tester, and the words that run its setup and a check.
+    fn words(
         &self,
         session: &Session,
         name: &MemberName,
         check: &MemberName,
-        is_approved: bool,
-    ) -> Result<(CheckCommand, Option<CacheCopy>)> {
+    ) -> Result<(&TesterSettings, Vec<OsString>)> {
         let line = command_of(session.charter()?.1, check);
         let (Some(tester), Some(line)) = (self.settings_of(name), line) else {
             return Err(Error::internal("A run has no tester, or no command."));
@@ -144,6 +269,17 @@ impl Testers {
             words.push(setup.into());
         }
         words.extend(shell_command(line));
+        Ok((tester, words))
+    }
+
+    /// Returns the command of a run in a new directory, and its copy of the cache.
+    fn cached(
+        &self,
+        session: &Session,
+        (name, check): (&MemberName, &MemberName),
+        is_approved: bool,
+    ) -> Result<(CheckCommand, Option<CacheCopy>)> {
+        let (tester, words) = self.words(session, name, check)?;
         let options = self.options(tester);
         let mut request = options.request_with_cache(&session.repo, &words, is_approved)?;
         let mut cache = None;
@@ -170,18 +306,36 @@ impl Testers {
 }
 
 impl TestRun {
-    /// Runs the command. Ends early when `stop` is set.
-    pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
-        if let Some(cache) = &self.cache {
+    /// Returns the name of the check, and the file that grows while it runs.
+    pub fn name_and_log(&self) -> (&MemberName, Option<&Path>) {
+        match self {
+            Self::InFixedDirectory(run) => (&run.check, run.log.path()),
+            Self::InNewDirectory { check, .. } => (&check.name, check.log.path()),
+        }
+    }
+
+    /// Runs the command. Ends early when `stop` is set. Also returns how long a run on the main
+    /// branch takes at most, if that is known.
+    pub fn run(self, stop: &AtomicBool) -> Result<(CheckOutcome, Option<Duration>)> {
+        let (check, cache, keeps_cache) = match self {
+            Self::InFixedDirectory(run) => return run.run(stop),
+            Self::InNewDirectory {
+                check,
+                cache,
+                keeps_cache,
+            } => (check, cache, keeps_cache),
+        };
+        if let Some(cache) = &cache {
             cache.fill()?;
         }
-        let outcome = self.check.run(stop)?;
-        if let Some(cache) = self.cache
-            && self.keeps_cache
+        let _turn = CHECKS.enter(Company::Any, stop);
+        let outcome = check.run(stop)?;
+        if let Some(cache) = cache
+            && keeps_cache
             && outcome.passed
         {
             cache.keep()?;
         }
-        Ok(outcome)
+        Ok((outcome, None))
     }
 }

@@ -127,10 +127,15 @@ impl Isolation {
 
     /// Returns the words before the command of a job that may also read these paths.
     pub fn prefix(&self, read: &[PathBuf]) -> Result<Vec<OsString>> {
+        self.prefix_writing(read, &[])
+    }
+
+    /// The same for a job that may also write some paths.
+    pub fn prefix_writing(&self, read: &[PathBuf], write: &[PathBuf]) -> Result<Vec<OsString>> {
         let Some(confinement) = &self.confinement else {
             return Ok(self.runner.clone());
         };
-        let prefix = confinement.prefix(read, &[]);
+        let prefix = confinement.prefix(read, write);
         prefix.map_err(|error| Error::new(Code::BadConfig, error.to_string()))
     }
 }

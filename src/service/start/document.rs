@@ -180,6 +180,14 @@ impl Document {
     pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let clone = path_setting(site.top())?;
         self.0.insert("source", value(&clone));
+        if self
+            .0
+            .get("testers")
+            .is_some_and(|it| it.get(TESTER).is_some())
+        {
+            let tester = self.table(&["testers", TESTER])?;
+            tester.entry("parallel").or_insert(value(1));
+        }
         let hidden = self.0.entry("hide").or_insert(value(Array::new()));
         if let Some(paths) = hidden.as_array_mut()
             && paths.iter().all(|known| known.as_str() != Some(&clone))

@@ -18,6 +18,7 @@ use crate::client::session::Session;
 use crate::client::{Answer, Result};
 use crate::service::daemon::Service;
 use crate::service::state::SignedSettings;
+use crate::service::state::checks_directory;
 use crate::store::find_ledgers;
 
 /// What has ended.
@@ -35,8 +36,12 @@ pub(crate) struct Stopped {
 
 /// Ends the service of this user. Nothing lands until the next `start`.
 pub(crate) fn stop(service: &Service<'_>) -> Result<Answer<Stopped>> {
+    let ended = service.stop()?;
+    for panel in service.home.panels()? {
+        checks_directory::remove(&panel.home.0)?;
+    }
     Ok(Answer::yes(Stopped {
-        ended: service.stop()?,
+        ended,
         panels: names(service)?,
         ..Stopped::default()
     }))
@@ -71,9 +76,13 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     };
     let (panel, service) = (site.home.panel(ledger), site.service());
     panel.retire()?;
-    view.kept = Some(panel.0).filter(|directory| directory.exists());
     view.panels = names(&service)?;
     view.ended = view.panels.is_empty() && service.stop()?;
+    if let Err(error) = checks_directory::remove(&panel.0) {
+        // A job may still be ending there. The system cleans its temporary directories.
+        tracing::warn!(%error, "the directory of the checks stays");
+    }
+    view.kept = Some(panel.0).filter(|directory| directory.exists());
     Ok(Answer::yes(view))
 }
 

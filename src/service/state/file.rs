@@ -79,6 +79,12 @@ files! {
     HEALTH "health.json" 1 Json Rebuilt;
     /// The directory in which the jobs of a panel run.
     TEMPORARY "temporary" 1 Text Rebuilt;
+    /// The directory in which the checks of a panel run.
+    CHECKS_DIRECTORY "checks-directory" 1 Text Rebuilt;
+    /// Where a warm state comes from. It is in the directory of that state.
+    WARM "warm.json" 1 Json Rebuilt;
+    /// Its presence makes all checks of a panel run cold. It says why.
+    WARM_OFF "warm-off" 1 Text Rebuilt;
     RUNS "runs.json" 1 Json NeedsOwner("the count of today's reviews starts again");
     REJECTIONS "rejections.json" 1 Json NeedsOwner("the count of rejected versions starts again");
     /// It is in the directory of one reviewer's run on one change.

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -83,8 +84,11 @@ pub(crate) struct MainCheck {
     pub passed: bool,
     /// How the command ended. After a failure, the end of its output follows. Untrusted.
     pub text: String,
-    /// The whole output of a failure.
+    /// The whole output of the run.
     pub log: Option<PathBuf>,
+    /// How long a run on this branch takes at most. `None` if that is not known.
+    #[serde(skip)]
+    pub longest_run: Option<Duration>,
 }
 
 impl Health {
@@ -100,8 +104,8 @@ impl fmt::Display for MainCheck {
         let (branch, commit) = (quote::line(&self.branch), self.commit.short());
         write!(f, "the check {} {verb} on {branch} at {commit}", self.check)?;
         match &self.log {
-            Some(log) => write!(f, "; its log is {}", quote::path(log)),
-            None => Ok(()),
+            Some(log) if !self.passed => write!(f, "; its log is {}", quote::path(log)),
+            _ => Ok(()),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! The files of the service and of its panels.
 
+pub(crate) mod checks_directory;
 pub(crate) mod directory;
 mod file;
 pub(crate) mod health;

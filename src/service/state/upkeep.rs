@@ -62,8 +62,10 @@ impl Upkeep {
                     clone.pack_objects_of(&git_dir, LOOSE_OBJECTS)?;
                 }
             }
-            let caches = panel.0.join("caches");
-            prune_caches(&caches, &checks).map_err(|error| Error::file(&caches, error))
+            for caches in ["caches", "warm"].map(|name| panel.0.join(name)) {
+                prune_caches(&caches, &checks).map_err(|error| Error::file(&caches, error))?;
+            }
+            Ok(())
         }));
 
         let open = session.open_proposals(usize::MAX)?.shown;

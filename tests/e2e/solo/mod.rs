@@ -11,6 +11,7 @@ mod sources;
 mod start;
 mod takeover;
 mod terminal;
+mod warm;
 
 use std::path::PathBuf;
 use std::process::{Child, Stdio};

@@ -1,5 +1,6 @@
 //! One run of a charter's command on a proposal, from its files to its report.
 
+use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
@@ -67,12 +68,8 @@ impl CheckRun {
         })
     }
 
-    /// Returns the name of the check, and where its output goes.
     pub fn description(&self) -> String {
-        match self.log.path() {
-            Some(log) => format!("{}, with its output in {}", self.name, quote::path(log)),
-            None => self.name.to_string(),
-        }
+        describe_run(&self.name, self.log.path())
     }
 
     /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
@@ -92,7 +89,20 @@ impl CheckRun {
     }
 }
 
-fn create_log(repo: &Repo, logs: &Logs, name: &str, command: &CheckCommand) -> Result<RunLog> {
+/// Returns the name of a check, and where its output goes.
+pub(crate) fn describe_run(name: &MemberName, log: Option<&Path>) -> String {
+    match log {
+        Some(log) => format!("{name}, with its output in {}", quote::path(log)),
+        None => name.to_string(),
+    }
+}
+
+pub(crate) fn create_log(
+    repo: &Repo,
+    logs: &Logs,
+    name: &str,
+    command: &CheckCommand,
+) -> Result<RunLog> {
     let secrets = secrets_beside(command.files.values()?, &command.request.environment);
     RunLog::create_in(logs.clone(), repo, name, secrets)
 }

@@ -80,7 +80,7 @@ impl From<IsolatedCommand> for CheckCommand {
 
 impl CheckCommand {
     /// Runs the command on prepared files. `output` receives what it prints.
-    pub(super) fn run(
+    pub fn run(
         &self,
         prepared: Prepared,
         stop: &AtomicBool,
@@ -99,17 +99,37 @@ impl CheckCommand {
     }
 
     fn confirm_failure(&self, repo: &Repo, before: Option<Oid>, stop: &AtomicBool) -> Result<()> {
-        let why = match before {
-            Some(commit) if self.passes(repo, commit, stop)? => return Ok(()),
-            Some(_) => "It also fails without the change",
-            None => "The ref has no earlier value to compare with",
-        };
-        let message = format!(
-            "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
-        );
-        let next = "install what is missing, or pass variables with --env; if the change is at fault, \
-                    report that with --fail";
-        Err(Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned())))
+        match before {
+            Some(commit) if self.passes(repo, commit, stop)? => Ok(()),
+            _ => Err(unconfirmed_failure(before)),
+        }
+    }
+}
+
+/// Returns the error for a failure that the change may not have caused. `before` is the value of its
+/// ref, on which the command has failed too.
+pub(crate) fn unconfirmed_failure(before: Option<Oid>) -> Error {
+    let why = match before {
+        Some(_) => "It also fails without the change",
+        None => "The ref has no earlier value to compare with",
+    };
+    let message = format!(
+        "The command failed. {why}, so the branch may be red, or this machine may lack a tool. No result was signed."
+    );
+    let next = "install what is missing, or pass variables with --env; if the change is at fault, \
+                report that with --fail";
+    Error::new(Code::CommandFailed, message).next(NextStep::Do(next.to_owned()))
+}
+
+/// Returns what to report if a first run has failed, and a second one has passed.
+pub(crate) fn passed_again(first: CheckOutcome) -> CheckOutcome {
+    CheckOutcome {
+        passed: true,
+        text: format!(
+            "The second run succeeded. The first one did not: {}",
+            first.text
+        ),
+        log: first.log,
     }
 }
 
@@ -187,14 +207,7 @@ impl SecondOpinion {
         }
         command.confirm_failure(&self.repo, self.before, stop)?;
         match self.again {
-            Some(commit) if command.passes(&self.repo, commit, stop)? => Ok(CheckOutcome {
-                passed: true,
-                text: format!(
-                    "The second run succeeded. The first one did not: {}",
-                    first.text
-                ),
-                log: first.log,
-            }),
+            Some(commit) if command.passes(&self.repo, commit, stop)? => Ok(passed_again(first)),
             _ => Ok(first),
         }
     }

@@ -164,6 +164,24 @@ impl RunLog {
         self.end.drain(..self.end.len().saturating_sub(END_BYTES));
     }
 
+    /// Removes the file of a command that did not have to run.
+    pub fn discard(&mut self) {
+        if let Some((_, path)) = self.file.take() {
+            // If it stays, later logs push it out.
+            let _ = fs::remove_file(path);
+        }
+    }
+
+    /// Empties the log for another run of the command.
+    pub fn restart(&mut self) {
+        (self.length, self.end) = (0, Vec::new());
+        if let Some((file, _)) = &mut self.file
+            && file.set_len(0).and_then(|()| file.rewind()).is_err()
+        {
+            self.file = None;
+        }
+    }
+
     /// Keeps the log of a failure under its digest. Returns its path, or `None` if it was not written.
     pub fn keep(&mut self, digest: Digest) -> Option<PathBuf> {
         let path = self.logs.failure_path(digest)?;

@@ -12,9 +12,11 @@ mod trial;
 mod tried_review;
 mod turns;
 
-pub(crate) use check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
+pub(crate) use check_run::{
+    CHECK_BACKOFF, CheckRun, check_report, create_log, describe_run, is_safe_to_check, outcome_text,
+};
 pub use checker::{CheckNews, CheckStage, Checker};
-pub(crate) use command::{CheckCommand, SecondOpinion, runner};
+pub(crate) use command::{CheckCommand, SecondOpinion, passed_again, runner, unconfirmed_failure};
 pub use command::{RunOptions, charter_command, confirm_failure, shell_command};
 pub(crate) use confined::refuse_runner;
 pub(crate) use due::{CheckId, has_reported};

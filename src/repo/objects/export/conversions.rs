@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use super::files::Special;
+use super::files::{Special, path_below};
 use crate::id::Oid;
 use crate::repo::process::git::GitCommand;
 use crate::repo::{Objects, RepoError};
@@ -39,7 +39,13 @@ impl Objects {
                 .config("core.autocrlf", "false")
         };
         git("read-tree").arg(commit.to_string()).run()?;
-        let paths = git("ls-files").arg("-z").run()?.stdout;
+        let all = git("ls-files").arg("-z").run()?.stdout;
+        let mut paths = Vec::new();
+        for path in all.split(|byte| *byte == 0).filter(|it| !it.is_empty()) {
+            if special.wants(&path_below(directory, path)) {
+                paths.extend([path, b"\0"].concat());
+            }
+        }
         let attributes = git("check-attr")
             .args(["--cached", "-z", "--stdin"])
             .args(["eol", "ident", "working-tree-encoding"])

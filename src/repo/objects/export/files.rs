@@ -3,6 +3,7 @@
 //! Writes the bytes as the commit holds them: no filter, line ending or attribute of a clone has an
 //! effect. Submodules become empty directories; `whole.rs` fills them.
 
+use std::collections::HashSet;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -30,6 +31,8 @@ pub(super) struct Special {
     pub has_attributes: bool,
     /// The limits of the whole export.
     pub budget: Budget,
+    /// The only files to write, with their directories. `None` stands for all.
+    pub only: Option<HashSet<PathBuf>>,
 }
 
 impl Special {
@@ -40,7 +43,14 @@ impl Special {
             pointers: Vec::new(),
             has_attributes: false,
             budget,
+            only: None,
         }
+    }
+
+    /// Returns whether a path is to be written. Attributes always are, because they decide about the others.
+    pub fn wants(&self, path: &Path) -> bool {
+        self.only.as_ref().is_none_or(|only| only.contains(path))
+            || path.ends_with(".gitattributes")
     }
 }
 
@@ -86,6 +96,9 @@ impl Objects {
         let entries = tree::parse_tree(&raw, oid.format());
         for entry in entries.map_err(|why| RepoError::Malformed { oid, why })? {
             let path = path_below(directory, entry.name);
+            if !special.wants(&path) {
+                continue;
+            }
             special.budget.take_path()?;
             if entry.is_tree() || entry.mode == GITLINK {
                 fs::create_dir(&path).map_err(|source| cannot_write(&path, source))?;
@@ -152,13 +165,13 @@ fn cannot_write(path: &Path, source: io::Error) -> RepoError {
 }
 
 #[cfg(unix)]
-fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
+pub(super) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     use std::os::unix::ffi::OsStrExt as _;
     directory.join(std::ffi::OsStr::from_bytes(name))
 }
 
 #[cfg(not(unix))]
-fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
+pub(super) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     directory.join(String::from_utf8_lossy(name).as_ref())
 }
 

@@ -4,5 +4,6 @@ mod budget;
 mod conversions;
 mod files;
 pub(in crate::repo) mod lfs;
+pub(in crate::repo) mod listing;
 mod submodules;
 pub(in crate::repo) mod whole;

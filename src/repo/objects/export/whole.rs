@@ -4,7 +4,8 @@
 //! Uses no network. What is not here is reported, because a test that finds no input passes.
 
 use std::cell::LazyCell;
-use std::path::Path;
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
 
 use super::budget::Budget;
 use super::files::Special;
@@ -69,18 +70,36 @@ impl Objects {
     /// # Errors
     /// As [`Objects::export`]. The limits are for all files together.
     pub fn export_whole(&self, commit: Oid, directory: &Path) -> Result<Lacking, RepoError> {
-        self.export_within(Budget::new(commit), commit, directory)
+        self.export_within(Special::new(Budget::new(commit)), commit, directory)
+    }
+
+    /// The same for some files only. Their paths begin with `directory`.
+    pub(in crate::repo) fn export_only(
+        &self,
+        commit: Oid,
+        directory: &Path,
+        mut files: HashSet<PathBuf>,
+    ) -> Result<Lacking, RepoError> {
+        if files.is_empty() {
+            return Ok(Lacking::default());
+        }
+        let parents: HashSet<_> = files.iter().filter_map(|it| it.parent()).collect();
+        let above = parents.into_iter().flat_map(Path::ancestors);
+        let directories: HashSet<_> = above.map(Path::to_owned).collect();
+        files.extend(directories);
+        let mut special = Special::new(Budget::new(commit));
+        special.only = Some(files);
+        self.export_within(special, commit, directory)
     }
 
     fn export_within(
         &self,
-        budget: Budget,
+        mut special: Special,
         commit: Oid,
         directory: &Path,
     ) -> Result<Lacking, RepoError> {
         let submodules = LazyCell::new(|| self.repo().submodules());
         let mut lacking = Lacking::default();
-        let mut special = Special::new(budget);
         self.export_with(commit, directory, &mut special)?;
         self.convert(commit, directory, &mut special)?;
         lacking.large_files = self.fill_pointers(directory, directory, &mut special)?;
@@ -164,7 +183,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         repo.objects()
             .unwrap()
-            .export_within(budget, commit, directory.path())
+            .export_within(Special::new(budget), commit, directory.path())
     }
 
     fn limit_of(result: Result<Lacking, RepoError>) -> String {

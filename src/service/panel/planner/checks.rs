@@ -1,9 +1,10 @@
 //! Which checks the testers of a panel run on proposals, and their reports.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use super::load::Priority;
-use super::plan::{JobId, Planning, Work};
+use super::plan::{Planning, Work};
 use super::situation::OpenChange;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
@@ -14,6 +15,7 @@ use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
 use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State};
 use crate::id::EntryId;
 use crate::ledger::Statement;
+use crate::service::state::MainCheck;
 
 /// Whether a change has passed the tests that run before its reviews.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,45 +37,75 @@ enum Activity {
     AtWork,
 }
 
+/// An early test may keep another test from its directory for three runs on the main branch, and this
+/// much more.
+const EXTRA_TIME: Duration = Duration::from_secs(60);
+
+/// What stands in for the time of a run on the main branch, until one has passed.
+const UNKNOWN_RUN: Duration = Duration::from_secs(180);
+
 /// The runs of testers on open proposals.
 #[derive(Default)]
-pub(super) struct Checks(BTreeMap<CheckId, Run>);
+pub(super) struct Checks {
+    runs: BTreeMap<CheckId, Run>,
+    /// How long each check takes on the main branch at most.
+    usual: BTreeMap<MemberName, Duration>,
+}
 
+#[derive(Default)]
 struct Run {
-    /// `None` while the job runs.
+    /// The uptime at which its job started. `None` while none runs.
+    since: Option<Duration>,
     result: Option<Result<CheckOutcome>>,
     backoff: Backoff,
+    /// How often its job was ended for another one.
+    yields: u32,
 }
 
 impl Run {
     /// Whether it runs, or has a result to sign.
     fn is_at_work(&self) -> bool {
-        !matches!(self.result, Some(Err(_)))
+        self.since.is_some() || matches!(self.result, Some(Ok(_)))
     }
 }
 
 impl Checks {
+    /// Returns the check of each job that runs.
+    pub fn running(&self) -> impl Iterator<Item = &MemberName> {
+        let running = self.runs.iter().filter(|(_, run)| run.since.is_some());
+        running.map(|(id, _)| &id.check)
+    }
+
+    /// Takes note of how long a check takes on the main branch.
+    pub fn observe(&mut self, result: &Result<MainCheck>) {
+        if let Ok(main) = result
+            && let Some(longest) = main.longest_run
+        {
+            self.usual.insert(main.check.clone(), longest);
+        }
+    }
+
     pub fn finish(&mut self, planning: &Planning<'_>, id: &CheckId, result: Result<CheckOutcome>) {
-        let Some(run) = self.0.get_mut(id) else {
+        let Some(run) = self.runs.get_mut(id) else {
             return;
         };
         if result.is_err() {
             let (first, longest) = CHECK_BACKOFF;
             run.backoff.fail(planning.situation.now, first, longest);
         }
-        run.result = Some(result);
+        (run.since, run.result) = (None, Some(result));
     }
 
     /// Ends and forgets the runs whose reports cannot matter any more.
     pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
         let (tally, changes) = (planning.tally, &planning.situation.changes);
-        self.0.retain(|id, run| {
+        self.runs.retain(|id, run| {
             let first = tally.first_version(id.proposal);
             let is_early = changes.iter().any(|it| it.id == first) && !tally.is_reviewed(first);
             let is_open = is_early || tally.state(id.proposal) == Some(State::Open);
             let is_wanted = is_open && id.is_wanted(tally);
-            if !is_wanted && run.result.is_none() {
-                planning.plan.end.push(JobId::Check(id.clone()));
+            if !is_wanted && run.since.is_some() {
+                planning.end_test(id);
             }
             is_wanted
         });
@@ -81,7 +113,7 @@ impl Checks {
 
     /// Signs the results of the runs that have ended.
     pub fn report(&self, planning: &mut Planning<'_>) {
-        for (id, run) in &self.0 {
+        for (id, run) in &self.runs {
             match &run.result {
                 Some(Ok(outcome)) => {
                     let report = check_report(id.proposal, &id.check, outcome);
@@ -127,7 +159,7 @@ impl Checks {
         }
         // A version whose runs had no result may have a red base, which a renewal leaves behind.
         let begun = tally.versions(change.id).find(|version| {
-            let mut runs = self.0.iter().filter(|(id, _)| id.proposal == *version);
+            let mut runs = self.runs.iter().filter(|(id, _)| id.proposal == *version);
             runs.any(|(_, run)| run.is_at_work()) || !tally.check_results(*version).is_empty()
         });
         let Some(report) = tally.report(begun.unwrap_or(change.version)) else {
@@ -158,7 +190,7 @@ impl Checks {
             for tester in testers_of(planning, due, priority) {
                 activity = activity.max(Activity::Resting);
                 let id = CheckId::new(tally, report.id, &due.name, tester);
-                match self.0.get(&id) {
+                match self.runs.get(&id) {
                     Some(run) if run.is_at_work() => at_work += 1,
                     Some(run) if planning.waits_for(run.backoff.left(planning.situation.now)) => {}
                     _ => idle.push(id),
@@ -166,6 +198,7 @@ impl Checks {
             }
             for id in idle.into_iter().take(due.wanted.saturating_sub(at_work)) {
                 at_work += 1;
+                self.free_directory(planning, &id);
                 if priority == Priority::Landing || !self.has_used_share(planning, report.id) {
                     self.start(planning, id, priority);
                 }
@@ -181,17 +214,37 @@ impl Checks {
     fn has_used_share(&self, planning: &Planning<'_>, change: EntryId) -> bool {
         let tally = planning.tally;
         let author = tally.proposal(change).map(|it| &it.author);
-        let own = self.0.iter().filter(|(id, run)| {
-            run.result.is_none() && tally.proposal(id.proposal).map(|it| &it.author) == author
+        let own = self.runs.iter().filter(|(id, run)| {
+            run.since.is_some() && tally.proposal(id.proposal).map(|it| &it.author) == author
         });
         own.count() >= planning.load.share_of_author()
     }
 
     fn start(&mut self, planning: &mut Planning<'_>, id: CheckId, priority: Priority) {
         if planning.start(Work::Check(id.clone()), priority) {
-            let backoff = self.0.get(&id).map(|run| run.backoff).unwrap_or_default();
-            let result = None;
-            self.0.insert(id, Run { result, backoff });
+            let run = self.runs.entry(id).or_default();
+            (run.since, run.result) = (Some(planning.situation.uptime), None);
+        }
+    }
+
+    /// Ends an early test that keeps `waiting` from a directory, if it has run far longer than the main
+    /// branch needs. Its next run gets twice the time, so that a slow change passes in the end.
+    fn free_directory(&mut self, planning: &mut Planning<'_>, waiting: &CheckId) {
+        let usual = self.usual.get(&waiting.check).unwrap_or(&UNKNOWN_RUN);
+        for (id, run) in &mut self.runs {
+            if let Some(since) = run.since
+                && id.check == waiting.check
+                && !planning.tally.is_reviewed(id.proposal)
+                && planning.lacks_directory(&waiting.member, &waiting.check)
+            {
+                let allowed =
+                    (*usual * 3 + EXTRA_TIME).saturating_mul(2_u32.saturating_pow(run.yields));
+                let elapsed = planning.situation.uptime.saturating_sub(since);
+                if !planning.waits_for(allowed.saturating_sub(elapsed)) {
+                    planning.end_test(id);
+                    (run.since, run.yields) = (None, run.yields + 1);
+                }
+            }
         }
     }
 }

@@ -37,6 +37,12 @@ impl MainChecks {
         self.0.values().filter_map(|it| it.result.as_ref())
     }
 
+    /// Returns the checks that run on the main branch now.
+    pub fn running(&self) -> impl Iterator<Item = &MemberName> {
+        let running = self.0.iter().filter(|(_, tracked)| tracked.is_running);
+        running.map(|(check, _)| check)
+    }
+
     /// Takes note of a run on a proposal. After a failure, the command ran on its base too. If that
     /// contradicts the result on the main branch, the check runs there again.
     pub fn observe(&mut self, tally: &Tally, run: &CheckId, result: &Result<CheckOutcome>) {
@@ -100,6 +106,7 @@ impl MainChecks {
                 check: check.clone(),
                 tester: tester.clone(),
                 branch: main.clone(),
+                must_run: tracked.is_in_doubt,
             };
             if let Some(left) = tracked.until_run(main.commit, fills_cache, situation.uptime)
                 && !planning.waits_for(left)
@@ -155,6 +162,7 @@ impl MainBranch {
             passed,
             text,
             log: None,
+            longest_run: None,
         }
     }
 }

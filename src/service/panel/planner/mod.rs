@@ -55,9 +55,13 @@ impl Planner {
                     self.main.observe(situation.tally, &id, &result);
                     self.checks.finish(&planning, &id, result);
                 }
-                JobResult::Main(check, result) => self.main.finish(&mut planning, &check, result),
+                JobResult::Main(check, result) => {
+                    self.checks.observe(&result);
+                    self.main.finish(&mut planning, &check, result);
+                }
             }
         }
+        planning.tests = Vec::from_iter(self.checks.running().chain(self.main.running()).cloned());
         self.attempts.end_unwanted(&mut planning);
         self.checks.end_unwanted(&mut planning);
         self.checks.report(&mut planning);

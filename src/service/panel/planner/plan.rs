@@ -83,6 +83,8 @@ pub(crate) enum Work {
         check: MemberName,
         tester: MemberName,
         branch: MainBranch,
+        /// Whether an earlier pass of the same files is in doubt.
+        must_run: bool,
     },
 }
 
@@ -99,6 +101,15 @@ impl Work {
             Self::Review { id, .. } => JobId::Review(id.clone()),
             Self::Check(id) => JobId::Check(id.clone()),
             Self::Main { check, .. } => JobId::Main(check.clone()),
+        }
+    }
+
+    /// Returns who runs which check. `None` for a review.
+    pub fn tester_and_check(&self) -> Option<(&MemberName, &MemberName)> {
+        match self {
+            Self::Review { .. } => None,
+            Self::Check(id) => Some((&id.member, &id.check)),
+            Self::Main { check, tester, .. } => Some((tester, check)),
         }
     }
 
@@ -119,6 +130,8 @@ pub(super) struct Planning<'a> {
     pub roster: &'a Roster,
     /// The jobs of all panels, with those of this plan.
     pub load: Load,
+    /// The check of each test that runs in this panel, with those of this plan.
+    pub tests: Vec<MemberName>,
     pub plan: Plan,
 }
 
@@ -129,6 +142,7 @@ impl<'a> Planning<'a> {
             tally: situation.tally,
             roster,
             load,
+            tests: Vec::new(),
             plan: Plan::default(),
         }
     }
@@ -149,12 +163,32 @@ impl<'a> Planning<'a> {
         }
     }
 
-    /// Starts a job. Returns `false` if the job has to wait for room.
+    /// Returns whether as many jobs of a check run as a tester has directories.
+    pub fn lacks_directory(&self, tester: &MemberName, check: &MemberName) -> bool {
+        let limit = self.roster.testers.get(tester).and_then(|it| it.parallel);
+        let running = self.tests.iter().filter(|it| *it == check).count();
+        limit.is_some_and(|limit| running >= limit.get().into())
+    }
+
+    /// Ends a test, which frees its directory.
+    pub fn end_test(&mut self, id: &CheckId) {
+        self.plan.end.push(JobId::Check(id.clone()));
+        if let Some(index) = self.tests.iter().position(|it| *it == id.check) {
+            self.tests.remove(index);
+        }
+    }
+
+    /// Starts a job. Returns `false` if the job has to wait for room, or for a directory.
     pub fn start(&mut self, work: Work, priority: Priority) -> bool {
+        let test = work.tester_and_check();
+        if test.is_some_and(|(tester, check)| self.lacks_directory(tester, check)) {
+            return false;
+        }
         if !self.load.has_room(priority) {
             self.wake_after(RETRY_WITHOUT_ROOM);
             return false;
         }
+        self.tests.extend(test.map(|(_, check)| check.clone()));
         self.load.add(priority);
         self.plan.start.push(NewJob { work, priority });
         true

@@ -1,6 +1,7 @@
 //! What the planner knows of the world, as plain data.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU8;
 use std::time::Duration;
 
 use crate::charter::{Charter, MemberName, RefName};
@@ -33,6 +34,8 @@ pub(crate) struct Tester {
     pub runs_early: bool,
     /// Whether its passes on the main branch fill a lasting cache.
     pub fills_cache: bool,
+    /// It starts no job of a check while so many run. `None` for no limit.
+    pub parallel: Option<NonZeroU8>,
 }
 
 /// The ledger, the panel's memory and the time, at one moment.

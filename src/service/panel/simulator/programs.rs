@@ -50,6 +50,8 @@ pub enum Quality {
     ForOwner,
     /// No program can read it.
     Huge,
+    /// Its tests pass after ten minutes.
+    SlowTests,
     /// Its check has no result.
     BreaksSetup,
 }
@@ -120,13 +122,18 @@ impl Programs {
             }
             Work::Check(id) => {
                 let result = self.check(self.has(tally, id.proposal, Quality::FailsTests));
-                (usual + self.slowness, JobResult::Check(id.clone(), result))
+                let mut takes = usual + self.slowness;
+                if self.has(tally, id.proposal, Quality::SlowTests) {
+                    takes += Duration::from_secs(600);
+                }
+                (takes, JobResult::Check(id.clone(), result))
             }
             Work::Main { .. } if self.suite == Suite::CannotStart => {
                 (usual, work.failed(Error::internal("No such command.")))
             }
             Work::Main { check, branch, .. } => {
-                let result = branch.result(check, self.passes(), String::new());
+                let mut result = branch.result(check, self.passes(), String::new());
+                result.longest_run = Some(usual + self.slowness);
                 (
                     usual + self.slowness,
                     JobResult::Main(check.clone(), Ok(result)),

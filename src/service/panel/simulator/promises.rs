@@ -102,6 +102,14 @@ fn check_load(world: &World) {
         let mut beside = Vec::from_iter(&runs[..=index]);
         beside.retain(|it| it.end.is_none_or(|(end, _)| end > run.started));
         assert!(beside.len() <= setup.jobs, "too many jobs: {beside:?}");
+        let check = run.work.tester_and_check().map(|(_, check)| check);
+        let same = beside
+            .iter()
+            .filter(|it| it.work.tester_and_check().map(|it| it.1) == check);
+        assert!(
+            check.is_none() || setup.parallel == 0 || same.count() <= setup.parallel.into(),
+            "jobs share a directory: {beside:?}"
+        );
         beside.retain(|it| it.priority == Priority::Early);
         assert!(beside.len() <= setup.jobs.div_ceil(2));
     }
@@ -149,7 +157,8 @@ pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
             Ending::Ended => {
                 let count = ended.entry(run.work.id()).or_default();
                 *count += 1;
-                assert!(*count < 3, "a job is started and ended in turns: {run:?}");
+                // An early test gets twice the time after each end.
+                assert!(*count < 7, "a job is started and ended in turns: {run:?}");
             }
             Ending::Crashed => {}
         }

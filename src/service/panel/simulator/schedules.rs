@@ -12,7 +12,7 @@ use crate::client::changes::notices::Notice;
 use crate::consensus::State;
 use crate::ledger::{Statement, Verdict, Withdraw};
 
-const QUALITIES: [Quality; 9] = [
+const QUALITIES: [Quality; 10] = [
     Quality::Good,
     Quality::Good,
     Quality::Good,
@@ -22,6 +22,7 @@ const QUALITIES: [Quality; 9] = [
     Quality::FailsTests,
     Quality::ForOwner,
     Quality::Huge,
+    Quality::SlowTests,
 ];
 
 const HABITS: [Habit; 9] = [
@@ -53,6 +54,7 @@ impl Schedule {
             is_confined: dice.chance(70),
             has_secrets: dice.chance(10),
             has_stand_ins: dice.chance(20),
+            parallel: dice.pick(&[0, 1, 1, 2]),
             jobs: dice.pick(&[1, 2, 4, 8]),
             reviews_per_day: dice.pick(&[6, 300, 300, 300]),
         };
@@ -83,7 +85,9 @@ impl Schedule {
         world.machine.programs.suite = Suite::Sound;
         world.machine.power.fail_after(None);
         world.sync_authors();
-        world.run_for(minutes(10 * 60));
+        // With one job at a time, each change waits for every reviewer that hangs on an older one.
+        let hours = if world.setup.jobs == 1 { 20 } else { 10 };
+        world.run_for(minutes(hours * 60));
 
         check_safety(world);
         check_repetitions(&world.machine.runs, &world.restarts);

@@ -51,6 +51,8 @@ pub struct Setup {
     pub has_secrets: bool,
     /// Whether the reviewers hold the check too, as in the charter of a team.
     pub has_stand_ins: bool,
+    /// How many directories the check has. 0 stands for a new one for each job.
+    pub parallel: u8,
     pub jobs: usize,
     pub reviews_per_day: u32,
 }
@@ -63,6 +65,7 @@ impl Default for Setup {
             is_confined: true,
             has_secrets: false,
             has_stand_ins: false,
+            parallel: 0,
             jobs: 8,
             reviews_per_day: 300,
         }
@@ -191,7 +194,8 @@ impl Setup {
                 let tester = Tester {
                     is_stand_in: member.as_str() != TESTS,
                     runs_early: self.is_confined && !(self.has_secrets && member.as_str() == TESTS),
-                    fills_cache: self.is_confined,
+                    fills_cache: self.is_confined || self.parallel > 0,
+                    parallel: self.parallel.try_into().ok(),
                 };
                 testers.insert(member, tester);
             }

@@ -1,6 +1,7 @@
 //! One story for each rule of the planner.
 
 mod checks;
+mod directories;
 mod main_branch;
 mod recovery;
 mod reviewers;

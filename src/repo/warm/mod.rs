@@ -1,0 +1,147 @@
+//! The fixed directory in which a check runs, and the warm state from which each of its jobs starts
+//! ([ADR 0019](../../../docs/internals/adr/0019-warm-checks.md)).
+//!
+//! ```text
+//! PLACE/job/files     the commit, its `.git`, and the ignored files of the warm state
+//! PLACE/job/cache     the cache of the warm state
+//! PLACE/job/home      empty
+//! STORE/contents.1    what the warm state has, and STORE/saved/ has its files
+//! STORE/history/      packs that the job's repositories borrow
+//! ```
+//!
+//! A job can write everything in `PLACE/job`. So no Git runs there, no link there is followed, and a
+//! file stays only if its stamp shows that nothing has touched it.
+
+mod contents;
+mod index;
+mod plan;
+mod repository;
+mod restore;
+mod save;
+mod sweep;
+#[cfg(test)]
+mod tests;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::{Prepared, Repo, RepoError, Scratch, remove_all};
+use crate::id::Oid;
+use contents::{Contents, Key};
+
+/// A commit for a job, and where its repository comes from.
+#[derive(Debug, Clone)]
+pub(crate) struct Checkout {
+    pub repo: Repo,
+    pub commit: Oid,
+    /// An ancestor that later commits probably contain too.
+    pub base: Oid,
+    /// The full name of the branch on which the job finds itself. `None` detaches `HEAD`.
+    pub branch: Option<String>,
+}
+
+impl Checkout {
+    /// Describes the commit `to` of a ref that was at `from`.
+    pub fn new(repo: &Repo, name: &str, (from, to): (Option<Oid>, Oid)) -> Self {
+        let is_branch = name.starts_with("refs/heads/");
+        Self {
+            repo: repo.clone(),
+            commit: to,
+            base: from.unwrap_or(to),
+            branch: is_branch.then(|| name.to_owned()),
+        }
+    }
+}
+
+/// Whether a job gets the ignored files of the warm state. It gets the cache either way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Warmth {
+    Warm,
+    Cold,
+}
+
+/// One directory of a check. One job at a time uses it.
+#[derive(Debug)]
+pub(crate) struct WarmDirectory {
+    place: PathBuf,
+    store: PathBuf,
+    warm: Contents,
+    /// What was in the directory before the last job began.
+    present: Contents,
+    /// The directories that got a `.git` for the last job.
+    repositories: Vec<Key>,
+}
+
+impl WarmDirectory {
+    /// Opens a directory in `place`, with its warm state in `store`. Neither needs to exist.
+    pub fn open(place: PathBuf, store: PathBuf) -> Self {
+        let warm = Contents::read(&store);
+        Self {
+            present: warm.clone(),
+            repositories: Vec::new(),
+            warm,
+            place,
+            store,
+        }
+    }
+
+    /// Returns the one directory that a job must be able to write.
+    pub fn top(&self) -> PathBuf {
+        self.place.join("job")
+    }
+
+    /// Returns the job's `XDG_CACHE_HOME`.
+    pub fn cache(&self) -> PathBuf {
+        self.top().join("cache")
+    }
+
+    /// Returns the directory that a job must be able to read, and must not write.
+    pub fn history(&self) -> PathBuf {
+        self.store.join("history")
+    }
+
+    /// Returns how many bytes the warm state has.
+    pub fn size(&self) -> u64 {
+        self.warm.saved_bytes()
+    }
+
+    /// Forgets the warm state with its cache.
+    pub fn clear(&mut self) -> Result<(), RepoError> {
+        (self.warm, self.present) = Default::default();
+        Contents::remove(&self.store).map_err(RepoError::io(&self.store))
+    }
+
+    /// Makes the directory ready for a job, whatever the last one has left. `scratch` gets the job's
+    /// `TMPDIR`. Also returns whether the job starts warm: some changes rule that out.
+    pub fn prepare(
+        &mut self,
+        checkout: &Checkout,
+        warmth: Warmth,
+        scratch: &Path,
+    ) -> Result<(Prepared, Warmth), RepoError> {
+        let objects = checkout.repo.objects()?;
+        let listing = objects.list_whole(checkout.commit)?;
+        let guard = self.new_staging()?;
+        let (staging, failed) = (guard.0.path(), RepoError::io(guard.0.path()));
+        let filled = self.fill(&objects, &listing, warmth, staging)?;
+        if listing.uses_lfs {
+            // Git hashes the files that are as young as its index, and expects pointers in these.
+            let later = restore::next_second(filled.fresh);
+            self.wait_for_clock(later, staging).map_err(failed)?;
+        }
+        self.add_repositories(checkout, &listing, staging)?;
+        self.date_directories().map_err(failed)?;
+        self.wait_for_clock(filled.fresh, staging).map_err(failed)?;
+        let prepared = Prepared::within(&checkout.repo, self.top(), scratch, filled.lacking)?;
+        Ok((prepared, filled.warmth))
+    }
+
+    /// Creates a directory beside the job's, which no job can reach.
+    fn new_staging(&self) -> Result<Scratch, RepoError> {
+        let parent = self.place.join("staging");
+        // What a killed process has left does no harm: each use gets a new name.
+        let _ = remove_all(&parent);
+        let staging = fs::create_dir_all(&parent).and_then(|()| tempfile::tempdir_in(&parent));
+        Ok(Scratch(staging.map_err(RepoError::io(&parent))?))
+    }
+}

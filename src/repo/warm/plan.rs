@@ -1,0 +1,164 @@
+//! What a job's directory should hold, and with which dates. Reads no file.
+
+use std::time::Duration;
+
+use super::Warmth;
+use super::contents::{
+    CACHE, Content, Contents, Entry, FILES, HOME, Key, key_below, path_in_commit, split,
+};
+use crate::repo::objects::export::listing::Listing;
+
+/// Git's mode of a symbolic link.
+const LINK: u32 = 0o120_000;
+
+/// The names of manifests, lock files and build scripts, in lower case. `*` stands for any text.
+const BUILD_FILES: &str = "\
+    .gitignore .gitmodules .tool-versions *mise.toml .*-version .nvmrc *.lock *.lockb *.lockfile \
+    *-lock.json *-lock.yaml package.json npm-shrinkwrap.json pnpm-workspace.yaml .npmrc .yarnrc* \
+    bunfig.toml deno.json* tsconfig*.json cargo.toml build.rs rust-toolchain* go.mod go.sum go.work \
+    pyproject.toml setup.py setup.cfg tox.* noxfile.py pipfile uv.toml poetry.toml manifest.in \
+    requirements*.txt *requirements.txt constraints*.txt environment.y* pom.xml *.gradle \
+    *.gradle.kts gradle*.properties *.versions.toml *.sbt cmakelists.txt *.cmake cmakepresets.json \
+    meson.build meson.options meson_options.txt *.wrap *makefile makefile.* *.mk configure \
+    configure.ac *justfile taskfile.y* gemfile *.gemspec composer.json mix.exs *.cabal *.csproj \
+    *.sln package.swift build.zig* *.bazel *.bzl";
+
+/// Directories whose files all say how a project is built.
+const BUILD_DIRECTORIES: [&[u8]; 4] = [b".cargo", b".mvn", b"requirements", b"patches"];
+
+/// Returns what the directory should hold for a commit, and whether that has the ignored files.
+/// What differs from the warm tree gets the date `fresh`.
+pub(super) fn wanted(
+    listing: &Listing,
+    warm: &Contents,
+    asked: Warmth,
+    fresh: Duration,
+) -> (Contents, Warmth) {
+    let mut wanted = of_commit(listing, fresh);
+    let is_warm = asked == Warmth::Warm && may_start_from(warm, &wanted);
+    if is_warm {
+        take_dates(&mut wanted, warm, fresh);
+    }
+    for (key, entry) in &warm.entries {
+        let parent = wanted.entries.get(split(key).0);
+        if (is_warm || key.starts_with(CACHE))
+            && !entry.is_tracked()
+            && parent.is_some_and(Entry::is_directory)
+        {
+            wanted.entries.entry(key.clone()).or_insert(entry.clone());
+        }
+    }
+    (wanted, if is_warm { Warmth::Warm } else { Warmth::Cold })
+}
+
+fn of_commit(listing: &Listing, fresh: Duration) -> Contents {
+    let entry = |content| Entry {
+        content,
+        modified: fresh,
+        stamp: None,
+    };
+    let directory = entry(Content::Directory { mode: 0o755 });
+    let mut wanted = Contents {
+        attributes: Some(listing.attributes),
+        ..Contents::default()
+    };
+    for key in [FILES, CACHE, HOME] {
+        wanted.entries.insert(key.to_vec(), directory.clone());
+    }
+    for part in &listing.parts {
+        let top = key_below(FILES, &part.path);
+        for (path, file) in &part.files {
+            let key = key_below(&top, path);
+            let mut parent = split(&key).0;
+            while !wanted.entries.contains_key(parent) {
+                wanted.entries.insert(parent.to_vec(), directory.clone());
+                parent = split(parent).0;
+            }
+            let (mode, oid) = (file.mode, file.oid);
+            if file.is_submodule() {
+                wanted.entries.insert(key, directory.clone());
+            } else {
+                let tracked = entry(Content::Tracked { mode, oid });
+                wanted.entries.insert(key, tracked);
+            }
+        }
+    }
+    wanted
+}
+
+/// Returns whether build tools notice every difference between the warm tree and a commit.
+///
+/// They compare dates. So they overlook a file that is gone, a link that leads to an older file, and
+/// a change of their own rules.
+fn may_start_from(warm: &Contents, commit: &Contents) -> bool {
+    let mut earlier = warm.entries.iter().filter(|(_, it)| it.is_tracked());
+    if warm.attributes != commit.attributes
+        || !earlier.all(|(key, _)| commit.entries.get(key).is_some_and(Entry::is_tracked))
+    {
+        return false;
+    }
+    commit.entries.iter().all(|(key, entry)| {
+        let Content::Tracked { mode, .. } = entry.content else {
+            return true;
+        };
+        let old = warm.entries.get(key);
+        old.is_some_and(|old| old.content == entry.content) || (mode != LINK && !is_build_file(key))
+    })
+}
+
+fn is_build_file(key: &[u8]) -> bool {
+    let (directory, name) = split(path_in_commit(key).unwrap_or(key));
+    let name = String::from_utf8_lossy(name).to_lowercase();
+    let mut patterns = BUILD_FILES.split_whitespace();
+    BUILD_DIRECTORIES.contains(&split(directory).1)
+        || patterns.any(|pattern| match pattern.split_once('*') {
+            Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
+            None => name == pattern,
+        })
+}
+
+/// Gives the warm tree's date to each file that is as it was there. A directory keeps its date unless
+/// one of its entries is new, as after `git checkout`.
+fn take_dates(wanted: &mut Contents, warm: &Contents, fresh: Duration) {
+    let mut touched: Vec<Key> = Vec::new();
+    for (key, entry) in &mut wanted.entries {
+        match warm.entries.get(key) {
+            Some(old) if old.is_directory() && entry.is_directory() => {
+                entry.modified = old.modified;
+            }
+            Some(old) if old.content == entry.content && old.stamp.is_some() => {
+                entry.modified = old.modified;
+            }
+            _ => touched.push(split(key).0.to_vec()),
+        }
+    }
+    for key in touched {
+        if let Some(directory) = wanted.entries.get_mut(&key) {
+            directory.modified = fresh;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn manifests_lock_files_and_build_scripts_are_known_at_any_depth() {
+        for path in [
+            "Cargo.lock",
+            "web/package.json",
+            "GNUmakefile",
+            "requirements-dev.txt",
+            "requirements/base.txt",
+            ".python-version",
+            "app/build.gradle.kts",
+            ".cargo/config.toml",
+        ] {
+            assert!(is_build_file(&key_below(FILES, path.as_bytes())), "{path}");
+        }
+        for path in ["src/lock.rs", "notes.txt", "setup.py.md", "version"] {
+            assert!(!is_build_file(&key_below(FILES, path.as_bytes())), "{path}");
+        }
+    }
+}

@@ -1,0 +1,208 @@
+//! The `.git` of a job, and of each of its submodules: one commit, its history and its tags.
+//!
+//! It is built beside the job's directory, and then moved there. It borrows most objects from a
+//! *history*, which has all that one ancestor reaches. So a job costs no copy of the repository.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use super::contents::{FILES, key_below, path_of};
+use super::{Checkout, WarmDirectory, index};
+use crate::id::{Digest, ObjectFormat, Oid};
+use crate::repo::objects::export::listing::{Listing, Part};
+use crate::repo::process::git::GitCommand;
+use crate::repo::repository::quoted;
+use crate::repo::{Repo, RepoError, remove_all};
+
+/// After how long a history is made again. Each job packs what has landed since.
+const HISTORY_AGE: Duration = Duration::from_secs(24 * 3600);
+
+/// The file of a history that names its commit. It is written last.
+const TIP: &str = "tip";
+
+/// A git directory in the making. Its commands see the objects of other repositories.
+pub(super) struct NewRepository<'a> {
+    source: &'a Repo,
+    path: PathBuf,
+    borrowed: OsString,
+}
+
+impl<'a> NewRepository<'a> {
+    /// Creates an empty repository with the object format of `source`. It has no hooks and no remote.
+    pub fn create(source: &'a Repo, path: PathBuf) -> Result<Self, RepoError> {
+        for name in [
+            "objects/info",
+            "objects/pack",
+            "refs/heads",
+            "refs/tags",
+            "hooks",
+            "info",
+        ] {
+            fs::create_dir_all(path.join(name)).map_err(RepoError::io(&path))?;
+        }
+        let new = Self {
+            source,
+            path,
+            borrowed: quoted(&source.git_dir().join("objects")),
+        };
+        let format = match source.object_format() {
+            ObjectFormat::Sha1 => "repositoryformatversion = 0",
+            _ => "repositoryformatversion = 1\n[extensions]\n\tobjectformat = sha256",
+        };
+        new.write("config", format!("[core]\n\tbare = false\n\t{format}\n"))?;
+        new.write("HEAD", "ref: refs/heads/main\n")?;
+        if source.is_shallow() {
+            let shallow = source.git_dir().join("shallow");
+            new.write(
+                "shallow",
+                fs::read(&shallow).map_err(RepoError::io(&shallow))?,
+            )?;
+        }
+        Ok(new)
+    }
+
+    /// Returns a command that reads no setting of the user.
+    pub fn git(&self, name: &'static str) -> GitCommand {
+        let directory = self.path.parent().unwrap_or(&self.path);
+        GitCommand::new(self.source.environment(), directory, name)
+            .git_dir(&self.path)
+            .env("GIT_ALTERNATE_OBJECT_DIRECTORIES", &self.borrowed)
+            .env("GIT_CONFIG_NOSYSTEM", "1")
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) -> Result<(), RepoError> {
+        let path = self.path.join(name);
+        fs::write(&path, content).map_err(RepoError::io(&path))
+    }
+
+    fn set_refs(&self, refs: &BTreeMap<String, Oid>) -> Result<(), RepoError> {
+        let lines = refs.iter().map(|(name, oid)| format!("{oid} {name}\n"));
+        self.write("packed-refs", String::from_iter(lines))
+    }
+
+    /// Returns the tags of the commit's history. Others could name commits that nobody has published.
+    fn tags_within(&mut self, commit: Oid) -> Result<BTreeMap<String, Oid>, RepoError> {
+        let mut tags = BTreeMap::new();
+        for repo in self.source.and_sources() {
+            self.borrowed.push(":");
+            self.borrowed.push(quoted(&repo.git_dir().join("objects")));
+            for (name, value) in repo.list(&["refs/tags/"])? {
+                tags.entry(name).or_insert(value);
+            }
+        }
+        if tags.is_empty() {
+            return Ok(tags);
+        }
+        self.set_refs(&tags)?;
+        let merged = format!("--merged={commit}");
+        let command = self
+            .git("for-each-ref")
+            .args(["--format=%(refname)", &merged]);
+        let names = command.run()?.stdout;
+        Ok(String::from_utf8_lossy(&names)
+            .lines()
+            .filter_map(|name| tags.remove_entry(name))
+            .collect())
+    }
+
+    /// Copies the objects that `tips` reach, and `known` does not.
+    fn pack(&self, tips: impl Iterator<Item = Oid>, known: Option<Oid>) -> Result<(), RepoError> {
+        let lines = tips.map(|oid| format!("{oid}\n"));
+        let input = String::from_iter(lines.chain(known.map(|oid| format!("^{oid}\n"))));
+        self.git("pack-objects")
+            .args([
+                "--revs",
+                "--quiet",
+                "--non-empty",
+                "--window=0",
+                "--delta-base-offset",
+            ])
+            .arg(self.path.join("objects/pack/pack"))
+            .input(input.into_bytes())
+            .run()?;
+        Ok(())
+    }
+}
+
+impl WarmDirectory {
+    /// Gives the commit and each submodule its repository.
+    pub(super) fn add_repositories(
+        &mut self,
+        checkout: &Checkout,
+        listing: &Listing,
+        staging: &Path,
+    ) -> Result<(), RepoError> {
+        self.repositories.clear();
+        for part in &listing.parts {
+            let key = key_below(FILES, &part.path);
+            let is_top = part.path.is_empty();
+            let mut new = NewRepository::create(&part.repo, staging.join("git"))?;
+            let base = if is_top { checkout.base } else { part.commit };
+            let (history, tip) = self.history_of(part, base)?;
+            let mut refs = new.tags_within(part.commit)?;
+            new.pack(refs.values().copied().chain([part.commit]), Some(tip))?;
+            if is_top && let Some(branch) = &checkout.branch {
+                refs.insert(branch.clone(), part.commit);
+                new.write("HEAD", format!("ref: {branch}\n"))?;
+            } else {
+                new.write("HEAD", format!("{}\n", part.commit))?;
+            }
+            new.set_refs(&refs)?;
+            let objects = history.join("objects").into_os_string();
+            new.write("objects/info/alternates", objects.as_encoded_bytes())?;
+            new.write("index", index::encode(part, &key, &self.present))?;
+            let target = path_of(&self.top(), &key).join(".git");
+            fs::rename(&new.path, &target).map_err(RepoError::io(&target))?;
+            self.repositories.push(key);
+        }
+        self.remove_other_histories(listing)
+    }
+
+    fn history_path(&self, part: &Part) -> PathBuf {
+        self.history().join(Digest::of(&part.path).short())
+    }
+
+    /// Returns a history that has nothing but what the part's commit reaches, and its commit.
+    fn history_of(&self, part: &Part, base: Oid) -> Result<(PathBuf, Oid), RepoError> {
+        let (path, objects) = (self.history_path(part), part.repo.objects()?);
+        if let Some(tip) = recent_tip(&path)
+            && objects.contains(tip)?
+            && objects.is_ancestor(tip, part.commit)?
+        {
+            return Ok((path, tip));
+        }
+        let base = objects.peel(base)?;
+        let is_ancestor = objects.is_ancestor(base, part.commit)?;
+        let tip = if is_ancestor { base } else { part.commit };
+        remove_all(&path).map_err(RepoError::io(&path))?;
+        let history = NewRepository::create(&part.repo, path.clone())?;
+        history.pack([tip].into_iter(), None)?;
+        history.write(TIP, tip.to_string())?;
+        Ok((path, tip))
+    }
+
+    /// Removes the histories of submodules that the commit does not have.
+    fn remove_other_histories(&self, listing: &Listing) -> Result<(), RepoError> {
+        let own = Vec::from_iter(listing.parts.iter().map(|it| self.history_path(it)));
+        for entry in crate::repo::list_directory(&self.history())? {
+            if !own.contains(&entry.path()) {
+                remove_all(&entry.path()).map_err(RepoError::io(&entry.path()))?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the commit of a history. `None` if the history is missing, unfinished or old.
+fn recent_tip(history: &Path) -> Option<Oid> {
+    let file = history.join(TIP);
+    let age = file.metadata().ok()?.modified().ok()?.elapsed().ok()?;
+    if age > HISTORY_AGE {
+        return None;
+    }
+    fs::read_to_string(file).ok()?.parse().ok()
+}

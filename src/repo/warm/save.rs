@@ -1,0 +1,179 @@
+//! Makes the ignored files and the cache that a job has left the warm state.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, Metadata};
+use std::io;
+use std::os::unix::ffi::OsStringExt as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use super::WarmDirectory;
+use super::contents::{
+    CACHE, Content, Contents, Entry, FILES, Key, SAVED, Stamp, key_below, modified, path_in_commit,
+    path_of, split,
+};
+use super::repository::NewRepository;
+use super::restore::now;
+use super::sweep::{entries, stamps_show_writes};
+use crate::repo::process::git;
+use crate::repo::process::removal::{remove, unlock};
+use crate::repo::{Repo, RepoError};
+
+/// The largest `.gitignore` that is read, in bytes.
+const RULES_BYTES: u64 = 1 << 20;
+
+/// What is in a job's directory.
+type Found = BTreeMap<Key, Metadata>;
+
+impl WarmDirectory {
+    /// Makes what the last job has left the warm state. Its code must be trusted.
+    pub fn save(&mut self, repo: &Repo) -> Result<(), RepoError> {
+        let (top, staging) = (self.top(), self.new_staging()?);
+        let mut found = self.scan().map_err(RepoError::io(&top))?;
+        let ignored = self.ignored(repo, &found, staging.0.path())?;
+        let mut lasting = BTreeSet::new();
+        for key in found.keys() {
+            if key.starts_with(CACHE)
+                || self.present.entries.contains_key(key)
+                || ignored.contains(key)
+            {
+                let mut path = key.as_slice();
+                while !path.is_empty() && lasting.insert(path.to_vec()) {
+                    path = split(path).0;
+                }
+            }
+        }
+        found.retain(|key, _| lasting.contains(key));
+        self.replace_warm(&found)
+            .map_err(RepoError::io(&self.store.clone()))
+    }
+
+    /// Lists the files and the cache, without the repositories that each job gets anew.
+    fn scan(&self) -> io::Result<Found> {
+        let (top, mut found) = (self.top(), Found::new());
+        let mut pending = vec![Key::new()];
+        while let Some(directory) = pending.pop() {
+            unlock(&path_of(&top, &directory))?;
+            for (key, metadata) in entries(&top, &directory)? {
+                let is_left_out = if directory.is_empty() {
+                    key != FILES && key != CACHE
+                } else {
+                    split(&key).1 == b".git" && self.repositories.contains(&directory)
+                };
+                if is_left_out {
+                    continue;
+                }
+                if metadata.is_dir() {
+                    pending.push(key.clone());
+                }
+                found.insert(key, metadata);
+            }
+        }
+        Ok(found)
+    }
+
+    /// Returns the new paths that Git ignores. It reads copies of the `.gitignore` files.
+    fn ignored(
+        &self,
+        repo: &Repo,
+        found: &Found,
+        staging: &Path,
+    ) -> Result<BTreeSet<Key>, RepoError> {
+        let (top, rules) = (self.top(), path_of(staging, FILES));
+        let repository = NewRepository::create(repo, rules.join(".git"))?;
+        let mut input = Vec::new();
+        for (key, metadata) in found {
+            let Some(path) = path_in_commit(key) else {
+                continue;
+            };
+            let (directory, name) = split(key);
+            if name == b".gitignore" && metadata.is_file() && metadata.len() <= RULES_BYTES {
+                fs::create_dir_all(path_of(staging, directory))
+                    .and_then(|()| fs::copy(path_of(&top, key), path_of(staging, key)))
+                    .map_err(RepoError::io(&rules))?;
+            }
+            if !self.present.entries.contains_key(key) {
+                // Without `./`, Git would read a name that begins with a colon as a pattern.
+                let end: &[u8] = if metadata.is_dir() { b"/\0" } else { b"\0" };
+                input.extend([b"./", path, end].concat());
+            }
+        }
+        let output = repository
+            .git("check-ignore")
+            .env("GIT_WORK_TREE", &rules)
+            .config("core.excludesFile", "/dev/null")
+            .args(["--no-index", "-z", "--stdin"])
+            .input(input)
+            .output()?;
+        // Status 1 means that no path is ignored.
+        if !matches!(output.status.code(), Some(0 | 1)) {
+            return Err(git::failed("check-ignore", &output).into());
+        }
+        let lines = output.stdout.split(|byte| *byte == 0);
+        let paths = lines.filter_map(|line| line.strip_prefix(b"./"));
+        Ok(paths
+            .map(|path| key_below(FILES, path.strip_suffix(b"/").unwrap_or(path)))
+            .collect())
+    }
+
+    /// Copies the files that the store lacks, and then replaces the list of its contents.
+    fn replace_warm(&mut self, found: &Found) -> io::Result<()> {
+        let (top, saved) = (self.top(), self.store.join(SAVED));
+        if self.warm.entries.is_empty() {
+            // These are the files of a list that was damaged.
+            remove(&saved)?;
+        }
+        fs::create_dir_all(&saved)?;
+        let trusts_stamps = stamps_show_writes(&top)?;
+        let mut warm = Contents {
+            entries: self.present.entries.clone(),
+            attributes: self.present.attributes,
+            numbers: self.warm.numbers,
+        };
+        warm.entries.retain(|key, entry| {
+            if entry.stamp != found.get(key).map(Stamp::of) {
+                entry.stamp = None;
+            }
+            entry.is_tracked() || (entry.stamp.is_some() && trusts_stamps)
+        });
+        let (mut numbers, latest) = (BTreeMap::new(), now());
+        for (key, metadata) in found {
+            let (path, mode) = (path_of(&top, key), metadata.mode() & 0o777);
+            let content = if warm.entries.contains_key(key) {
+                continue;
+            } else if metadata.is_dir() {
+                Content::Directory { mode: mode | 0o700 }
+            } else if metadata.is_symlink() {
+                let target = fs::read_link(path)?.into_os_string().into_vec();
+                Content::Link { target }
+            } else if metadata.is_file() && mode & 0o400 != 0 {
+                // Hard links of one file are saved once.
+                let number = *numbers.entry(metadata.ino()).or_insert(warm.numbers);
+                if number == warm.numbers {
+                    warm.numbers += 1;
+                    let copy = saved.join(number.to_string());
+                    remove(&copy)?;
+                    fs::copy(path, copy)?;
+                }
+                let size = metadata.len();
+                Content::Saved { mode, number, size }
+            } else {
+                continue;
+            };
+            let entry = Entry {
+                content,
+                modified: modified(metadata).min(latest),
+                stamp: Some(Stamp::of(metadata)),
+            };
+            warm.entries.insert(key.clone(), entry);
+        }
+        warm.write(&self.store)?;
+        let old = std::mem::replace(&mut self.warm, warm);
+        self.present = self.warm.clone();
+        let needed = self.warm.saved();
+        for number in old.saved().keys().filter(|it| !needed.contains_key(it)) {
+            remove(&saved.join(number.to_string()))?;
+        }
+        Ok(())
+    }
+}
