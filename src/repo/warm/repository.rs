@@ -121,6 +121,8 @@ impl<'a> NewRepository<'a> {
                 "--window=0",
                 "--delta-base-offset",
             ])
+            // A submodule may be a partial clone.
+            .arg("--missing=allow-any")
             .arg(self.path.join("objects/pack/pack"))
             .input(input.into_bytes())
             .run()?;
@@ -169,15 +171,12 @@ impl WarmDirectory {
     /// Returns a history that has nothing but what the part's commit reaches, and its commit.
     fn history_of(&self, part: &Part, base: Oid) -> Result<(PathBuf, Oid), RepoError> {
         let (path, objects) = (self.history_path(part), part.repo.objects()?);
-        if let Some(tip) = recent_tip(&path)
-            && objects.contains(tip)?
-            && objects.is_ancestor(tip, part.commit)?
-        {
+        // A shallow submodule cannot tell. Then the history is made again.
+        let is_ancestor = |old| matches!(objects.is_ancestor(old, part.commit), Ok(true));
+        if let Some(tip) = recent_tip(&path).filter(|tip| is_ancestor(*tip)) {
             return Ok((path, tip));
         }
-        let base = objects.peel(base)?;
-        let is_ancestor = objects.is_ancestor(base, part.commit)?;
-        let tip = if is_ancestor { base } else { part.commit };
+        let tip = if is_ancestor(base) { base } else { part.commit };
         remove_all(&path).map_err(RepoError::io(&path))?;
         let history = NewRepository::create(&part.repo, path.clone())?;
         history.pack([tip].into_iter(), None)?;

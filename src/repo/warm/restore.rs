@@ -14,7 +14,7 @@ use super::contents::{
 };
 use super::{WarmDirectory, Warmth, plan, sweep};
 use crate::repo::objects::export::listing::Listing;
-use crate::repo::{Lacking, Objects, RepoError};
+use crate::repo::{Lacking, Objects, RepoError, clean_text};
 
 /// How far the dates of the warm state may lie ahead. After more, the clock was set back.
 const AHEAD: Duration = Duration::from_secs(2);
@@ -67,7 +67,7 @@ impl WarmDirectory {
             }
         }
         let mut lacking = objects.export_only(listing.commit, &exported, missing)?;
-        let has_pointers = !lacking.large_files.is_empty();
+        let pointers = HashSet::<_>::from_iter(lacking.large_files.iter().cloned());
         lacking.submodules.extend(listing.lacking.iter().cloned());
         lacking.submodules.sort();
         lacking.submodules.dedup();
@@ -85,7 +85,7 @@ impl WarmDirectory {
                 _ => Some(date(&path, entry).map_err(failed)?),
             };
             // A pointer of Git LFS must not stay, because its file may be there next time.
-            if has_pointers && found.is_none() && entry.is_tracked() {
+            if found.is_none() && pointers.contains(&shown(key)) {
                 entry.stamp = None;
             }
         }
@@ -189,6 +189,13 @@ impl WarmDirectory {
         }
         Err(io::Error::other("the clock of this file system is late"))
     }
+}
+
+/// Returns a key as [`Lacking`] names its file.
+fn shown(key: &[u8]) -> String {
+    clean_text(&String::from_utf8_lossy(
+        path_in_commit(key).unwrap_or_default(),
+    ))
 }
 
 /// Gives a file or directory the date of its entry, and returns its stamp. A link keeps its date.

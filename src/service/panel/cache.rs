@@ -1,5 +1,5 @@
-//! The lasting caches of confined checks. Only runs on a protected branch write them. A proposal gets
-//! a copy that is thrown away, so it leaves no file for the next one.
+//! The lasting caches of confined checks without fixed directories. Only runs on a protected branch
+//! write them. A proposal gets a copy that is thrown away, so it leaves no file for the next one.
 
 use std::fs::{self, File};
 use std::io;
@@ -34,6 +34,12 @@ impl Caches {
             lasting,
             lock,
         })
+    }
+
+    /// Removes the caches of a panel whose checks have all got fixed directories.
+    pub fn remove(directory: &Path) -> Result<()> {
+        let lasting = directory.join("caches");
+        remove_all(&lasting).map_err(|error| Error::file(&lasting, error))
     }
 
     /// Creates the empty directory for a copy of a check's cache.

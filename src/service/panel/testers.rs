@@ -66,6 +66,9 @@ impl Testers {
         for tester in settings.testers.values() {
             isolation.prefix(&tester.read)?;
         }
+        if !isolation.has_runner() && settings.testers.values().all(|it| it.parallel.is_some()) {
+            Caches::remove(&settings.directory)?;
+        }
         Ok(Self {
             settings: settings.testers.clone(),
             stand_ins: settings.reviewers.keys().cloned().collect(),
