@@ -243,6 +243,8 @@ impl Checks {
                 if !planning.waits_for(allowed.saturating_sub(elapsed)) {
                     planning.end_test(id);
                     (run.since, run.yields) = (None, run.yields + 1);
+                    // Then it waits itself, and the test in its place may become too slow.
+                    planning.waits_for(EXTRA_TIME);
                 }
             }
         }

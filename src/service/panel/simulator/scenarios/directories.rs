@@ -73,6 +73,10 @@ fn two_slow_changes_do_not_end_each_other_for_ever() {
     let mut world = panel_with(1);
     let ids = ["ann", "bob"].map(|author| world.propose(author, Quality::SlowTests));
     world.run_for(minutes(90));
+    assert_eq!(
+        ids.map(|id| endings(&world.checks(id))[0]),
+        [Ending::Ended; 2]
+    );
     assert_eq!(ids.map(|id| world.settle(id)), [Fate::Landed, Fate::Landed]);
 }
 
