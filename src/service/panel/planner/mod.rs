@@ -70,6 +70,7 @@ impl Planner {
             let tests = self.checks.test_early(&mut planning, change);
             reviews::advance(&mut planning, &mut self.attempts, change, tests);
         }
+        reviews::retry(&mut planning, &mut self.attempts);
         reviews::end_loops(&mut planning);
         self.main.advance(&mut planning);
         planning.plan

@@ -132,6 +132,8 @@ pub(super) struct Planning<'a> {
     pub load: Load,
     /// The check of each test that runs in this panel, with those of this plan.
     pub tests: Vec<MemberName>,
+    /// The further runs of reviewers that are due, and start if there is room in the end.
+    pub retries: Vec<(ReviewId, Work)>,
     pub plan: Plan,
 }
 
@@ -143,6 +145,7 @@ impl<'a> Planning<'a> {
             roster,
             load,
             tests: Vec::new(),
+            retries: Vec::new(),
             plan: Plan::default(),
         }
     }
@@ -197,8 +200,9 @@ impl<'a> Planning<'a> {
     /// Returns how many reviews of an author's changes this plan starts.
     pub fn reviews_of(&self, name: &MemberName) -> u32 {
         let mut count = 0;
-        for job in &self.plan.start {
-            count += u32::from(matches!(&job.work, Work::Review { author, .. } if author == name));
+        let started = self.plan.start.iter().map(|job| &job.work);
+        for work in started.chain(self.retries.iter().map(|(_, work)| work)) {
+            count += u32::from(matches!(work, Work::Review { author, .. } if author == name));
         }
         count
     }

@@ -90,6 +90,16 @@ pub(super) fn advance<'a>(
     }
 }
 
+/// Starts the further runs of reviewers. They come after all first runs and tests, because a reviewer
+/// that hangs on old changes would otherwise take every job for ever.
+pub(super) fn retry(planning: &mut Planning<'_>, attempts: &mut Attempts) {
+    for (id, work) in std::mem::take(&mut planning.retries) {
+        if planning.start(work, Priority::Early) {
+            attempts.begin(&id, planning.situation.uptime).is_running = true;
+        }
+    }
+}
+
 /// Leaves rejected changes to the owner if they are disputed, or if they were the last try.
 pub(super) fn end_loops(planning: &mut Planning<'_>) {
     let (tally, reviewers) = (planning.tally, &planning.roster.reviewers);
@@ -308,7 +318,9 @@ impl<'a> Standing<'a> {
                 author: author.clone(),
                 earlier: history.earlier(),
             };
-            if planning.start(work, priority) {
+            if priority == Priority::Early {
+                planning.retries.push((id, work));
+            } else if planning.start(work, priority) {
                 attempts.begin(&id, situation.uptime).is_running = true;
             }
         }

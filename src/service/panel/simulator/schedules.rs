@@ -85,9 +85,7 @@ impl Schedule {
         world.machine.programs.suite = Suite::Sound;
         world.machine.power.fail_after(None);
         world.sync_authors();
-        // With one job at a time, each change waits for every reviewer that hangs on an older one.
-        let hours = if world.setup.jobs == 1 { 20 } else { 10 };
-        world.run_for(minutes(hours * 60));
+        world.run_for(minutes(10 * 60));
 
         check_safety(world);
         check_repetitions(&world.machine.runs, &world.restarts);

@@ -189,3 +189,20 @@ fn a_review_has_begun_while_its_first_reviewer_reads() {
     assert_eq!(world.settle(id), Fate::Landed);
     assert_eq!(world.notices(id), [""; 0]);
 }
+
+#[test]
+fn runs_that_hang_on_old_changes_keep_no_new_change_from_its_tests() {
+    let mut world = panel(Setup {
+        reviewers: 1,
+        jobs: 2,
+        ..Setup::default()
+    });
+    world.set_habit("r1", Habit::Hangs);
+    for _ in 0..2 {
+        world.propose("ann", Quality::Good);
+    }
+    world.run_for(minutes(29));
+    let new = world.propose("bob", Quality::Good);
+    world.run_for(minutes(3));
+    assert_eq!(endings(&world.checks(new)), [Ending::Result]);
+}
