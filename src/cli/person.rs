@@ -38,8 +38,6 @@ pub fn at_site(
         });
         context.passphrase = Arc::new(source);
     }
-    let args = std::env::args_os().skip(1);
-    let words = args.map(|word| quote::shell_word(&word.to_string_lossy()));
     action(&Site {
         repo: &shell::open_repo()?,
         context: &context,
@@ -47,8 +45,25 @@ pub fn at_site(
         host: &host(false)?,
         person: terminal.as_ref().map(|it| it as &dyn Person),
         owner_key: owner_key.as_deref(),
-        command_line: words.fold("git quorum".to_owned(), |line, word| line + " " + &word),
+        command_line: command_line(),
     })
+}
+
+/// Returns the command that runs, without the values of `--env`.
+fn command_line() -> String {
+    let mut line = "git quorum".to_owned();
+    for word in std::env::args_os().skip(1) {
+        let mut word = word.to_string_lossy().into_owned();
+        if let Some(variable) = word.strip_prefix("--env=") {
+            line += " --env";
+            word = variable.to_owned();
+        }
+        if line.ends_with(" --env") {
+            word.truncate(word.find('=').unwrap_or(word.len()));
+        }
+        line = line + " " + &quote::shell_word(&word);
+    }
+    line
 }
 
 impl Terminal {

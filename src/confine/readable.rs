@@ -31,13 +31,14 @@ const SYSTEM: &[&str] = &[
 /// A version manager's variable, its default below the user's home, and the parts to read.
 ///
 /// The part `""` is the whole directory. Parts are named where logins lie beside them.
-const MANAGERS: &[(&str, &str, &[&str])] = &[
+pub(crate) const MANAGERS: &[(&str, &str, &[&str])] = &[
     ("RUSTUP_HOME", ".rustup", &[""]),
     ("PYENV_ROOT", ".pyenv", &[""]),
     ("PYTHONUSERBASE", ".local", &["lib"]),
     ("UV_PYTHON_INSTALL_DIR", ".local/share/uv/python", &[""]),
     ("UV_TOOL_DIR", ".local/share/uv/tools", &[""]),
     ("PIPX_HOME", ".local/share/pipx", &[""]),
+    ("POETRY_HOME", ".local/share/pypoetry", &["venv"]),
     ("NVM_DIR", ".nvm", &[""]),
     ("FNM_DIR", ".local/share/fnm", &[""]),
     ("VOLTA_HOME", ".volta", &[""]),
@@ -122,6 +123,8 @@ impl Defaults {
         }
         if let Some(home) = &home {
             paths.add_cargo_settings(&home.join(".cargo/config.toml"));
+            // asdf also looks for this file above its working directory.
+            paths.add_whole(&home.join(".tool-versions"));
         }
         Self {
             read: paths.read,

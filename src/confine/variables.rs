@@ -5,19 +5,8 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use super::CACHES;
 use super::paths::{is_within, resolve};
-
-/// The variables of download and build caches, and their directories in the job's cache.
-const CACHES: &[(&str, &str)] = &[
-    ("CARGO_HOME", "cargo"),
-    ("npm_config_cache", "npm"),
-    ("YARN_CACHE_FOLDER", "yarn"),
-    ("GOMODCACHE", "go-mod"),
-    ("GOCACHE", "go-build"),
-    ("PIP_CACHE_DIR", "pip"),
-    ("UV_CACHE_DIR", "uv"),
-    ("GRADLE_USER_HOME", "gradle"),
-];
 
 /// Variables that are removed if they name a place that the job cannot write. Their defaults work.
 const OUTPUTS: &[&str] = &[

@@ -95,6 +95,18 @@ pub(crate) struct TesterSettings {
     /// Variables, each as `NAME` or `NAME=VALUE`.
     #[serde(default)]
     pub env: Vec<String>,
+    /// Variables whose values are in these files.
+    #[serde(default)]
+    pub secrets: BTreeMap<String, PathBuf>,
+    /// Whether a command gets what projects expect of CI, with `variables` and `home`.
+    #[serde(default)]
+    pub ci: bool,
+    /// Variables that are no secrets.
+    #[serde(default)]
+    pub variables: BTreeMap<String, String>,
+    /// The text of files in the home of a command.
+    #[serde(default)]
+    pub home: BTreeMap<String, String>,
     /// More paths that a confined command may read.
     #[serde(default)]
     pub read: Vec<PathBuf>,
@@ -117,7 +129,8 @@ pub(crate) struct TesterSettings {
 impl TesterSettings {
     /// Returns whether its variables or files could be secrets.
     pub fn has_secrets(&self) -> bool {
-        !self.files.is_empty() || self.env.iter().any(|variable| !variable.contains('='))
+        let inherits = self.env.iter().any(|variable| !variable.contains('='));
+        inherits || !self.files.is_empty() || !self.secrets.is_empty()
     }
 
     pub fn time_limit(&self, host: &Host) -> Duration {
@@ -177,7 +190,7 @@ impl Settings {
         }
         for (name, tester) in &mut settings.testers {
             keys.push((name.clone(), tester.key.clone()));
-            paths.extend(&mut tester.read);
+            paths.extend(tester.read.iter_mut().chain(tester.secrets.values_mut()));
             paths.extend(tester.files.sources_mut());
         }
         if keys.is_empty() {

@@ -77,7 +77,7 @@ impl Testers {
             caches: Caches::open(&settings.directory)?,
             panel: settings.directory.components().collect(),
             directories: RefCell::default(),
-            logs: Logs::at(&settings.directory),
+            logs: Logs::at(&settings.directory).masked(settings.testers.values().any(|it| it.ci)),
         })
     }
 
@@ -205,7 +205,7 @@ impl Testers {
     ) -> Result<TestRun> {
         let (tester, words) = self.words(session, name, check)?;
         let command = CheckCommand {
-            request: self.options(tester).request(&session.repo, &words)?,
+            request: self.options(tester)?.request(&session.repo, &words)?,
             files: tester.files.clone(),
         };
         let objects = session.loaded.objects();
@@ -267,8 +267,12 @@ impl Testers {
             return Err(Error::internal("A run has no tester, or no command."));
         };
         let mut words = Vec::new();
+        // A container has its own home and toolchains.
+        if !self.isolation.has_runner() {
+            words = tester.prefix(&tester.environment(&self.host)?);
+        }
         if let Some(setup) = &tester.setup {
-            words = shell_command(AFTER_SETUP);
+            words.extend(shell_command(AFTER_SETUP));
             words.push(setup.into());
         }
         words.extend(shell_command(line));
@@ -283,7 +287,7 @@ impl Testers {
         is_approved: bool,
     ) -> Result<(CheckCommand, Option<CacheCopy>)> {
         let (tester, words) = self.words(session, name, check)?;
-        let options = self.options(tester);
+        let options = self.options(tester)?;
         let mut request = options.request_with_cache(&session.repo, &words, is_approved)?;
         let mut cache = None;
         if self.is_confined(name) {
@@ -298,13 +302,13 @@ impl Testers {
         Ok((CheckCommand { request, files }, cache))
     }
 
-    fn options(&self, tester: &TesterSettings) -> RunOptions {
+    fn options(&self, tester: &TesterSettings) -> Result<RunOptions> {
         let usual = &self.host.options;
-        RunOptions {
-            environment: self.host.variables(&tester.env),
+        Ok(RunOptions {
+            environment: tester.environment(&self.host)?,
             time_limit: tester.time_limit(&self.host),
             scratch: usual.scratch.clone(),
-        }
+        })
     }
 }
 

@@ -71,7 +71,10 @@ impl Installation {
         let real = real.map_err(|error| Error::file(&found.program, error))?;
         // npm puts the parts of one program beside each other.
         let packages = real.ancestors().filter(|it| it.ends_with("node_modules"));
-        let directory = packages.last().or(real.parent()).unwrap_or(&real);
+        // The installer of Codex puts its search tool beside `bin`.
+        let is_package = |it: &&Path| it.join("codex-package.json").is_file();
+        let package = packages.last().or(real.ancestors().find(is_package));
+        let directory = package.or(real.parent()).unwrap_or(&real);
         let shared = [
             host.variable("HOME").map(Path::new),
             Some(&host.options.scratch),

@@ -8,6 +8,7 @@ use serde::Serialize;
 
 use super::attach::author_key;
 use super::charter::check_of;
+use super::document::Document;
 use super::forge_address::note_on_mirror;
 use super::instructions::Instructed;
 use super::locate::Situation;
@@ -20,6 +21,7 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::service::daemon::Manager;
 use crate::service::panel::{Proof, Report, TriedNow, ssh_agent};
+use crate::wording::with_and;
 
 /// A panel that the service runs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -141,6 +143,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let reviewers = updated.document.reviewers()?;
     updated.notes.extend(note_on_others(request, &reviewers));
+    if has_changed {
+        updated
+            .notes
+            .extend(note_on_logins(site, &updated.document)?);
+    }
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if let Some(mirror) = updated.document.mirror() {
         updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
@@ -197,6 +204,17 @@ fn lock(site: &Site<'_>) -> Result<File> {
         return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").next(next));
     }
     Ok(directory)
+}
+
+/// Says which logins the tests do not get.
+fn note_on_logins(site: &Site<'_>, document: &Document) -> Result<Option<Note>> {
+    let left_out = document.tool_settings(site)?.unwrap_or_default().left_out;
+    Ok((!left_out.is_empty()).then(|| {
+        Note::Install(format!(
+            "The tests get no login from {}. If they need one: git quorum start --env NAME",
+            quote::line(&with_and(&left_out))
+        ))
+    }))
 }
 
 /// Says how to remove a reviewer that the options have left out.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::request::{Site, usage};
 use crate::client::error::path_setting;
-use crate::client::file::{create_private_directory, directory_of, remove_if_present};
+use crate::client::file::{create_private_directory, directory_of, remove_if_present, replace};
 use crate::client::{Error, Result};
 use crate::id::Digest;
 use crate::quote;
@@ -39,6 +39,15 @@ pub(super) fn copy(site: &Site<'_>, file: &Path) -> Result<String> {
     path_setting(&copy)
 }
 
+/// Writes a secret to a file that only the user can read, and returns its path.
+pub(super) fn copy_of_value(site: &Site<'_>, name: &str, value: &[u8]) -> Result<String> {
+    let scratch = &site.host.options.scratch;
+    let directory = tempfile::tempdir_in(scratch).map_err(|error| Error::file(scratch, error))?;
+    let file = directory.path().join(name);
+    replace(&file, value)?;
+    copy(site, &file)
+}
+
 /// Lists the copies that the text of settings names. Fails if one was edited.
 pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
     let mut named = Vec::new();
@@ -55,7 +64,7 @@ pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
         let message = format!("{} was edited after it was copied.", quote::path(edited));
         return Err(usage(
             message,
-            "name the original again, with --reviewer or --check-file",
+            "name the original again, with --reviewer, --check-file or --env",
         ));
     }
     Ok(named)

@@ -5,12 +5,15 @@ use std::path::Path;
 
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
-use super::copies::copy;
-use super::environment::{is_in_clone, is_proxy, variables, with_real_directory};
+use super::copies::{copy, copy_of_value};
+use super::environment::{is_in_clone, is_proxy, managers, variables, with_real_directory};
 use super::forge_address::forge_address;
+use super::patterns::lines_of;
 use super::request::{Site, Start, usage};
+use super::tool_settings::ToolSettings;
 use crate::charter::MemberName;
 use crate::client::error::path_setting;
+use crate::client::runtime::jobs::runner;
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
@@ -88,8 +91,11 @@ impl Document {
         }
         if has_check {
             self.set_tester(site, request)?;
-        } else if request.setup.is_some() || !request.check_files.is_empty() {
-            let message = "--setup and --check-file prepare a check, and there is none.";
+        } else if request.setup.is_some()
+            || !request.check_files.is_empty()
+            || !request.env.is_empty()
+        {
+            let message = "--setup, --check-file and --env prepare a check, and there is none.";
             return Err(usage(message, "name it too: --check COMMAND"));
         }
         if let Some(line) = &request.notify {
@@ -137,6 +143,72 @@ impl Document {
                 files.insert(&inside.to_string_lossy(), value(copy(site, file)?));
             }
         }
+        for text in &request.env {
+            self.set_secret(site, text)?;
+        }
+        Ok(())
+    }
+
+    /// Applies `NAME` or `NAME=VALUE`. An empty value removes the variable.
+    fn set_secret(&mut self, site: &Site<'_>, text: &str) -> Result<()> {
+        let (name, given) = text.split_once('=').unzip();
+        let name = name.unwrap_or(text);
+        let is_plain = name
+            .chars()
+            .all(|it| it.is_ascii_alphanumeric() || it == '_');
+        let inherited = site.host.variable(name).and_then(|it| it.to_str());
+        let table = self.table(&["testers", TESTER, "secrets"])?;
+        match given.or(inherited) {
+            Some("") => drop(table.remove(name)),
+            Some(secret) if is_plain && !name.is_empty() => {
+                table.insert(name, value(copy_of_value(site, name, secret.as_bytes())?));
+            }
+            // She may have typed a value in place of the name, so the error repeats nothing.
+            _ => {
+                let message = "--env names no variable of this shell.";
+                return Err(usage(message, "export it, or write --env NAME=VALUE"));
+            }
+        }
+        Ok(())
+    }
+
+    fn tester(&self) -> Option<&Item> {
+        self.0.get("testers")?.get(TESTER)
+    }
+
+    /// Returns whether the tester lacks settings that a new panel gets.
+    pub fn is_outdated(&self) -> bool {
+        let lacks = |name| self.tester().is_some_and(|it| it.get(name).is_none());
+        lacks("ci") || lacks("parallel")
+    }
+
+    /// Reads the settings of her tools. `None` if the tests do not get them.
+    pub fn tool_settings(&self, site: &Site<'_>) -> Result<Option<ToolSettings>> {
+        let setting = |name| self.tester()?.get(name);
+        if setting("ci").and_then(Item::as_bool) != Some(true) || runner(site.repo)?.is_some() {
+            return Ok(None);
+        }
+        let secrets = setting("secrets").and_then(Item::as_table_like);
+        let names = secrets.iter().flat_map(|it| it.iter());
+        let names = Vec::from_iter(names.map(|(name, _)| name.to_owned()));
+        ToolSettings::read(site.host, &names).map(Some)
+    }
+
+    fn record_tool_settings(&mut self, site: &Site<'_>) -> Result<()> {
+        if self.is_outdated() {
+            let tester = self.table(&["testers", TESTER])?;
+            tester.entry("ci").or_insert(value(true));
+            tester.entry("parallel").or_insert(value(1));
+        }
+        let Some(found) = self.tool_settings(site)? else {
+            return Ok(());
+        };
+        for (name, entries) in [("variables", found.variables), ("home", found.home)] {
+            let table = self.table(&["testers", TESTER, name])?;
+            table.clear();
+            table.extend(entries);
+        }
+        self.table(&["environment"])?.extend(managers(site));
         Ok(())
     }
 
@@ -180,14 +252,6 @@ impl Document {
     pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let clone = path_setting(site.top())?;
         self.0.insert("source", value(&clone));
-        if self
-            .0
-            .get("testers")
-            .is_some_and(|it| it.get(TESTER).is_some())
-        {
-            let tester = self.table(&["testers", TESTER])?;
-            tester.entry("parallel").or_insert(value(1));
-        }
         let hidden = self.0.entry("hide").or_insert(value(Array::new()));
         if let Some(paths) = hidden.as_array_mut()
             && paths.iter().all(|known| known.as_str() != Some(&clone))
@@ -198,7 +262,7 @@ impl Document {
         for (name, text) in variables(site) {
             table.insert(name, value(text));
         }
-        Ok(())
+        self.record_tool_settings(site)
     }
 
     /// Like [`Self::record_environment`], and also removes the proxies that her shell has no more.
@@ -256,10 +320,11 @@ fn command(site: &Site<'_>, option: &str, line: &str, directory: &Path) -> Resul
 /// can hide nothing.
 pub(super) fn difference(old: &str, new: &str) -> Vec<String> {
     let [old, new] = [old, new].map(|text| {
-        let mut lines = Vec::new();
-        // Both texts were parsed before.
-        flatten("", &toml::from_str(text).unwrap_or_default(), &mut lines);
-        lines
+        Vec::from_iter(
+            lines_of("panel.toml", text)
+                .iter()
+                .map(|line| quote::line(line)),
+        )
     });
     let removed = old.iter().filter(|line| !new.contains(line));
     let added = new.iter().filter(|line| !old.contains(line));
@@ -289,18 +354,6 @@ pub(super) fn changed_names(old: &str, new: &str) -> BTreeSet<String> {
     names
         .map(|name| format!("the setting {name} changes"))
         .collect()
-}
-
-fn flatten(key: &str, value: &serde_json::Value, lines: &mut Vec<String>) {
-    let Some(table) = value.as_object() else {
-        return lines.push(quote::line(&format!(
-            "{} = {value}",
-            key.trim_start_matches('.')
-        )));
-    };
-    for (name, inner) in table {
-        flatten(&format!("{key}.{name}"), inner, lines);
-    }
 }
 
 #[cfg(test)]

@@ -4,10 +4,47 @@ use std::path::{Path, PathBuf};
 
 use super::request::Site;
 use crate::client::file::directory_of;
+use crate::confine::MANAGERS;
 use crate::service::panel::settings::NETWORK;
+use crate::service::reviewer::isolation::Host;
 
 /// The variables that lead jobs to their toolchains.
 const TOOLS: [&str; 4] = ["PATH", "RUSTUP_HOME", "JAVA_HOME", "LANG"];
+
+/// The variables that move a directory out of the home.
+const MOVED: [(&str, &str); 4] = [
+    ("XDG_CONFIG_HOME", ".config"),
+    ("XDG_DATA_HOME", ".local/share"),
+    ("CARGO_HOME", ".cargo"),
+    ("GRADLE_USER_HOME", ".gradle"),
+];
+
+/// Returns where the owner has a path that is usually in the home. `None` if she has no home.
+pub(super) fn in_home(host: &Host, path: &str) -> Option<PathBuf> {
+    for (name, usual) in MOVED {
+        if let Some(moved) = host.variable(name).filter(|it| !it.is_empty())
+            && let Ok(rest) = Path::new(path).strip_prefix(usual)
+        {
+            return Some(Path::new(moved).join(rest));
+        }
+    }
+    Some(Path::new(host.variable("HOME")?).join(path))
+}
+
+/// Returns the variables that lead to her version managers from another home.
+pub(super) fn managers(site: &Site<'_>) -> Vec<(&'static str, String)> {
+    let mut variables = Vec::new();
+    for (name, usual, parts) in MANAGERS {
+        let own = site.host.variable(name).map(PathBuf::from);
+        if let Some(root) = own.or(in_home(site.host, usual))
+            && parts.iter().all(|part| root.join(part).is_dir())
+            && !is_in_clone(site, &root)
+        {
+            variables.push((*name, root.display().to_string()));
+        }
+    }
+    variables
+}
 
 pub(super) fn is_proxy(name: &str) -> bool {
     NETWORK.contains(&name) && name.to_ascii_lowercase().ends_with("_proxy")

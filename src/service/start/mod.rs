@@ -20,11 +20,13 @@ mod lost_entries;
 mod names;
 mod own_clone;
 mod owner;
+mod patterns;
 mod rename;
 mod request;
 mod running;
 mod stop;
 mod team;
+mod tool_settings;
 mod update;
 
 pub(crate) use command::{Started, start};

@@ -25,6 +25,8 @@ pub(crate) struct Start {
     pub check: Option<String>,
     pub setup: Option<String>,
     pub check_files: Vec<PathBuf>,
+    /// Each is `NAME` or `NAME=VALUE`. The values may be secrets.
+    pub env: Vec<String>,
     pub authors: Vec<MemberName>,
     pub protect: Option<String>,
     pub notify: Option<String>,

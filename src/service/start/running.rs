@@ -59,8 +59,8 @@ pub(super) fn run_logins(site: &Site<'_>, panel: &PanelHome, asked: &[MemberName
     })
 }
 
-/// Takes the variables of this shell if the panel has a failure, and could start with them. A
-/// panel that works keeps its own, so that `start` needs no signature.
+/// Takes the variables of this shell if the panel has a failure or is outdated, and could start
+/// with them. Any other panel keeps its own, so that `start` needs no signature.
 pub(super) fn renew_after_failure(
     site: &Site<'_>,
     panel: &PanelHome,
@@ -69,7 +69,7 @@ pub(super) fn renew_after_failure(
     let mut renewed = document.clone();
     renewed.renew_environment(site)?;
     if !difference(&document.text(), &renewed.text()).is_empty()
-        && (has_failure(panel)? || document.check(site, panel).is_err())
+        && (document.is_outdated() || has_failure(panel)? || document.check(site, panel).is_err())
         && renewed.check(site, panel).is_ok()
     {
         *document = renewed;

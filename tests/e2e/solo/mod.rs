@@ -2,6 +2,7 @@
 
 mod agent;
 mod health;
+mod job_environment;
 mod lazy_agent;
 mod life_cycle;
 mod repair;

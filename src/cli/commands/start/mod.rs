@@ -39,6 +39,9 @@ pub struct StartArgs {
     /// Give the tests a copy of a file that is not committed. Repeat for each.
     #[arg(long = "check-file", value_name = "FILE")]
     check_files: Vec<PathBuf>,
+    /// Give the tests a secret variable, with the value of this shell by default. Repeat for each.
+    #[arg(long, value_name = "NAME[=VALUE]")]
+    env: Vec<String>,
     /// Run the login of this reviewer again.
     #[arg(long = "login", value_name = "NAME")]
     logins: Vec<String>,
@@ -125,6 +128,7 @@ impl StartArgs {
             check: self.check,
             setup: self.setup,
             check_files: Vec::from_iter(self.check_files.iter().map(|it| directory.join(it))),
+            env: self.env,
             authors: parse_names(&self.authors)?,
             protect: self.protect,
             notify: self.notify,

@@ -6,8 +6,12 @@ use std::{fs, io};
 
 use serde::Deserialize;
 
+use super::log::is_name_of_secret;
 use crate::client::error::{Error, Result};
 use crate::repo::{Prepared, remove_all};
+
+/// The longest value that can be ordinary, in bytes.
+const ORDINARY_BYTES: usize = 12;
 
 /// For each path in the directory of a job, the file that is copied there.
 #[derive(Debug, Clone, Default, Deserialize)]
@@ -47,18 +51,31 @@ impl ExtraFiles {
     }
 
     /// Returns what may be secret in the files: the value of each `NAME=VALUE`, and all other lines.
+    /// An ordinary value is a secret only if its name says so.
     pub(super) fn values(&self) -> Result<Vec<String>> {
         let mut values = Vec::new();
         for source in self.0.values() {
             let bytes = fs::read(source).map_err(|error| Error::file(source, error))?;
             // The output is decoded in the same way before these values are masked in it.
             for line in String::from_utf8_lossy(&bytes).lines() {
-                let value = line.split_once('=').map_or(line, |(_, value)| value);
-                values.push(value.trim().trim_matches(['"', '\'']).to_owned());
+                // A line without a name may be a whole password.
+                let (name, value) = line.split_once('=').unwrap_or(("password", line));
+                let value = value.trim().trim_matches(['"', '\'']);
+                if is_name_of_secret(name) || !is_ordinary(value) {
+                    values.push(value.to_owned());
+                }
             }
         }
         Ok(values)
     }
+}
+
+/// Returns whether a value is a short word, number or address, such as `localhost` or `5432`.
+fn is_ordinary(value: &str) -> bool {
+    let is_word = value.chars().skip(1).all(|it| it.is_ascii_lowercase())
+        || value.chars().all(|it| it.is_ascii_uppercase());
+    let is_number = value.chars().all(|it| it.is_ascii_digit() || it == '.');
+    value.len() <= ORDINARY_BYTES && (is_word || is_number)
 }
 
 /// Makes each directory on the way to `target` a real one, and removes `target`.
@@ -105,6 +122,15 @@ mod tests {
         assert_eq!(files.values().unwrap_err().code, crate::client::Code::Io);
         fs::write(source, b"# caf\xe9\nTOKEN=hunter22\n").unwrap();
         assert!(files.values().unwrap().contains(&"hunter22".to_owned()));
+    }
+
+    #[test]
+    fn an_ordinary_value_is_secret_only_under_the_name_of_a_secret() {
+        let source = tempfile::NamedTempFile::new().unwrap();
+        let text = "DEBUG=True\nHOST='localhost'\nIP=127.0.0.1\nDB_PASS=sesame\nX=a7f3\nalone\n";
+        fs::write(&source, text).unwrap();
+        let files = ExtraFiles(BTreeMap::from([(".env".into(), source.path().into())]));
+        assert_eq!(files.values().unwrap(), ["sesame", "a7f3", "alone"]);
     }
 
     #[cfg(unix)]

@@ -33,11 +33,13 @@ const DEFAULT_LINES: usize = 20;
 const BYTES_PER_LINE: usize = 200;
 
 /// Variables whose values are no secrets. A name that ends with `_` is a prefix.
-const PUBLIC: [&str; 14] = [
+const PUBLIC: [&str; 16] = [
     "HOME",
     "LANG",
     "LC_",
     "LOGNAME",
+    "NO_PROXY",
+    "no_proxy",
     "OLDPWD",
     "PATH",
     "PWD",
@@ -52,19 +54,39 @@ const PUBLIC: [&str; 14] = [
 /// Shorter values occur in any output, so they are not masked.
 const MIN_SECRET_BYTES: usize = 4;
 
-/// The directory that holds `logs/` and `failures/`. `None` if the user has no cache.
+/// Parts of the names of secrets.
+const SECRET_NAMES: [&str; 9] = [
+    "auth", "cred", "key", "pass", "pin", "pw", "salt", "secret", "token",
+];
+
+/// Where logs are written, and how.
 #[derive(Debug, Clone)]
-pub(crate) struct Logs(Option<PathBuf>);
+pub(crate) struct Logs {
+    /// Holds `logs/` and `failures/`. `None` if the user has no cache.
+    directory: Option<PathBuf>,
+    /// Whether the files have no secrets either. Reports never have them.
+    is_masked: bool,
+}
 
 impl Logs {
     /// Returns the logs in the user's cache for a clone.
     pub fn of(repo: &Repo) -> Self {
-        Self(repo.cache_folder().ok())
+        Self {
+            directory: repo.cache_folder().ok(),
+            is_masked: false,
+        }
     }
 
     pub fn at(directory: &Path) -> Self {
         // People read these paths, so a `.` in the settings is left out.
-        Self(Some(directory.components().collect()))
+        Self {
+            directory: Some(directory.components().collect()),
+            is_masked: false,
+        }
+    }
+
+    pub fn masked(self, is_masked: bool) -> Self {
+        Self { is_masked, ..self }
     }
 
     /// Returns the log of a failure. `None` if it is not kept.
@@ -75,18 +97,28 @@ impl Logs {
     /// Returns the log of the last run of a check on a proposal. `None` if it is not kept.
     pub fn last_run(&self, proposal: EntryId, check: &MemberName) -> Option<PathBuf> {
         let prefix = format!("{}.{check}.", proposal.short());
-        let files = fs::read_dir(self.0.as_ref()?.join("logs")).ok()?.flatten();
+        let files = fs::read_dir(self.directory.as_ref()?.join("logs"))
+            .ok()?
+            .flatten();
         let own = files.filter(|file| file.file_name().to_string_lossy().starts_with(&prefix));
         let last = own.max_by_key(|file| file.metadata().and_then(|it| it.modified()).ok())?;
         Some(last.path())
     }
 
     fn failure_path(&self, digest: Digest) -> Option<PathBuf> {
-        Some(self.0.as_ref()?.join(format!("failures/{digest}.log")))
+        Some(
+            self.directory
+                .as_ref()?
+                .join(format!("failures/{digest}.log")),
+        )
     }
 
     fn create_file(&self, name: &str) -> io::Result<(File, PathBuf)> {
-        let directory = self.0.as_ref().ok_or(io::ErrorKind::NotFound)?.join("logs");
+        let directory = self
+            .directory
+            .as_ref()
+            .ok_or(io::ErrorKind::NotFound)?
+            .join("logs");
         make_room(&directory, RUNS)?;
         let file = tempfile::Builder::new()
             .prefix(&format!("{name}."))
@@ -105,6 +137,8 @@ pub(crate) struct RunLog {
     length: usize,
     /// The last of these bytes.
     end: Vec<u8>,
+    /// The start of a line, which waits for its end to be masked.
+    pending: Vec<u8>,
     lines: usize,
     secrets: Vec<String>,
 }
@@ -142,6 +176,7 @@ impl RunLog {
             logs,
             length: 0,
             end: Vec::new(),
+            pending: Vec::new(),
             lines,
             secrets,
         })
@@ -153,6 +188,24 @@ impl RunLog {
     }
 
     pub fn write(&mut self, piece: &[u8]) {
+        if !self.logs.is_masked || self.secrets.is_empty() {
+            return self.append(piece);
+        }
+        self.pending.extend_from_slice(piece);
+        match self.pending.iter().rposition(|byte| b"\r\n".contains(byte)) {
+            Some(last) => self.mask_pending(last + 1),
+            None if self.pending.len() > END_BYTES => self.mask_pending(self.pending.len()),
+            None => {}
+        }
+    }
+
+    fn mask_pending(&mut self, count: usize) {
+        let lines = Vec::from_iter(self.pending.drain(..count));
+        let text = masked(&String::from_utf8_lossy(&lines), &self.secrets);
+        self.append(text.as_bytes());
+    }
+
+    fn append(&mut self, piece: &[u8]) {
         let room = START_BYTES.saturating_sub(self.length);
         if let Some((file, _)) = &mut self.file
             && file.write_all(piece.get(..room).unwrap_or(piece)).is_err()
@@ -174,7 +227,7 @@ impl RunLog {
 
     /// Empties the log for another run of the command.
     pub fn restart(&mut self) {
-        (self.length, self.end) = (0, Vec::new());
+        (self.length, self.end, self.pending) = (0, Vec::new(), Vec::new());
         if let Some((file, _)) = &mut self.file
             && file.set_len(0).and_then(|()| file.rewind()).is_err()
         {
@@ -184,6 +237,7 @@ impl RunLog {
 
     /// Keeps the log of a failure under its digest. Returns its path, or `None` if it was not written.
     pub fn keep(&mut self, digest: Digest) -> Option<PathBuf> {
+        self.mask_pending(self.pending.len());
         let path = self.logs.failure_path(digest)?;
         self.copy_to(&path).ok()?;
         Some(path)
@@ -224,6 +278,12 @@ impl RunLog {
     }
 }
 
+impl Drop for RunLog {
+    fn drop(&mut self) {
+        self.mask_pending(self.pending.len());
+    }
+}
+
 /// Creates a directory, and removes its oldest files, so that it has at most `most` with one more.
 fn make_room(directory: &Path, most: usize) -> io::Result<()> {
     fs::create_dir_all(directory)?;
@@ -249,7 +309,8 @@ pub(super) fn secrets_beside(
     for (name, value) in variables {
         let name = name.to_string_lossy();
         let is_public = |it: &&str| name == *it || (it.ends_with('_') && name.starts_with(it));
-        if !PUBLIC.iter().any(is_public) {
+        let is_location = Path::new(value).is_absolute() && Path::new(value).exists();
+        if !PUBLIC.iter().any(is_public) && !is_location {
             secrets.extend(
                 value
                     .to_string_lossy()
@@ -258,17 +319,30 @@ pub(super) fn secrets_beside(
             );
         }
     }
-    secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES);
+    let is_switch = |it: &str| ["true", "false"].contains(&it.to_lowercase().as_str());
+    secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES && !is_switch(secret));
     secrets.sort_by_key(|secret| Reverse(secret.len()));
     secrets
 }
 
-/// Returns the end of an output as a text that the ledger accepts, with masked secrets.
-fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> String {
-    let mut text = without_colors(&String::from_utf8_lossy(output));
+/// Returns whether the name of a variable or setting says that its value is a secret.
+pub(crate) fn is_name_of_secret(name: &str) -> bool {
+    let name = name.to_lowercase();
+    SECRET_NAMES.iter().any(|part| name.contains(part))
+}
+
+/// Returns an output without colors and secrets. A color could split a secret.
+fn masked(output: &str, secrets: &[String]) -> String {
+    let mut text = without_colors(output);
     for secret in secrets {
         text = text.replace(secret, "***");
     }
+    text
+}
+
+/// Returns the end of an output as a text that the ledger accepts, with masked secrets.
+fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> String {
+    let text = masked(&String::from_utf8_lossy(output), secrets);
     let mut lines: Vec<_> = text
         .split(['\n', '\r'])
         .rev()
@@ -309,6 +383,22 @@ mod tests {
             last_lines(output, &secrets, 2, 100),
             "*** 1\nPOSIX\\u{7}\u{fffd}"
         );
+    }
+
+    #[test]
+    fn a_masked_file_has_no_secret_that_came_in_two_pieces() {
+        let sandbox = crate::repo::testing::Sandbox::new();
+        let repo = sandbox.bare("r");
+        let logs = Logs::at(repo.git_dir()).masked(true);
+        let variables = [("KEY", "sesame"), ("CI", "true"), ("JAVA_HOME", "/usr")];
+        let secrets = secrets(&variables.map(|(name, value)| (name.into(), value.into())));
+        let mut log = RunLog::create_in(logs, &repo, "x", secrets).unwrap();
+        let path = log.path().unwrap().to_owned();
+        for piece in ["true ses", "ame\n/usr ses", "ame"] {
+            log.write(piece.as_bytes());
+        }
+        drop(log);
+        assert_eq!(fs::read_to_string(path).unwrap(), "true ***\n/usr ***");
     }
 
     #[test]

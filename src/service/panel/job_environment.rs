@@ -1,0 +1,118 @@
+//! The variables and the home of a tester's command (`docs/reference/projects.md`).
+
+use std::ffi::OsString;
+use std::fs;
+
+use super::settings::TesterSettings;
+use crate::client::runtime::jobs::shell_command;
+use crate::client::{Error, Result};
+use crate::confine::CACHES;
+use crate::service::reviewer::isolation::Host;
+
+impl TesterSettings {
+    /// Returns the variables that a command starts with. A later value wins.
+    pub(super) fn environment(&self, host: &Host) -> Result<Vec<(OsString, OsString)>> {
+        let mut variables = Vec::new();
+        if self.ci {
+            variables.push(("CI".into(), "true".into()));
+        }
+        variables.extend(host.variables(&self.env));
+        for (name, file) in &self.secrets {
+            let value = fs::read_to_string(file).map_err(|error| Error::file(file, error))?;
+            variables.push((name.into(), value.into()));
+        }
+        Ok(variables)
+    }
+
+    /// Returns the words before a command that starts with `environment`.
+    ///
+    /// They start a script, because the home and the temporary directory of a job do not exist yet.
+    /// Every user can read arguments, so these hold no secret.
+    pub(super) fn prefix(&self, environment: &[(OsString, OsString)]) -> Vec<OsString> {
+        if !self.ci {
+            return Vec::new();
+        }
+        let mut words = vec!["/usr/bin/env".into()];
+        for (name, value) in &self.variables {
+            if environment.iter().all(|(known, _)| known != name.as_str()) {
+                words.push(format!("{name}={value}").into());
+            }
+        }
+        let mut script = "set -ae\n".to_owned();
+        for (name, directory) in CACHES {
+            script += &format!(": \"${{{name}:=$XDG_CACHE_HOME/{directory}}}\"\n");
+        }
+        script += include_str!("job_environment.sh");
+        words.extend(shell_command(&script));
+        words.push("git-quorum".into());
+        for (path, text) in &self.home {
+            words.extend([path.into(), text.into()]);
+        }
+        words.push("--".into());
+        words
+    }
+}
+
+#[cfg(test)]
+#[cfg(unix)]
+mod tests {
+    use std::process::Command;
+
+    use super::*;
+
+    /// Runs a line as a tester with these settings would. `TOP` stands for the job's directory.
+    fn printed(settings: &str, environment: &[(&str, &str)], line: &str) -> String {
+        let top = tempfile::Builder::new().prefix("a b").tempdir().unwrap();
+        let top_text = top.path().to_str().unwrap();
+        fs::create_dir_all(top.path().join("pythons/cpython-3/bin")).unwrap();
+        fs::write(top.path().join("pythons/cpython-3/bin/python"), "hers").unwrap();
+        let own = [
+            ("HOME", "TOP/home"),
+            ("TMPDIR", "TOP/tmp"),
+            ("XDG_CACHE_HOME", "TOP/cache"),
+            ("PATH", &std::env::var("PATH").unwrap()),
+        ];
+        let all = own.iter().chain(environment);
+        let environment =
+            Vec::from_iter(all.map(|(name, it)| (name.into(), it.replace("TOP", top_text).into())));
+        let tester: TesterSettings = toml::from_str(&format!("key = 'k'\n{settings}")).unwrap();
+        let words = [tester.prefix(&environment), shell_command(line)].concat();
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]).env_clear().envs(environment);
+        let output = command.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        let text = String::from_utf8(output.stdout).unwrap();
+        text.replace(top_text, "TOP")
+    }
+
+    #[test]
+    fn downloads_go_to_the_cache_and_java_gets_the_directories_of_the_job() {
+        let line = "printenv PNPM_HOME CARGO_HOME JAVA_TOOL_OPTIONS; readlink ~/.m2/repository";
+        assert_eq!(
+            printed("ci = true", &[("JAVA_TOOL_OPTIONS", "-Xmx1g")], line),
+            "TOP/cache/pnpm\nTOP/cache/cargo\n\
+             -Duser.home=\"TOP/home\" -Djava.io.tmpdir=\"TOP/tmp\" -Xmx1g\n\
+             TOP/cache/maven/repository\n"
+        );
+        assert_eq!(printed("", &[], "echo $PNPM_HOME$JAVA_TOOL_OPTIONS"), "\n");
+    }
+
+    #[test]
+    fn recorded_files_arrive_and_a_recorded_variable_yields_to_a_login() {
+        let settings = "ci = true\nvariables = { A = 'plain', B = 'plain' }\n\
+                        home = { '.npmrc' = '$x ', '.cargo/config.toml' = 'mirror ' }";
+        let line = r#"cat ~/.npmrc "$CARGO_HOME/config.toml"; echo $A $B"#;
+        let shown = printed(settings, &[("B", "login")], line);
+        assert_eq!(shown, "$x mirror plain login\n");
+    }
+
+    #[test]
+    fn uv_finds_the_pythons_of_the_user_in_the_cache() {
+        let line = r#"cd "$UV_PYTHON_INSTALL_DIR"; echo "$PWD"; cat cpython-3/bin/python"#;
+        let hers = [("UV_PYTHON_INSTALL_DIR", "TOP/pythons")];
+        assert_eq!(
+            printed("ci = true", &hers, line),
+            "TOP/cache/uv-python\nhers"
+        );
+    }
+}

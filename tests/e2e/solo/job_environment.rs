@@ -1,0 +1,50 @@
+//! What the tests of `start` get of the owner's shell and home.
+
+use std::fs;
+
+use super::{PANEL, Solo};
+
+#[test]
+fn the_tests_get_ci_her_registries_and_versions_and_only_the_logins_that_she_names() {
+    let mut solo = Solo::unstarted();
+    let npmrc = "registry=https://npm.test\n//npm.test/:_authToken=sesame-1\n";
+    fs::write(solo.world.path("home/.npmrc"), npmrc).unwrap();
+    fs::create_dir_all(solo.world.path("home/.asdf")).unwrap();
+    fs::write(solo.world.path("home/.tool-versions"), "nodejs 22\n").unwrap();
+    solo.app = solo.app.with("GOPROXY", "https://me:sesame-2@go.test");
+    solo.app = solo.app.with("DB_LOGIN", "sesame-3");
+    let check = r#"--check=cat ~/.npmrc ~/.tool-versions; echo $CI $GOPROXY ${ASDF_DATA_DIR##*/}
+        echo "$DB_LOGIN" ${#DB_LOGIN} "$OTHER"; false"#;
+    let options = [PANEL[0], check, "--env=DB_LOGIN", "--env=OTHER=sesame-4"];
+    let run = solo.app.run(&solo.start_args(&options));
+    let mut shown = run.out + &run.err;
+    for part in [
+        "| registry=https://npm.test\n",
+        "| nodejs 22\n",
+        "| true https://go.test .asdf\n",
+        "| *** 8 ***\n",
+        ".npmrc and GOPROXY. If they need one: git quorum start --env NAME",
+    ] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
+    shown += &solo.app.run(&["start", "--env", "NEW=sesame-5"]).err;
+    shown += &fs::read_to_string(solo.panel().join("panel.toml")).unwrap();
+    for log in fs::read_dir(solo.panel().join("logs")).unwrap() {
+        shown += &fs::read_to_string(log.unwrap().path()).unwrap();
+    }
+    assert!(!shown.contains("sesame"), "{shown}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_reviewer_can_run_the_tools_in_its_package() {
+    let solo = Solo::unstarted();
+    for directory in ["package/bin", "package/tools"] {
+        fs::create_dir_all(solo.world.path(directory)).unwrap();
+    }
+    fs::write(solo.world.path("package/codex-package.json"), "{}").unwrap();
+    solo.world.script("package/tools/judge", super::REVIEWER);
+    solo.world
+        .script("package/bin/main", r#"exec "${0%/*}/../tools/judge""#);
+    solo.start(&["--reviewer=a=../package/bin/main"]);
+}
