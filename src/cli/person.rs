@@ -107,6 +107,10 @@ impl Person for Terminal {
         ))
     }
 
+    fn show_progress(&self, line: &str) {
+        progress::say(line);
+    }
+
     fn tell(&self, line: &str) {
         progress::clear();
         // A closed standard error must not stop the command.

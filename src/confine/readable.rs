@@ -38,7 +38,6 @@ pub(crate) const MANAGERS: &[(&str, &str, &[&str])] = &[
     ("UV_PYTHON_INSTALL_DIR", ".local/share/uv/python", &[""]),
     ("UV_TOOL_DIR", ".local/share/uv/tools", &[""]),
     ("PIPX_HOME", ".local/share/pipx", &[""]),
-    ("POETRY_HOME", ".local/share/pypoetry", &["venv"]),
     ("NVM_DIR", ".nvm", &[""]),
     ("FNM_DIR", ".local/share/fnm", &[""]),
     ("VOLTA_HOME", ".volta", &[""]),
@@ -133,6 +132,11 @@ impl Defaults {
     }
 }
 
+fn is_installation(directory: &Path) -> bool {
+    let mut marks = INSTALLATION_MARKS.iter();
+    marks.any(|mark| directory.join(mark).exists())
+}
+
 struct Readable<'a> {
     secrets: &'a Secrets,
     /// Directories that are never readable as a whole, although toolchains may lie in them.
@@ -179,19 +183,50 @@ impl Readable<'_> {
 
     /// Adds a directory of `PATH`, and the files that its programs need.
     fn add_programs(&mut self, directory: &Path) {
-        if !self.add_whole(directory) || !directory.ends_with("bin") {
+        if !self.add_whole(directory) {
             return;
         }
         let resolved = resolve(directory);
+        // The many links of the system's packages stay in the system.
+        #[cfg(unix)]
+        if !matches!(
+            resolved.to_str(),
+            Some("/usr/bin" | "/usr/sbin" | "/bin" | "/sbin")
+        ) {
+            self.add_linked_programs(&resolved);
+        }
         let Some(parent) = resolved.parent() else {
             return;
         };
-        let mut marks = INSTALLATION_MARKS.iter();
-        if marks.any(|mark| parent.join(mark).exists()) && self.add_whole(parent) {
+        if !directory.ends_with("bin") || (is_installation(parent) && self.add_whole(parent)) {
             return;
         }
         for name in BESIDE_BIN {
             self.add_whole(&parent.join(name));
+        }
+    }
+
+    /// Adds the programs to which links in a directory lead, each with its package or installation.
+    /// The installers of Poetry, pipx and npm make such links.
+    #[cfg(unix)]
+    fn add_linked_programs(&mut self, directory: &Path) {
+        use std::os::unix::fs::MetadataExt as _;
+
+        // What cannot be listed gets no rule, and so stays unreadable.
+        for entry in fs::read_dir(directory).into_iter().flatten().flatten() {
+            if !entry.file_type().is_ok_and(|kind| kind.is_symlink()) {
+                continue;
+            }
+            let program = resolve(&entry.path());
+            let is_executable = |it: fs::Metadata| it.is_file() && it.mode() & 0o111 != 0;
+            if is_within(&program, &self.read) || !program.metadata().is_ok_and(is_executable) {
+                continue;
+            }
+            let packages = program
+                .ancestors()
+                .filter(|it| it.ends_with("node_modules"));
+            let installation = program.ancestors().nth(2).filter(|it| is_installation(it));
+            self.add_whole(packages.last().or(installation).unwrap_or(&program));
         }
     }
 
@@ -329,6 +364,35 @@ mod tests {
         assert_eq!(
             machine.readable(&["node/bin", "go/bin"], &[]),
             "go go/bin node/bin node/lib"
+        );
+    }
+
+    #[test]
+    fn a_linked_program_is_readable_with_its_package_and_no_other_link_opens_anything() {
+        use std::os::unix::fs::PermissionsExt as _;
+
+        let machine = Machine::with(&["links", "venv/conda-meta"]);
+        let targets = [
+            ("venv/bin/a", 0o755),
+            ("node_modules/b/b.js", 0o755),
+            ("project/bin/c", 0o755),
+            ("clone/d", 0o755),
+            ("notes/e", 0o644),
+        ];
+        for (name, mode) in targets {
+            let target = machine.path(name);
+            fs::create_dir_all(target.parent().unwrap()).unwrap();
+            fs::write(&target, "").unwrap();
+            fs::set_permissions(&target, fs::Permissions::from_mode(mode)).unwrap();
+            symlink(
+                &target,
+                machine.path("links").join(target.file_name().unwrap()),
+            )
+            .unwrap();
+        }
+        assert_eq!(
+            machine.readable(&["links"], &["clone"]),
+            "links node_modules project/bin/c venv"
         );
     }
 

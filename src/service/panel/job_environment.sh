@@ -20,7 +20,7 @@
 # Java ignores HOME and TMPDIR. Every JVM reads this variable, also one that Maven or Gradle forks.
 JAVA_TOOL_OPTIONS="-Duser.home=\"$HOME\" -Djava.io.tmpdir=\"$TMPDIR\" ${JAVA_TOOL_OPTIONS-}"
 # The user's installed tools run without these, and a job installs its own in its home.
-unset PIPX_HOME POETRY_HOME UV_TOOL_DIR
+unset PIPX_HOME UV_TOOL_DIR
 
 # uv finds the user's Pythons in the cache, beside those that it downloads. It skips an entry that
 # is a link, so the links are one level below.

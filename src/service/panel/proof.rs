@@ -1,7 +1,7 @@
 //! Tries a panel's tests, reviewers and mirror once, in the process that will run them.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use schemars::JsonSchema;
@@ -24,6 +24,9 @@ use crate::service::state::directory::home_in;
 pub(crate) struct Proof {
     /// Each check, run on the protected branch.
     pub checks: BTreeMap<MemberName, Trial>,
+    /// The file with the whole output of each check.
+    #[serde(default)]
+    pub logs: BTreeMap<MemberName, PathBuf>,
     /// Each reviewer, given a small change.
     pub reviewers: BTreeMap<MemberName, Trial>,
     /// Whether a command could read a key with the rights of a reviewer.
@@ -90,7 +93,7 @@ impl Proof {
                 )
             }));
             if self.checks.is_empty() || self.checks.values().any(|it| *it != Trial::Passed) {
-                self.checks = run_checks(bench)?;
+                self.run_checks(bench)?;
             }
             if let Some(mirror) = &settings.mirror {
                 self.mirror = Some(dry_push(session, mirror)?);
@@ -103,6 +106,23 @@ impl Proof {
             Ok(())
         })
     }
+
+    fn run_checks(&mut self, bench: &Bench<'_>) -> Result<()> {
+        let testers = Testers::new(bench.settings, bench.host, bench.isolation)?;
+        for result in check_main(&testers, bench.session, bench.stop)? {
+            let trial = if result.passed {
+                Trial::Passed
+            } else {
+                Trial::Failed { words: result.text }
+            };
+            match result.log {
+                Some(log) => self.logs.insert(result.check.clone(), log),
+                None => self.logs.remove(&result.check),
+            };
+            self.checks.insert(result.check, trial);
+        }
+        Ok(())
+    }
 }
 
 fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &AtomicBool) -> Trial {
@@ -114,18 +134,4 @@ fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &Atomic
         return Trial::NeedsLogin { words };
     }
     Trial::Failed { words }
-}
-
-fn run_checks(bench: &Bench<'_>) -> Result<BTreeMap<MemberName, Trial>> {
-    let testers = Testers::new(bench.settings, bench.host, bench.isolation)?;
-    let mut trials = BTreeMap::new();
-    for result in check_main(&testers, bench.session, bench.stop)? {
-        let trial = if result.passed {
-            Trial::Passed
-        } else {
-            Trial::Failed { words: result.text }
-        };
-        trials.insert(result.check, trial);
-    }
-    Ok(trials)
 }

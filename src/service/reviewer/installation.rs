@@ -109,7 +109,7 @@ impl Installation {
     }
 }
 
-fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
+pub(crate) fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
     let path = host.variable("PATH").unwrap_or_default().to_string_lossy();
     let candidates: Vec<_> = if name.contains('/') {
         vec![base.join(name)]

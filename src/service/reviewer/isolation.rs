@@ -139,3 +139,25 @@ impl Isolation {
         prefix.map_err(|error| Error::new(Code::BadConfig, error.to_string()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    impl Host {
+        /// Returns the host of a user who has only these variables.
+        pub(crate) fn with_variables(variables: &[(&str, &str)]) -> Self {
+            Self {
+                program: "git-quorum".into(),
+                environment: Vec::from_iter(variables.iter().map(|it| (it.0.into(), it.1.into()))),
+                options: RunOptions {
+                    environment: Vec::new(),
+                    time_limit: std::time::Duration::ZERO,
+                    scratch: std::env::temp_dir(),
+                },
+                secrets: Vec::new(),
+                is_unconfined: true,
+            }
+        }
+    }
+}

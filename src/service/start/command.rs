@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attach::author_key;
+use super::cause::{Cause, Failure};
 use super::charter::check_of;
 use super::document::Document;
 use super::forge_address::note_on_mirror;
@@ -14,14 +15,20 @@ use super::instructions::Instructed;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
 use super::running::{await_report, deploy_key, last_record, run_logins};
-use super::{create, team, update};
+use super::trial_log::last_lines;
+use super::{create, detect, team, update};
 use crate::charter::{MemberName, RefName};
 use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::daemon::Manager;
-use crate::service::panel::{Proof, Report, TriedNow, ssh_agent};
+use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
+use crate::service::state::PanelHome;
 use crate::wording::with_and;
+
+/// How many of the last lines of a trial are shown after a pass, and searched after a failure.
+const SHOWN_LINES: usize = 6;
+const SEARCHED_LINES: usize = 2000;
 
 /// A panel that the service runs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -56,6 +63,10 @@ pub(crate) struct Started {
     pub tried: Proof,
     /// The trials of this run.
     pub tried_now: TriedNow,
+    /// The last lines of the tests that have passed in this run. Only the owner gets them.
+    pub output: Vec<String>,
+    /// Why the tests fail, if their output shows it.
+    pub cause: Option<Cause>,
     /// Why the service cannot run the panel.
     pub failure: Option<String>,
     /// What keeps the service running.
@@ -152,6 +163,13 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     if let Some(mirror) = updated.document.mirror() {
         updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
     }
+    if created && site.person.is_none() && check_of(&updated.charter).is_none() {
+        let warning = "No tests run, so a change that breaks them can land. \
+                       To name them: git quorum start --check COMMAND";
+        updated.notes.push(Note::Install(warning.to_owned()));
+    }
+    let cause = find_cause(site, (&panel, &branch), &updated.document, &report.proof)?;
+    let output = last_output(site, &report.proof, &tried_now);
     let authors = request.authors.iter().map(|name| Author {
         name: name.clone(),
         key: author_key(site.repo, Some(name)),
@@ -172,6 +190,8 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         proposal,
         tried: report.proof,
         tried_now,
+        output,
+        cause,
         // Reviewers that are no members yet cannot start.
         failure: if proposal.is_some() {
             None
@@ -204,6 +224,49 @@ fn lock(site: &Site<'_>) -> Result<File> {
         return Err(Error::new(Code::Locked, "Another `start` runs in this clone.").next(next));
     }
     Ok(directory)
+}
+
+/// Explains the first check that has failed.
+fn find_cause(
+    site: &Site<'_>,
+    (panel, branch): (&PanelHome, &str),
+    document: &Document,
+    proof: &Proof,
+) -> Result<Option<Cause>> {
+    let failed = proof.checks.iter().find(|it| *it.1 != Trial::Passed);
+    let Some((check, Trial::Failed { words })) = failed else {
+        return Ok(None);
+    };
+    let session = site.session_of(panel)?;
+    let Some(commit) = session.ref_value(branch)? else {
+        return Ok(None);
+    };
+    let mut lines = Vec::from_iter(words.lines().map(str::to_owned));
+    if let Some(log) = proof.logs.get(check) {
+        lines.extend(last_lines(log, SEARCHED_LINES));
+    }
+    detect::with_project(site, (&session.repo, commit), |project| {
+        let failure = Failure {
+            lines,
+            project,
+            clone: site.repo.work_dir(),
+            host: site.host,
+            settings: (&panel.settings(), &document.text()),
+        };
+        failure.cause()
+    })?
+}
+
+/// Returns the end of the output of the checks that have just passed. A command that tests nothing
+/// passes too, and only the owner can tell.
+fn last_output(site: &Site<'_>, proof: &Proof, tried_now: &TriedNow) -> Vec<String> {
+    let mut lines = Vec::new();
+    for (check, log) in &proof.logs {
+        if site.has_owner() && proof.holds() && tried_now.checks.contains(check) {
+            lines.extend(last_lines(log, SHOWN_LINES).into_iter().rev());
+        }
+    }
+    lines
 }
 
 /// Says which logins the tests do not get.

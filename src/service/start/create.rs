@@ -15,7 +15,7 @@ use super::lost_entries::recover;
 use super::names::OWNER;
 use super::own_clone;
 use super::owner::{Owner, require_key_or_word};
-use super::request::{Site, Start};
+use super::request::{Site, Start, require_yes};
 use super::running::{rule_text, save_settings};
 use crate::charter::{RefName, RefPattern};
 use crate::client::error::path_setting;
@@ -47,8 +47,6 @@ struct Plan {
     draft: PanelHome,
     document: Document,
     branch: RefPattern,
-    /// Whether the reviewers were found, and not named.
-    is_guessed: bool,
 }
 
 /// Creates the first ledger of a repository. Also returns where the line for agents went.
@@ -58,12 +56,8 @@ pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instru
         refuse_second_ledger(site.repo, FORGE)?;
     }
     let (branch, commit) = detect::branch(site.repo, request.protect.as_deref())?;
-    let plan = Plan::make(site, request.clone(), branch, None)?;
+    let plan = Plan::agree(site, request.clone(), branch, commit)?;
     site.require_owner("create the ledger")?;
-    if plan.is_guessed {
-        let commit = "One commit adds a line for agents to AGENTS.md.".to_owned();
-        site.confirm(&[plan.lines()?, vec![commit]].concat())?;
-    }
     let (owner, init) = plan.charter(site)?;
     let bare = plan.repository(site.repo, commit, Vec::new())?;
     let instructed = instructions::commit(site, &bare, plan.branch.as_str(), commit)?;
@@ -100,6 +94,10 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     let mut request = request.clone();
     request.check = request.check.or(check_of(charter).map(str::to_owned));
     let signed = for_repair(SignedSettings::read(&panel.settings()))?;
+    if signed.is_none() && request.reviewers.is_empty() {
+        detect::add_reviewers(site, &mut request)?;
+        detect::add_tests(site, (&source, commit), &mut request)?;
+    }
     let plan = Plan::make(
         site,
         request,
@@ -176,6 +174,32 @@ fn ledger_refspecs(repo: &Repo) -> Result<Vec<String>> {
 }
 
 impl Plan {
+    /// Finds what a request leaves open. The person sees that, and may edit the tests.
+    fn agree(site: &Site<'_>, mut request: Start, branch: RefPattern, commit: Oid) -> Result<Self> {
+        if request.reviewers.is_empty() {
+            detect::add_reviewers(site, &mut request)?;
+        } else if request.check.is_some() || site.person.is_none() {
+            return Self::make(site, request, branch, None);
+        }
+        detect::add_tests(site, (site.repo, commit), &mut request)?;
+        let Some(person) = site.person else {
+            return Self::make(site, request, branch, None);
+        };
+        if request.check.is_none() {
+            detect::ask_for_tests(person, &mut request)?;
+        }
+        loop {
+            let plan = Self::make(site, request.clone(), branch.clone(), None)?;
+            let mut lines = plan.lines()?;
+            lines.push("One commit adds a line for agents to AGENTS.md.".to_owned());
+            let typed = person.ask(&lines, "Go on? e edits the tests. [y/N] ")?;
+            if typed != "e" {
+                return require_yes(&typed).map(|()| plan);
+            }
+            detect::ask_for_tests(person, &mut request)?;
+        }
+    }
+
     /// Completes a request, and fails if its panel could not start. `old` are earlier settings.
     fn make(
         site: &Site<'_>,
@@ -186,10 +210,6 @@ impl Plan {
         let known = site.repo.config(DRAFT_KEY)?.and_then(|it| it.parse().ok());
         let name = known.map_or_else(new_nonce, Ok)?.to_string();
         let draft = site.home.draft(&name);
-        let is_guessed = request.reviewers.is_empty() && old.is_none();
-        if is_guessed {
-            detect::complete(site, &mut request)?;
-        }
         if old.is_none() && site.repo.remote_exists(FORGE)? {
             request.mirror.get_or_insert(true);
         }
@@ -204,7 +224,6 @@ impl Plan {
             draft,
             document,
             branch,
-            is_guessed,
         })
     }
 
@@ -219,7 +238,7 @@ impl Plan {
         lines.push(match (&request.setup, &request.check) {
             (Some(setup), Some(check)) => format!("The tests are: {setup}, then {check}"),
             (None, Some(check)) => format!("The tests are: {check}"),
-            (_, None) => "No tests were found. --check COMMAND names them.".to_owned(),
+            (_, None) => "No tests will run. --check COMMAND names them.".to_owned(),
         });
         if let Some(forge) = self.document.mirror() {
             lines.push(format!(

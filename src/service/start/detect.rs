@@ -1,23 +1,26 @@
 //! Finds what the options leave open: reviewer programs, the project's tests, the branch.
 
-use std::fs;
-use std::path::Path;
+use std::collections::BTreeMap;
 
-use super::request::{Site, Start, usage};
+use super::ecosystems::Project;
+use super::request::{Person, Site, Start, declined, usage};
 use crate::charter::RefPattern;
 use crate::client::Result;
 use crate::client::charter::file::parse_pattern;
 use crate::id::Oid;
 use crate::quote;
-use crate::repo::Repo;
-use crate::service::reviewer::installation::Installation;
+use crate::repo::{ObjectKind, Repo};
+use crate::service::reviewer::installation::{Installation, find_program};
 use crate::service::reviewer::preset::presets;
 
 /// The remote that is taken for the forge.
 pub(super) const FORGE: &str = "origin";
 
-/// Adds the installed presets and the project's test command to a request that names no reviewer.
-pub(super) fn complete(site: &Site<'_>, request: &mut Start) -> Result<()> {
+/// The largest file that is read to find the tests, in bytes.
+const FILE_BYTES: u64 = 1 << 23;
+
+/// Adds the installed presets to a request that names no reviewer.
+pub(super) fn add_reviewers(site: &Site<'_>, request: &mut Start) -> Result<()> {
     for (name, preset) in presets()? {
         let command = preset.command.as_ref();
         if command.is_some_and(|it| Installation::of(it, &request.directory, site.host).is_ok()) {
@@ -31,53 +34,66 @@ pub(super) fn complete(site: &Site<'_>, request: &mut Start) -> Result<()> {
             next,
         ));
     }
-    if let (None, Some((setup, check))) = (&request.check, tests_in(site.repo.work_dir())) {
-        request.check = Some(check.to_owned());
-        request.setup = request.setup.take().or(setup.map(str::to_owned));
+    Ok(())
+}
+
+/// Adds the tests of a commit to a request that names none.
+pub(super) fn add_tests(site: &Site<'_>, at: (&Repo, Oid), request: &mut Start) -> Result<()> {
+    if request.check.is_none()
+        && let Some(tests) = with_project(site, at, |project| project.tests())??
+    {
+        request.check = Some(tests.check);
+        request.setup = request.setup.take().or(tests.setup);
     }
     Ok(())
 }
 
-/// Returns the command that prepares the tests of a project, and the one that runs them.
-fn tests_in(project: &Path) -> Option<(Option<&'static str>, &'static str)> {
-    let has = |name: &str| project.join(name).exists();
-    // A file that cannot be read names no tests. The owner sees that none were found.
-    let text = |name: &str| fs::read_to_string(project.join(name)).unwrap_or_default();
-    let package = serde_json::from_str::<serde_json::Value>(&text("package.json"));
-    let script = package
-        .unwrap_or_default()
-        .pointer("/scripts/test")
-        .cloned();
-    // `npm init` writes a script that always fails.
-    if script.is_some_and(|script| !script.to_string().contains("no test specified")) {
-        return Some(if has("pnpm-lock.yaml") {
-            (Some("pnpm install --frozen-lockfile"), "pnpm test")
-        } else if has("yarn.lock") {
-            (Some("yarn install"), "yarn test")
-        } else if has("package-lock.json") {
-            (Some("npm ci"), "npm test")
-        } else {
-            (Some("npm install"), "npm test")
-        });
+/// Calls `act` with the files of a commit, because the tests get no others.
+pub(super) fn with_project<T>(
+    site: &Site<'_>,
+    (repo, commit): (&Repo, Oid),
+    act: impl FnOnce(&Project<'_>) -> T,
+) -> Result<T> {
+    let objects = repo.objects()?;
+    let mut blobs = BTreeMap::new();
+    for file in objects.changed_files(None, Some(commit))? {
+        blobs.insert(String::from_utf8_lossy(&file.path).into_owned(), file.new);
     }
-    let check = if has("Cargo.toml") {
-        "cargo test"
-    } else if has("go.mod") {
-        "go test ./..."
-    } else if has("uv.lock") {
-        "uv run pytest"
-    } else if text("Makefile").lines().any(|it| it.starts_with("test:")) {
-        "make test"
-    } else if has("pytest.ini") || text("pyproject.toml").contains("pytest") {
-        "python3 -m pytest"
-    } else if has("pom.xml") {
-        "mvn --batch-mode test"
-    } else if has("gradlew") {
-        "./gradlew test"
-    } else {
-        return None;
+    // A file that cannot be read names no tests. The owner sees what was found.
+    let read = |path: &str| {
+        let file = blobs.get(path).copied().flatten();
+        let small = file.filter(|it| objects.size_of(it.oid).is_ok_and(|size| size <= FILE_BYTES));
+        let bytes = small.and_then(|it| objects.expect(it.oid, ObjectKind::Blob).ok());
+        String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
     };
-    Some((None, check))
+    Ok(act(&Project {
+        files: blobs.keys().cloned().collect(),
+        read: &read,
+        has_program: &|name| find_program(name, site.top(), site.host).is_ok(),
+    }))
+}
+
+/// Lets the owner type the commands of the tests. A panel without tests takes her word.
+pub(super) fn ask_for_tests(person: &dyn Person, request: &mut Start) -> Result<()> {
+    let intro = match request.check {
+        Some(_) => "Type another command. Enter keeps the present one, and `none` removes it.",
+        None => "No tests were found. Type their command, or `none` for a panel without tests.",
+    };
+    match person.ask(&[intro.to_owned()], "Tests: ")?.as_str() {
+        "" if request.check.is_none() => return Err(declined()),
+        "" => {}
+        "none" => {
+            (request.check, request.setup) = (None, None);
+            return Ok(());
+        }
+        typed => request.check = Some(typed.to_owned()),
+    }
+    match person.ask(&[], "Setup, which runs before them: ")?.as_str() {
+        "" => {}
+        "none" => request.setup = None,
+        typed => request.setup = Some(typed.to_owned()),
+    }
+    Ok(())
 }
 
 /// Returns the branch to protect, and the commit at which the ledger begins.
@@ -106,31 +122,4 @@ pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oi
     let name = quote::line(asked.unwrap_or("main"));
     let next = "make a first commit, or name another branch with --protect";
     Err(usage(format!("The branch {name} has no commit."), next))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn found(files: &[(&str, &str)]) -> Option<(Option<&'static str>, &'static str)> {
-        let project = tempfile::tempdir().unwrap();
-        for (name, text) in files {
-            fs::write(project.path().join(name), text).unwrap();
-        }
-        tests_in(project.path())
-    }
-
-    #[test]
-    fn the_files_of_a_project_name_its_tests() {
-        let package = ("package.json", r#"{"scripts": {"test": "node --test"}}"#);
-        let locked = found(&[package, ("package-lock.json", "")]);
-        assert_eq!(locked, Some((Some("npm ci"), "npm test")));
-        let unset = (
-            "package.json",
-            r#"{"scripts": {"test": "echo no test specified"}}"#,
-        );
-        let make = found(&[unset, ("Makefile", "all:\ntest: all\n")]);
-        assert_eq!(make, Some((None, "make test")));
-        assert_eq!(found(&[("Makefile", "latest:\n")]), None);
-    }
 }

@@ -6,12 +6,14 @@
 
 mod announce;
 mod attach;
+mod cause;
 mod charter;
 mod command;
 mod copies;
 mod create;
 mod detect;
 mod document;
+mod ecosystems;
 mod environment;
 mod forge_address;
 mod instructions;
@@ -27,6 +29,7 @@ mod running;
 mod stop;
 mod team;
 mod tool_settings;
+mod trial_log;
 mod update;
 
 pub(crate) use command::{Started, start};

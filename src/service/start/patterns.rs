@@ -1,8 +1,15 @@
 //! Lines and patterns, with which the tables of `start` read the files of other tools.
 
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use crate::charter::wildcard;
+use crate::client::{Error, Result};
+
+/// Parses a table that is part of this program.
+pub(super) fn table<T: DeserializeOwned>(text: &str) -> Result<T> {
+    toml::from_str(text).map_err(|error| Error::internal(error.to_string()))
+}
 
 /// Returns whether a text matches one of the patterns between `|`. `*` stands for any text, and
 /// case does not matter.
@@ -14,7 +21,10 @@ pub(super) fn matches(patterns: &str, text: &str) -> bool {
 }
 
 /// Returns the words of a text: letters, digits, and the characters in `others`.
-pub(super) fn words<'a>(text: &'a str, others: &'a str) -> impl Iterator<Item = &'a str> {
+pub(super) fn words<'a>(
+    text: &'a str,
+    others: &'a str,
+) -> impl DoubleEndedIterator<Item = &'a str> {
     let parts = text.split(|it: char| !it.is_alphanumeric() && !others.contains(it));
     parts.filter(|word| !word.is_empty())
 }

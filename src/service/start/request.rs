@@ -52,6 +52,9 @@ pub(crate) trait Person {
 
     /// Says what takes time.
     fn tell(&self, line: &str);
+
+    /// Shows a line until the next one replaces it.
+    fn show_progress(&self, line: &str);
 }
 
 /// The clone, the machine and the person of one run.
@@ -134,12 +137,7 @@ impl Site<'_> {
         let Some(person) = self.person else {
             return Ok(());
         };
-        let typed = person.ask(plan, "Go on? [y/N] ")?.to_lowercase();
-        if typed == "y" || typed == "yes" {
-            return Ok(());
-        }
-        let next = NextStep::Do("see the options: git quorum start -h".to_owned());
-        Err(Error::new(Code::NotConfirmed, "Nothing was changed.").next(next))
+        require_yes(&person.ask(plan, "Go on? [y/N] ")?)
     }
 
     /// Returns whether a person or her key is present.
@@ -162,6 +160,18 @@ impl Site<'_> {
             person.tell(line);
         }
     }
+}
+
+pub(super) fn require_yes(typed: &str) -> Result<()> {
+    match typed.to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(declined()),
+    }
+}
+
+pub(super) fn declined() -> Error {
+    let next = NextStep::Do("see the options: git quorum start -h".to_owned());
+    Error::new(Code::NotConfirmed, "Nothing was changed.").next(next)
 }
 
 /// Returns an error about the options, with what to do instead.

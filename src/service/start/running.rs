@@ -1,11 +1,12 @@
 //! What every panel needs before it runs: signed settings, logins, and the service's proof.
 
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use super::charter::key_in;
 use super::copies::named_in;
 use super::document::{DEPLOY_KEY, Document, difference};
-use super::request::Site;
+use super::request::{Person, Site};
+use super::trial_log;
 use crate::charter::{MemberName, Threshold};
 use crate::client::file::replace;
 use crate::client::{Code, Error, NextStep, Result};
@@ -114,11 +115,18 @@ pub(super) fn await_report(
         &site.service(),
         panel,
         longest_job.saturating_add(OPENING_TIME),
+        site.person,
     )
 }
 
-fn wait(service: &Service<'_>, panel: &PanelHome, limit: Duration) -> Result<Report> {
+fn wait(
+    service: &Service<'_>,
+    panel: &PanelHome,
+    limit: Duration,
+    person: Option<&dyn Person>,
+) -> Result<Report> {
     let (started, mut probed) = (Instant::now(), Instant::now());
+    let since = SystemTime::now();
     while service.home.is_served() {
         let process = service.home.address()?.and_then(|address| address.process);
         if let Some(report) = Report::read(&panel.0)?
@@ -137,6 +145,10 @@ fn wait(service: &Service<'_>, panel: &PanelHome, limit: Duration) -> Result<Rep
                 break;
             }
             probed = Instant::now();
+        }
+        if let Some(person) = person {
+            let output = trial_log::progress(panel, since).unwrap_or_default();
+            person.show_progress(&format!("{} s  {output}", started.elapsed().as_secs()));
         }
         std::thread::sleep(Duration::from_millis(50));
     }
@@ -163,7 +175,6 @@ pub(crate) fn rule_text(reviewers: &[MemberName], has_check: bool) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::runtime::jobs::RunOptions;
     use crate::service::reviewer::isolation::Host;
     use crate::service::state::Home;
 
@@ -174,19 +185,9 @@ mod tests {
         let lock = std::fs::File::create(home.lock_file()).unwrap();
         lock.lock().unwrap();
         let limit = Duration::from_millis(100);
-        let host = Host {
-            program: home.program(),
-            environment: Vec::new(),
-            options: RunOptions {
-                environment: Vec::new(),
-                time_limit: limit,
-                scratch: home.0.clone(),
-            },
-            secrets: Vec::new(),
-            is_unconfined: true,
-        };
+        let host = Host::with_variables(&[]);
         let (home, host) = (&home, &host);
-        let error = wait(&Service { home, host }, &home.draft("x"), limit).unwrap_err();
+        let error = wait(&Service { home, host }, &home.draft("x"), limit, None).unwrap_err();
         assert!(error.message.contains("has not tried"), "{error:?}");
         assert!(
             format!("{error:?}").contains("git quorum stop"),

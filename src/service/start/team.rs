@@ -49,7 +49,7 @@ pub(super) fn update(
     let mut document = read_document(&panel, signed)?;
     let mut request = request.clone();
     if request.reviewers.is_empty() && signed.is_none() {
-        detect::complete(site, &mut request)?;
+        detect::add_reviewers(site, &mut request)?;
         request.setup = None;
     }
     document.apply(site, &request, false)?;

@@ -8,9 +8,9 @@ use std::io::ErrorKind;
 use serde::Deserialize;
 
 use super::environment::in_home;
-use super::patterns::{lines_of, matches, words};
+use super::patterns::{lines_of, matches, table, words};
+use crate::client::Result;
 use crate::client::runtime::jobs::is_name_of_secret;
-use crate::client::{Error, Result};
 use crate::quote;
 use crate::service::reviewer::isolation::Host;
 
@@ -43,8 +43,7 @@ pub(super) struct ToolSettings {
 impl ToolSettings {
     /// Reads her variables and files. `secrets` are the variables that she has given to the tests.
     pub fn read(host: &Host, secrets: &[String]) -> Result<Self> {
-        let table: Table = toml::from_str(include_str!("tool_settings.toml"))
-            .map_err(|error| Error::internal(error.to_string()))?;
+        let table: Table = table(include_str!("tool_settings.toml"))?;
         let mut found = Self::default();
         for (name, value) in &host.environment {
             let name = name.to_string_lossy().into_owned();
@@ -71,15 +70,15 @@ impl ToolSettings {
         let Some(file) = in_home(host, path) else {
             return Ok(());
         };
+        let source = quote::path(&file);
         let text = match std::fs::read(&file) {
             Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
             Err(_) => {
-                self.left_out.insert(quote::path(&file));
+                self.left_out.insert(source);
                 return Ok(());
             }
         };
-        let source = quote::path(&file);
         let kept = if path.ends_with(".xml") {
             self.maven_settings(&source, &text, keys)
         } else {
@@ -180,7 +179,6 @@ fn tagged(name: &str, content: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::client::runtime::jobs::RunOptions;
 
     /// Reads the settings of a user who has given the tests `NPM_TOKEN`.
     fn read(variables: &[(&str, &str)], files: &[(&str, &str)]) -> ToolSettings {
@@ -190,19 +188,8 @@ mod tests {
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, text).unwrap();
         }
-        let mut environment = vec![("HOME".into(), home.path().into())];
-        environment.extend(variables.iter().map(|(name, it)| (name.into(), it.into())));
-        let host = Host {
-            program: "git-quorum".into(),
-            environment,
-            options: RunOptions {
-                environment: Vec::new(),
-                time_limit: std::time::Duration::ZERO,
-                scratch: home.path().into(),
-            },
-            secrets: Vec::new(),
-            is_unconfined: true,
-        };
+        let own = [("HOME", home.path().to_str().unwrap())];
+        let host = Host::with_variables(&[&own, variables].concat());
         ToolSettings::read(&host, &["NPM_TOKEN".to_owned()]).unwrap()
     }
 

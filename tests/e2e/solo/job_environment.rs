@@ -13,8 +13,8 @@ fn the_tests_get_ci_her_registries_and_versions_and_only_the_logins_that_she_nam
     fs::write(solo.world.path("home/.tool-versions"), "nodejs 22\n").unwrap();
     solo.app = solo.app.with("GOPROXY", "https://me:sesame-2@go.test");
     solo.app = solo.app.with("DB_LOGIN", "sesame-3");
-    let check = r#"--check=cat ~/.npmrc ~/.tool-versions; echo $CI $GOPROXY ${ASDF_DATA_DIR##*/}
-        echo "$DB_LOGIN" ${#DB_LOGIN} "$OTHER"; false"#;
+    let check = "--check=cat ~/.npmrc ~/.tool-versions; echo $CI $GOPROXY ${ASDF_DATA_DIR##*/}; \
+                 echo $DB_LOGIN ${#DB_LOGIN} $OTHER; false";
     let options = [PANEL[0], check, "--env=DB_LOGIN", "--env=OTHER=sesame-4"];
     let run = solo.app.run(&solo.start_args(&options));
     let mut shown = run.out + &run.err;

@@ -48,7 +48,9 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
 fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
     let solo = Solo::unstarted();
     solo.app.git(&["remote", "remove", "origin"]);
-    assert_eq!(solo.start(&PANEL[..1])["mirror"], json!(null));
+    let (started, warning) = solo.app.noted(&solo.start_args(&PANEL[..1]));
+    assert_eq!(started["mirror"], json!(null));
+    assert!(warning.contains("start --check COMMAND"), "{warning}");
     solo.lands("one");
     fs::write(solo.app.dir.join(".env.test"), "secret").unwrap();
     fs::create_dir_all(solo.app.dir.join(".git/info")).unwrap();
@@ -65,16 +67,20 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
 fn nothing_is_called_protected_while_a_trial_fails() {
     let solo = Solo::unstarted();
     solo.world.script("mute.sh", "echo 'No issues found.'");
+    fs::write(solo.app.dir.join("local.ini"), "").unwrap();
     let bad = [
         PANEL[0],
         "--reviewer=b=../mute.sh",
-        "--check=echo red; false",
+        "--check=cat local.ini; seq 30; echo red; false",
     ];
     let run = solo.app.run(&solo.start_args(&bad));
     let shown = run.out + &run.err;
     for part in [
         "fails on main",
         "| red",
+        "Its whole output is in ",
+        "local.ini is not committed",
+        "start --check-file ",
         "b gave no result",
         "[TRIAL_FAILED]",
     ] {

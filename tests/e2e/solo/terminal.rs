@@ -108,6 +108,32 @@ fn the_session_of_the_readme_runs_as_written() {
 
 #[test]
 #[cfg_attr(
+    not(all(has_script, has_landlock)),
+    ignore = "needs script and Landlock"
+)]
+fn the_owner_edits_the_tests_and_a_panel_without_any_takes_her_word() {
+    let solo = Solo::unstarted();
+    let start = "git quorum start --reviewer a=../review.sh";
+    let silent = converse(&solo, start, &[("Tests: ", "")]);
+    assert!(silent.contains("Nothing was changed"), "{silent}");
+    let none = converse(&solo, start, &[("Tests: ", "none"), ("[y/N] ", "n")]);
+    assert!(none.contains("No tests will run"), "{none}");
+
+    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    let answers = [
+        ("[y/N] ", "e"),
+        ("Tests: ", ""),
+        ("before them: ", "make deps"),
+        ("[y/N] ", "n"),
+    ];
+    let edited = converse(&solo, start, &answers);
+    for plan in ["are: make test", "are: make deps, then make test"] {
+        assert!(edited.contains(plan), "{edited}");
+    }
+}
+
+#[test]
+#[cfg_attr(
     not(all(has_script, has_time, has_landlock)),
     ignore = "takes long, and needs script"
 )]

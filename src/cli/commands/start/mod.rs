@@ -22,9 +22,9 @@ const RARE: &str = "Less common";
 /// user runs the reviewers and the tests, lands changes, and pushes them to `origin`. Your coding
 /// agents then use `git quorum propose --wait`, as a new line in AGENTS.md tells them.
 ///
-/// Without options it finds installed reviewers and the project's tests, and asks once. Run again,
-/// it changes what the options name, and starts the service if that is down. A change needs the
-/// owner's passphrase. In the clone of a team's member, it proposes the reviewers as members.
+/// It finds the reviewers and the tests that you do not name, and asks once. Run again, it changes
+/// what the options name, and starts the service if that is down. A change needs the owner's
+/// passphrase. In the clone of a team's member, it proposes the reviewers as members.
 #[derive(Debug, clap::Args)]
 pub struct StartArgs {
     /// Add a reviewer: claude, codex, or NAME=COMMAND. Repeat for each.

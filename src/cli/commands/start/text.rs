@@ -17,6 +17,12 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     if view.failure.is_some() || !view.tried.holds() {
         return Text::from(lines.join("\n"));
     }
+    if !view.output.is_empty() {
+        let end = quote::indented(&view.output.join("\n"));
+        lines.push(format!(
+            "See that the right tests have run. They end with:{end}"
+        ));
+    }
     lines.push(tried(view));
     let rule = match (view.team, view.proposal) {
         (true, Some(id)) => format!(
@@ -150,8 +156,12 @@ pub(super) fn failures(view: &Started) -> String {
         if let Trial::Failed { words } = trial {
             let words = quote::indented(words.trim_end());
             lines.push(format!("The check {name} fails on {}:{words}", view.branch));
+            if let Some(log) = view.tried.logs.get(name) {
+                lines.push(format!("Its whole output is in {}", quote::path(log)));
+            }
         }
     }
+    lines.extend(view.cause.iter().map(|cause| cause.why.clone()));
     for (name, trial) in &view.tried.reviewers {
         if let Trial::Failed { words } | Trial::NeedsLogin { words } = trial {
             lines.push(format!(
@@ -175,9 +185,11 @@ pub(super) fn hint(view: &Started) -> String {
     let mut reviewers = view.tried.reviewers.iter();
     if let Some((name, _)) = reviewers.find(|(_, it)| matches!(it, Trial::NeedsLogin { .. })) {
         format!("log it in: git quorum start --login {name}")
+    } else if let Some(cause) = &view.cause {
+        cause.cure.clone()
     } else if view.tried.checks.values().any(|it| *it != Trial::Passed) {
         "tests run confined, on the committed files only. Correct them with `git quorum start` and \
-         --check, --setup or --check-file, or propose a fix"
+         --check, --setup, --check-file or --env, or propose a fix"
             .to_owned()
     } else {
         format!("remove the cause, or edit {settings}; then run: git quorum start")

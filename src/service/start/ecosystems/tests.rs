@@ -1,0 +1,176 @@
+use super::*;
+
+const RULES: &str = include_str!("../ecosystems.toml");
+const CI: &str = ".github/workflows/ci.yml";
+const SCRIPT: &str = r#"{"scripts": {"test": "vitest"}}"#;
+const VENV: &str = "test -d .venv || (python3 -m venv .venv && echo '*' >.venv/.gitignore && \
+                    .venv/bin/pip install";
+
+/// Returns the setup and the check of a project, on a machine that has every program.
+fn found(files: &[(&str, &str)]) -> (String, String) {
+    let texts = BTreeMap::from_iter(files.iter().copied());
+    let project = Project {
+        files: texts.keys().map(|name| name.to_string()).collect(),
+        read: &|name| texts[name].to_owned(),
+        has_program: &|_| true,
+    };
+    let tests = project.tests().unwrap();
+    tests.map_or_else(Default::default, |it| {
+        (it.setup.unwrap_or_default(), it.check)
+    })
+}
+
+#[track_caller]
+fn assert_finds(files: &[(&str, &str)], setup: &str, check: &str) {
+    assert_eq!(found(files), (setup.to_owned(), check.to_owned()));
+}
+
+#[test]
+fn each_fact_and_part_that_a_rule_names_exists() {
+    let rules: Rules = toml::from_str(RULES).unwrap();
+    for line in RULES.lines().filter(|line| !line.starts_with('#')) {
+        for rest in line.replace("\"!@", "\"@").split("\"@").skip(1) {
+            let name = rest.split('"').next().unwrap();
+            assert!(rules.facts.contains_key(name), "{name}");
+        }
+        for name in line.split('{').skip(1).filter_map(|it| it.split_once('}')) {
+            let is_table = name.0.is_empty() || name.0.starts_with(' ');
+            assert!(is_table || rules.parts.contains_key(name.0), "{name:?}");
+        }
+    }
+}
+
+#[test]
+fn the_lock_file_names_the_package_manager() {
+    for (lock, install, check) in [
+        ("package-lock.json", "npm ci", "npm run test"),
+        ("pnpm-lock.yaml", "pnpm install", "pnpm run test"),
+        ("yarn.lock", "yarn install", "yarn run test"),
+        ("bun.lock", "bun install", "bun run test"),
+        ("none", "npm install", "npm run test"),
+    ] {
+        let setup = format!("test -d node_modules || {install}");
+        assert_finds(&[("package.json", SCRIPT), (lock, "")], &setup, check);
+    }
+}
+
+#[test]
+fn a_setup_that_may_build_the_project_is_never_skipped() {
+    let package = r#"{"scripts": {"test": "node t.js", "prepare": "rollup -c"}}"#;
+    assert_eq!(found(&[("package.json", package)]).0, "npm install");
+    let project = ("pyproject.toml", "[tool.pytest.ini_options]");
+    let native = [project, ("uv.lock", ""), ("setup.py", ""), ("src/a.c", "")];
+    assert!(found(&native).0.ends_with("--reinstall --no-deps -e ."));
+}
+
+#[test]
+fn a_command_that_would_test_nothing_is_not_proposed() {
+    for script in ["echo no test specified && exit 1", "echo ok", "exit 0"] {
+        let package = format!(r#"{{"scripts": {{"test": "{script}"}}}}"#);
+        assert_finds(&[("package.json", &package)], "", "");
+    }
+    for file in [
+        ("go.mod", ""),
+        ("pom.xml", ""),
+        ("Makefile", "latest:\n"),
+        ("CMakeLists.txt", "project(a)"),
+        ("meson.build", "project('a')"),
+        ("pyproject.toml", "[project]\nname = 'a'"),
+        ("package.json", "{ malformed"),
+        ("examples/a/Cargo.toml", ""),
+    ] {
+        assert_finds(&[file], "", "");
+    }
+}
+
+#[test]
+fn a_workspace_is_tested_whole_and_once() {
+    let cargo = [("Cargo.toml", "[workspace]"), ("part/Cargo.toml", "")];
+    assert_finds(&cargo, "", "cargo test --workspace");
+    let pnpm = [
+        ("package.json", r#"{"scripts": {"build": "tsc -b"}}"#),
+        ("pnpm-workspace.yaml", "packages:\n  - packages/*"),
+        ("packages/a/package.json", SCRIPT),
+        (CI, "  steps:\n  - run: pnpm build\n  - run: pnpm -r test"),
+    ];
+    let setup = "test -d node_modules || pnpm install && pnpm run build";
+    assert_finds(&pnpm, setup, "pnpm --recursive run test");
+}
+
+#[test]
+fn each_language_and_each_module_is_tested() {
+    let files = [
+        ("go.mod", ""),
+        ("a_test.go", ""),
+        ("sdk/go.mod", ""),
+        ("sdk/b_test.go", ""),
+        ("web ui/package.json", SCRIPT),
+    ];
+    assert_finds(
+        &files,
+        "cd 'web ui' && test -d node_modules || npm install",
+        "go test ./... && (cd sdk && go test ./...) && (cd 'web ui' && npm run test)",
+    );
+}
+
+#[test]
+fn a_line_that_no_charter_can_hold_is_not_proposed() {
+    let modules = (0..50).flat_map(|n| [format!("m{n}/go.mod"), format!("m{n}/a_test.go")]);
+    let names = Vec::from_iter(modules);
+    assert_finds(&Vec::from_iter(names.iter().map(|it| (&**it, ""))), "", "");
+}
+
+#[test]
+fn python_projects_get_their_packages() {
+    let uv = ("pyproject.toml", "[dependency-groups]\ntests = ['pytest']");
+    assert_finds(
+        &[uv, ("uv.lock", "name = \"pytest\"")],
+        "uv sync --group tests",
+        "uv run --no-sync python -m pytest",
+    );
+    let poetry = "[tool.poetry.group.dev.dependencies]\npytest = '*'";
+    assert_finds(
+        &[("pyproject.toml", poetry)],
+        "poetry install",
+        "poetry run python -m pytest",
+    );
+    assert_finds(&[("tox.ini", "[testenv]")], "", "tox -e py");
+    let pip = "[project]\nname = 'a'\noptional-dependencies.test = ['mock']";
+    assert_finds(
+        &[("pyproject.toml", pip), ("tests/test_a.py", "")],
+        &format!("{VENV} -e . -e '.[test]' pytest)"),
+        ". .venv/bin/activate && python -m pytest",
+    );
+    assert_finds(
+        &[("manage.py", ""), ("requirements.txt", "Django")],
+        &format!("{VENV} -r requirements.txt)"),
+        ". .venv/bin/activate && python manage.py test",
+    );
+}
+
+#[test]
+fn java_and_c_projects_use_their_build_tools() {
+    let test = ("src/test/java/A.java", "");
+    assert_finds(&[("pom.xml", ""), test], "", "mvn --batch-mode test");
+    let gradle = [("build.gradle.kts", ""), ("gradlew", ""), test];
+    assert_finds(&gradle, "", "./gradlew --no-daemon test");
+    let cmake = "project(a)\noption(A_BUILD_TESTS \"\" OFF)\nadd_test(NAME t COMMAND t)";
+    let (setup, check) = found(&[("CMakeLists.txt", cmake)]);
+    assert!(setup.contains(" -DA_BUILD_TESTS=ON ") && check.starts_with("ctest"));
+    let meson = found(&[("meson.build", "project('a')\ntest('t', t)")]);
+    assert!(meson.1.starts_with("meson test"));
+}
+
+#[test]
+fn a_task_counts_if_ci_runs_it_or_nothing_else_is_known() {
+    let (make, ci) = (("Makefile", "test: all"), (CI, "- run: make test"));
+    assert_finds(&[make], "", "make test");
+    assert_finds(&[make, ("Cargo.toml", "")], "", "cargo test --workspace");
+    assert_finds(&[make, ("Cargo.toml", ""), ci], "", "make test");
+    let uv = [make, ci, ("uv.lock", ""), ("conftest.py", "")];
+    assert_eq!(found(&uv).1, "uv run --no-sync make test");
+    // Here CI runs the target of a Makefile that CMake writes.
+    let cmake = ("CMakeLists.txt", "project(a)\nenable_testing()");
+    let generated = found(&[make, cmake, (CI, "cmake ..\nmake test")]);
+    assert!(generated.1.starts_with("ctest"));
+}
