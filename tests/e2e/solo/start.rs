@@ -55,8 +55,10 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
     fs::write(solo.app.dir.join(".env.test"), "secret").unwrap();
     fs::create_dir_all(solo.app.dir.join(".git/info")).unwrap();
     fs::write(solo.app.dir.join(".git/info/exclude"), ".env.test").unwrap();
-    let check = "--check=test -e made -a -e .env.test -a ! -e broken";
-    solo.start(&[check, "--setup=touch made", "--check-file=.env.test"]);
+    let check = "--check=cat .env.test && test -e made -a ! -e broken";
+    let setup = "--setup=touch made; echo ready";
+    let added = solo.start(&[check, setup, "--check-file=.env.test"]);
+    assert_eq!(added["output"], json!(["ready", "***"]));
     solo.lands("two");
     solo.write("broken", "");
     solo.app.no(6, "CHECK_FAILED", &["propose", "--wait"]);
