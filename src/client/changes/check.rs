@@ -229,6 +229,15 @@ pub(crate) fn refuse_lacking_in(
         .details(details))
 }
 
+/// Returns what the report of a panel says about missing files. Empty if none is missing.
+pub(crate) fn note_on_lacking(lacking: &Lacking, commit: Oid) -> String {
+    if lacking.is_empty() {
+        return String::new();
+    }
+    let steps = fetch_steps(lacking, commit);
+    format!(" It ran without {lacking}. To bring them, run this in the owner's clone: {steps}")
+}
+
 /// Returns the commands that bring the missing files into a clone.
 fn fetch_steps(lacking: &Lacking, commit: Oid) -> String {
     let mut steps = Vec::new();

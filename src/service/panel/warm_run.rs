@@ -11,7 +11,7 @@ use std::time::{Duration, Instant, SystemTime};
 use super::check_directory::{CheckDirectory, Pass};
 use super::company::{CHECKS, Company};
 use crate::charter::MemberName;
-use crate::client::changes::check::{CheckOutcome, refuse_lacking_in};
+use crate::client::changes::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
 use crate::client::runtime::jobs::{CheckCommand, RunLog, passed_again, unconfirmed_failure};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
@@ -224,11 +224,13 @@ impl Running<'_> {
         }
         let turn = CHECKS.enter(company, self.stop);
         let started = Instant::now();
-        let outcome = job.command.run(prepared, self.stop, &mut |piece| {
+        let note = note_on_lacking(&prepared.lacking, commit);
+        let mut outcome = job.command.run(prepared, self.stop, &mut |piece| {
             if is_tested {
                 job.log.write(piece);
             }
         })?;
+        outcome.text += &note;
         if self.stop.load(Ordering::Relaxed) {
             return Err(Error::internal("The run was ended."));
         }

@@ -12,13 +12,13 @@ fn set_globally(solo: &Solo, settings: &[(&str, &str)]) {
     }
 }
 
-/// Creates a repository whose file `case` has the text `1`.
+/// Creates a repository whose file `case` has its name, so that no other has its commit.
 fn library(solo: &Solo, name: &str) -> Seat {
     solo.app
         .git(&["init", "-q", solo.world.path(name).to_str().unwrap()]);
     let library = solo.app.at(solo.world.path(name));
     fs::write(library.dir.join(".gitattributes"), "* text eol=lf\n").unwrap();
-    library.commit("case", "1\n");
+    library.commit("case", name);
     library
 }
 
@@ -44,6 +44,11 @@ fn checks_get_the_submodules_that_she_has_and_name_those_that_a_change_needs() {
     app.git(&["submodule", "-q", "deinit", "theme"]);
     fs::remove_dir_all(app.dir.join(".git/modules/theme")).unwrap();
     let check = "--check=test -f cases/case -a -f embedded/case";
+    let failed = app.run(&solo.start_args(&[PANEL[0], "--check=test -f theme/case"]));
+    let shown = failed.out + &failed.err;
+    for part in [r#"without 1 submodule ("theme")"#, "git submodule update"] {
+        assert!(shown.contains(part), "{part}: {shown}");
+    }
     solo.start(&[PANEL[0], check]);
 
     // The new commit of the submodule is only in a linked worktree.

@@ -7,7 +7,9 @@ use std::time::Duration;
 use super::command::{CheckCommand, SecondOpinion};
 use super::log::{Logs, RunLog, secrets_beside};
 use crate::charter::MemberName;
-use crate::client::changes::check::{CheckOutcome, check_whole, prepare_check};
+use crate::client::changes::check::{
+    CheckOutcome, check_whole, note_on_lacking, prepare_check, proposed_commit,
+};
 use crate::client::error::Result;
 use crate::client::session::Session;
 use crate::id::{EntryId, Oid};
@@ -26,6 +28,8 @@ pub(crate) struct CheckRun {
     pub log: RunLog,
     command: CheckCommand,
     prepared: Prepared,
+    /// What the report says about missing files.
+    note: String,
     /// `None` if the run is on no proposal.
     second_opinion: Option<SecondOpinion>,
 }
@@ -44,6 +48,7 @@ impl CheckRun {
         Ok(Self {
             name: name.clone(),
             second_opinion: Some(SecondOpinion::on(session, proposal, name)?),
+            note: note_on_lacking(&prepared.lacking, proposed_commit(session, proposal)?),
             log: create_log(&session.repo, logs, &log_name, &command)?,
             command,
             prepared,
@@ -59,10 +64,12 @@ impl CheckRun {
         logs: &Logs,
     ) -> Result<Self> {
         let log_name = format!("{}.{name}", commit.short());
+        let prepared = repo.objects()?.prepare(commit, &command.request.scratch)?;
         Ok(Self {
             name: name.clone(),
             second_opinion: None,
-            prepared: repo.objects()?.prepare(commit, &command.request.scratch)?,
+            note: note_on_lacking(&prepared.lacking, commit),
+            prepared,
             log: create_log(repo, logs, &log_name, &command)?,
             command,
         })
@@ -82,6 +89,7 @@ impl CheckRun {
         if let Some(second_opinion) = self.second_opinion {
             outcome = second_opinion.settle(outcome, &command, stop)?;
         }
+        outcome.text += &self.note;
         if !outcome.passed {
             log.append_end(&mut outcome.text);
         }
