@@ -28,7 +28,10 @@ pub(super) fn run(words: &[OsString]) -> Result<Infallible, ConfineError> {
 
     let directory = env::current_dir().map_err(ConfineError::system("find its directory"))?;
     let secrets = Secrets::resolve(&policy.secrets);
-    let writable = [policy.write, own_directories()?, vec![directory.clone()]].concat();
+    let mut writable = [policy.write, own_directories()?].concat();
+    if !policy.read.contains(&directory) {
+        writable.push(directory.clone());
+    }
     let mut read = secrets.admit_all(&not_below(&policy.read, &writable))?;
     read.retain(|path| path.exists());
     let mut write = secrets.admit_all(&not_below(&writable, &writable))?;

@@ -103,7 +103,7 @@ impl Confinement {
     ///
     /// The command may read the system, the toolchains and `read`. It may write `write`, its working
     /// directory, and the `HOME`, `TMPDIR` and `XDG_CACHE_HOME` that it is started with. Its standard
-    /// streams must not be terminals.
+    /// streams must not be terminals. A working directory that `read` names is read-only.
     ///
     /// If the command cannot be confined or started, the status is [`NOT_STARTED`], and standard
     /// error has the reason.

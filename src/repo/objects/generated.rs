@@ -3,27 +3,32 @@
 use std::collections::BTreeSet;
 
 use crate::id::Oid;
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Objects, RepoError};
 
 const ATTRIBUTE: &str = "linguist-generated";
 
-impl Repo {
+impl Objects {
     /// Returns those of `paths` that the `.gitattributes` files of a commit mark as generated.
     pub(crate) fn generated_in(
         &self,
         commit: Oid,
         paths: &[&[u8]],
     ) -> Result<BTreeSet<Vec<u8>>, RepoError> {
+        let records = self.attribute_files(commit, paths)?;
+        if records.is_empty() {
+            return Ok(BTreeSet::new());
+        }
         // `--source` needs Git 2.40, so the attributes come from an index of their own.
-        let parent = self.env.temp_dir();
+        let (repo, parent) = (self.repo(), self.repo().env.temp_dir());
         let scratch = tempfile::tempdir_in(&parent).map_err(RepoError::io(&parent))?;
         let index = scratch.path().join("index");
-        self.git("read-tree")
+        repo.git("update-index")
             .config("core.splitIndex", "false")
             .env("GIT_INDEX_FILE", &index)
-            .args(["--no-sparse-checkout", &commit.to_string()])
+            .args(["-z", "--index-info"])
+            .input(records)
             .run()?;
-        let listing = self
+        let listing = repo
             .git("check-attr")
             .without_work_tree()
             // Older versions want a working tree, although they read none of its files.
@@ -42,5 +47,49 @@ impl Repo {
             }
         }
         Ok(generated)
+    }
+
+    /// Returns the `.gitattributes` files above some paths, as input for `git update-index`.
+    fn attribute_files(&self, commit: Oid, paths: &[&[u8]]) -> Result<Vec<u8>, RepoError> {
+        let mut directories = BTreeSet::from([&b""[..]]);
+        for path in paths {
+            let slashes = (0..path.len()).filter(|index| path.get(*index) == Some(&b'/'));
+            directories.extend(slashes.filter_map(|index| path.get(..=index)));
+        }
+        let mut records = Vec::new();
+        for directory in directories {
+            let path = [directory, b".gitattributes"].concat();
+            if let Some(file) = self.entry_at(commit, &path)?.filter(|it| it.is_regular()) {
+                records
+                    .extend([format!("100644 {}\t", file.oid).as_bytes(), &path, b"\0"].concat());
+            }
+        }
+        Ok(records)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::repo::testing::Sandbox;
+
+    #[test]
+    fn the_attributes_of_each_directory_above_a_path_count() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let files = [
+            (".gitattributes", "*.gen linguist-generated\n"),
+            (
+                "a/b/.gitattributes",
+                "* linguist-generated\n*.gen -linguist-generated\n",
+            ),
+        ];
+        let commit = sandbox.commit_text(&repo, &[], &files);
+        let paths = ["a/b/c/new", "a/b/x.gen", "a/x", "a/x.gen"].map(str::as_bytes);
+        let generated = repo
+            .objects()
+            .unwrap()
+            .generated_in(commit, &paths)
+            .unwrap();
+        assert_eq!(Vec::from_iter(generated), [paths[0], paths[3]]);
     }
 }

@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
+use super::main_branch::main_branch;
 use super::members::Members;
 use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone};
@@ -18,12 +19,14 @@ use super::survey::{Sources, Survey, date};
 use super::testers::Testers;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind, Moment};
+use crate::client::runtime::jobs::Job;
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Oid;
 use crate::service::mirror::Mirror;
+use crate::service::reviewer::export::Exports;
 use crate::service::reviewer::program::Program;
 use crate::service::state::Health;
 use crate::service::state::directory::{Directory, home_in};
@@ -65,6 +68,8 @@ pub(crate) struct Panel<'a> {
     copied: BTreeSet<Oid>,
     opened: Instant,
     is_interrupted: fn() -> bool,
+    /// Exports the main branch for the reviewers, while no change waits for that.
+    _first_export: Option<Job<()>>,
     /// Dropped last, because jobs run in it.
     directory: Directory,
 }
@@ -86,11 +91,21 @@ impl<'a> Panel<'a> {
         check_members(settings, &session, context)?;
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
-        let mut programs = BTreeMap::new();
+        let (mut programs, exports) = (BTreeMap::new(), Exports::default());
         for (name, reviewer) in &settings.reviewers {
             let paths = (settings.base(), home_in(&settings.directory, name));
-            let program = Program::new(reviewer.clone(), paths, &host, &isolation)?;
+            let mut program = Program::new(reviewer.clone(), paths, &host, &isolation)?;
+            program.exports = exports.clone();
             programs.insert(name.clone(), Arc::new(program));
+        }
+        let mut first_export = None;
+        if let Some(program) = programs.values().find(|it| it.is_read_only()).cloned()
+            && let Some(main) = main_branch(&session)?
+        {
+            let repo = repo.clone();
+            first_export = Some(Job::start(move |stop| {
+                program.prepare_export(&repo, main.commit, stop)
+            }));
         }
         let testers = Testers::new(settings, &host, &isolation)?;
         let roster = Roster {
@@ -132,6 +147,7 @@ impl<'a> Panel<'a> {
             copied: BTreeSet::new(),
             opened: Instant::now(),
             is_interrupted: request.is_interrupted,
+            _first_export: first_export,
             directory,
         };
         let started = Event::of_remote(EventKind::Started, reason);

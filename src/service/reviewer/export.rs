@@ -1,14 +1,17 @@
 //! Writes the proposed files for a reviewer, so that no agent program obeys or runs any of them.
 
-use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, SystemTime};
 
 use super::no_result::{NoResult, Reaction};
+use super::prompt::new_word;
 use crate::client::Error;
 use crate::id::Oid;
-use crate::repo::{Objects, TreeFile, fold};
+use crate::repo::{Objects, Scratch, TreeFile, fold};
 
 /// The file with the word that proves that a reviewer can read files.
 pub(super) const WORD_FILE: &str = "check-word.txt";
@@ -32,16 +35,55 @@ pub(crate) const OBEYED: [&str; 12] = [
     "warp.md",
 ];
 
-/// The most files of an export, and the most bytes in all of them.
+/// The most files that are written at once, and the most bytes in all of them.
 const MOST: (usize, u64) = (1_000_000, 8 << 30);
 
-/// All files of a commit, by path.
-pub(super) type Files = BTreeMap<Vec<u8>, TreeFile>;
+/// How long an export is kept. Systems remove old files from temporary directories.
+const LIFETIME: Duration = Duration::from_secs(24 * 3600);
 
-/// Lists the files of a commit. `None` has no files.
-pub(super) fn files_of(objects: &Objects, commit: Option<Oid>) -> Result<Files, NoResult> {
-    let files = objects.changed_files(None, commit)?.into_iter();
-    Ok(files.filter_map(|it| Some((it.path, it.new?))).collect())
+/// The files of a commit in a temporary directory. None is executable, and a link becomes a file that
+/// holds its target.
+#[derive(Debug)]
+pub(super) struct Export {
+    _root: Scratch,
+    pub files: PathBuf,
+    /// The word in [`WORD_FILE`].
+    pub word: String,
+    commit: Option<Oid>,
+    created: SystemTime,
+}
+
+/// Exports that are kept for reviewers which cannot write them. Reviews of one commit share one.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Exports(Arc<Mutex<Vec<Arc<Export>>>>);
+
+impl Exports {
+    /// Returns an export of a commit. If one is not in use, only the difference is written.
+    /// Fails early when `stop` is set.
+    pub(super) fn of(
+        &self,
+        objects: &Objects,
+        commit: Oid,
+        scratch: &Path,
+        stop: &AtomicBool,
+    ) -> Result<Arc<Export>, NoResult> {
+        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.retain(|it| {
+            it.created.elapsed().is_ok_and(|age| age < LIFETIME)
+                && it.files.join(WORD_FILE).exists()
+        });
+        if let Some(same) = all.iter().find(|it| it.commit == Some(commit)) {
+            return Ok(same.clone());
+        }
+        let unused = all.iter().position(|it| Arc::strong_count(it) == 1);
+        let old = match unused.and_then(|index| Arc::into_inner(all.remove(index))) {
+            Some(old) => old,
+            None => Export::empty(scratch).map_err(|error| Error::file(scratch, error))?,
+        };
+        let export = Arc::new(old.moved_to(objects, commit, stop)?);
+        all.push(export.clone());
+        Ok(export)
+    }
 }
 
 /// Returns the size of a file. A submodule has none.
@@ -52,32 +94,73 @@ pub(super) fn size_of(objects: &Objects, file: TreeFile) -> Result<u64, NoResult
     Ok(objects.size_of(file.oid)?)
 }
 
-/// Writes files into an empty directory. None is executable, and a link becomes a file that holds
-/// its target.
-pub(super) fn export(objects: &Objects, files: &Files, directory: &Path) -> Result<(), NoResult> {
-    let mut bytes = 0;
-    for file in files.values() {
-        bytes += size_of(objects, *file)?;
+impl Export {
+    fn empty(scratch: &Path) -> std::io::Result<Self> {
+        let root = tempfile::tempdir_in(scratch)?;
+        let files = root.path().canonicalize()?.join("files");
+        fs::create_dir(&files)?;
+        Ok(Self {
+            _root: Scratch(root),
+            files,
+            word: String::new(),
+            commit: None,
+            created: SystemTime::now(),
+        })
     }
-    if files.len() > MOST.0 || bytes > MOST.1 {
-        let what = format!("its tree has {} files with {bytes} bytes", files.len());
-        return Err(NoResult::too_large(what));
-    }
-    for (path, file) in files.iter().filter(|(_, file)| !file.is_submodule()) {
-        let target = directory.join(inert_path(path));
-        let parent = target.parent().unwrap_or(directory);
-        let created = fs::create_dir_all(parent).and_then(|()| File::create_new(&target));
-        let mut copy = created.map_err(|error| match error.kind() {
-            ErrorKind::InvalidFilename | ErrorKind::AlreadyExists | ErrorKind::NotADirectory => {
-                let cause = "the file system cannot hold the name of one of its files";
-                NoResult::new(Reaction::LeaveToPerson, cause)
-                    .with_detail(Error::file(&target, error).message)
+
+    /// Writes the difference to another commit, and a new word. A failure removes the export.
+    fn moved_to(
+        mut self,
+        objects: &Objects,
+        commit: Oid,
+        stop: &AtomicBool,
+    ) -> Result<Self, NoResult> {
+        let (mut written, mut bytes) = (Vec::new(), 0);
+        for change in objects.changed_files(self.commit, Some(commit))? {
+            if change.old.is_some_and(|old| !old.is_submodule()) {
+                let path = self.files.join(inert_path(&change.path));
+                fs::remove_file(&path).map_err(|error| Error::file(&path, error))?;
+                // This ends at the first directory that has other files, the top one at the latest.
+                let _ = path.ancestors().skip(1).try_for_each(fs::remove_dir);
             }
-            _ => Error::file(&target, error).into(),
-        })?;
-        objects.copy_blob(file.oid, &mut |piece| copy.write_all(piece))?;
+            if let Some(new) = change.new.filter(|new| !new.is_submodule()) {
+                bytes += objects.size_of(new.oid)?;
+                written.push((change.path, new.oid));
+            }
+        }
+        if written.len() > MOST.0 || bytes > MOST.1 {
+            let what = format!("its tree has {} files with {bytes} bytes", written.len());
+            return Err(NoResult::too_large(what));
+        }
+        for (path, blob) in written {
+            if stop.load(Ordering::Relaxed) {
+                return Err(NoResult::retry("it was ended"));
+            }
+            let mut file = create(&self.files.join(inert_path(&path)))?;
+            objects.copy_blob(blob, &mut |piece| file.write_all(piece))?;
+        }
+        (self.word, self.commit) = (new_word()?, Some(commit));
+        let path = self.files.join(WORD_FILE);
+        fs::write(&path, format!("check-word: {}\n", self.word))
+            .map_err(|error| Error::file(&path, error))?;
+        Ok(self)
     }
-    Ok(())
+}
+
+/// Creates a file with its directories.
+fn create(path: &Path) -> Result<File, NoResult> {
+    let created = File::create_new(path).or_else(|_| {
+        fs::create_dir_all(path.parent().unwrap_or(path))?;
+        File::create_new(path)
+    });
+    created.map_err(|error| match error.kind() {
+        ErrorKind::InvalidFilename | ErrorKind::AlreadyExists | ErrorKind::NotADirectory => {
+            let cause = "the file system cannot hold the name of one of its files";
+            NoResult::new(Reaction::LeaveToPerson, cause)
+                .with_detail(Error::file(path, error).message)
+        }
+        _ => Error::file(path, error).into(),
+    })
 }
 
 /// Returns the path of a file in the export.
@@ -117,6 +200,8 @@ mod tests {
     use super::*;
     use crate::repo::testing::Sandbox;
 
+    static GO_ON: AtomicBool = AtomicBool::new(false);
+
     #[test]
     fn a_missing_object_does_not_count_as_an_empty_file() {
         let sandbox = Sandbox::new();
@@ -128,6 +213,74 @@ mod tests {
         };
         assert_eq!(size_of(&there.objects().unwrap(), file).unwrap(), 4);
         assert!(size_of(&here.objects().unwrap(), file).is_err());
+    }
+
+    /// Lists the directories and the files of an export, each file with its content.
+    fn listing(directory: &Path, top: &Path) -> Vec<(PathBuf, Vec<u8>)> {
+        let mut found = Vec::new();
+        for path in fs::read_dir(directory)
+            .unwrap()
+            .map(|it| it.unwrap().path())
+        {
+            if path.is_dir() {
+                found.extend(listing(&path, top));
+            }
+            let name = path.strip_prefix(top).unwrap().to_owned();
+            found.push((name, fs::read(&path).unwrap_or_default()));
+        }
+        found.retain(|(name, _)| name != Path::new(WORD_FILE));
+        found.sort();
+        found
+    }
+
+    #[test]
+    fn a_kept_export_equals_a_new_one_and_only_its_difference_is_written() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let (objects, kept) = (repo.objects().unwrap(), Exports::default());
+        let versions: [&[(&str, &str)]; 5] = [
+            &[("a/b/c", "1"), (".env", "1"), ("same", "")],
+            &[("a", "file"), (".env", "2"), ("same", "")],
+            &[("a/b", "2"), ("check-word.txt", "forged"), ("same", "")],
+            &[("same", "")],
+            &[("a/b/c", "1"), ("same", "")],
+        ];
+        let mut earlier: Option<(PathBuf, String)> = None;
+        for files in versions {
+            let commit = sandbox.commit_text(&repo, &[], files);
+            let export = kept.of(&objects, commit, sandbox.path(), &GO_ON).unwrap();
+            let new = Exports::default()
+                .of(&objects, commit, sandbox.path(), &GO_ON)
+                .unwrap();
+            assert_eq!(
+                listing(&export.files, &export.files),
+                listing(&new.files, &new.files)
+            );
+            let same = File::open(export.files.join("same")).unwrap();
+            if let Some((files, word)) = earlier {
+                assert!(files == export.files && word != export.word);
+                assert_eq!(
+                    same.metadata().unwrap().modified().unwrap(),
+                    SystemTime::UNIX_EPOCH
+                );
+            }
+            same.set_modified(SystemTime::UNIX_EPOCH).unwrap();
+            earlier = Some((export.files.clone(), export.word.clone()));
+        }
+    }
+
+    #[test]
+    fn an_export_in_use_is_shared_and_never_changed_and_a_removed_one_is_made_again() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let (objects, kept) = (repo.objects().unwrap(), Exports::default());
+        let [one, two] = ["1", "2"].map(|text| sandbox.commit_text(&repo, &[], &[("f", text)]));
+        let export = |commit| kept.of(&objects, commit, sandbox.path(), &GO_ON).unwrap();
+        let (first, second) = (export(one), export(two));
+        assert_eq!(export(one).files, first.files);
+        assert_eq!(fs::read(first.files.join("f")).unwrap(), b"1");
+        fs::remove_dir_all(&second.files).unwrap();
+        assert_eq!(fs::read(export(two).files.join("f")).unwrap(), b"2");
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::export::{Files, files_of, original_path, size_of};
+use super::export::{original_path, size_of};
 use super::lock_files::{self, is_lock_file};
 use super::no_result::NoResult;
 use crate::client::changes::findings::Finding;
@@ -34,8 +34,8 @@ pub(super) struct Material {
     pub not_read: Vec<String>,
     /// What the base commit tells reviewers.
     pub instructions: String,
-    pub new_files: Files,
-    old_files: Files,
+    from: Option<Oid>,
+    to: Oid,
 }
 
 impl Material {
@@ -48,8 +48,8 @@ impl Material {
             return Err(NoResult::too_large(what));
         }
         let mut material = Self {
-            old_files: files_of(&objects, from)?,
-            new_files: files_of(&objects, Some(to))?,
+            from,
+            to,
             objects,
             patch: String::new(),
             not_read: Vec::new(),
@@ -57,7 +57,7 @@ impl Material {
         };
         material.instructions = material.read_instructions()?;
         let patch = repo.patch(from, Some(to), Pathspecs::default())?;
-        let generated = material.generated(repo, from, &patch)?;
+        let generated = material.generated(&patch)?;
         let mut compared = 0;
         for file in patch.files() {
             let text = material.text_of(file, &generated, &mut compared)?;
@@ -139,33 +139,29 @@ impl Material {
     }
 
     /// Returns the changed paths that the base commit marks as generated.
-    fn generated(
-        &self,
-        repo: &Repo,
-        from: Option<Oid>,
-        patch: &Patch,
-    ) -> Result<BTreeSet<Vec<u8>>, NoResult> {
-        let Some(base) = from else {
+    fn generated(&self, patch: &Patch) -> Result<BTreeSet<Vec<u8>>, NoResult> {
+        let Some(base) = self.from else {
             return Ok(BTreeSet::new());
         };
-        if !self
-            .old_files
-            .keys()
-            .any(|path| path.ends_with(b".gitattributes"))
-        {
-            return Ok(BTreeSet::new());
-        }
         let paths: Vec<_> = patch
             .files()
             .iter()
             .flat_map(|file| [file.old_path(), &file.path])
             .collect();
-        Ok(repo.generated_in(base, &paths)?)
+        Ok(self.objects.generated_in(base, &paths)?)
+    }
+
+    fn file_in(&self, commit: Option<Oid>, path: &str) -> Result<Option<TreeFile>, NoResult> {
+        let Some(commit) = commit else {
+            return Ok(None);
+        };
+        let entry = self.objects.entry_at(commit, path.as_bytes())?;
+        Ok(entry.filter(|it| it.is_regular() || it.is_link() || it.is_submodule()))
     }
 
     fn read_instructions(&self) -> Result<String, NoResult> {
         let (path, limit) = INSTRUCTIONS;
-        let Some(file) = self.old_files.get(path.as_bytes()).copied() else {
+        let Some(file) = self.file_in(self.from, path)? else {
             return Ok(String::new());
         };
         if size_of(&self.objects, file)? > limit {
@@ -193,9 +189,9 @@ impl Material {
         let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
         let spellings = [cited, &original_path(cited), without_side.unwrap_or(cited)];
         for path in spellings.map(str::to_owned) {
-            for files in [&self.new_files, &self.old_files] {
-                if let Some(file) = files.get(path.as_bytes())
-                    && self.has_line(*file, finding.line.unwrap_or(1))?
+            for commit in [Some(self.to), self.from] {
+                if let Some(file) = self.file_in(commit, &path)?
+                    && self.has_line(file, finding.line.unwrap_or(1))?
                 {
                     finding.file = path;
                     return Ok(true);

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::answer::{ANSWER_BYTES, Answer, SCHEMA, one_line, signed_text};
-use super::export::{WORD_FILE, export};
+use super::export::Exports;
 use super::installation::Installation;
 use super::isolation::{Host, Isolation};
 use super::material::Material;
@@ -16,13 +16,13 @@ use super::preset::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
-use crate::client::file::create_private_directory;
+use crate::client::file::{create_private_directory, directory_of};
 use crate::client::runtime::jobs::secrets;
 use crate::client::{Error, Result};
-use crate::id::Digest;
+use crate::id::{Digest, Oid};
 use crate::ledger::Verdict;
 use crate::quote;
-use crate::repo::{Ending, Filtered, IsolatedCommand, Scratch};
+use crate::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
 
 /// How many seconds a review may take by default.
 const TIMEOUT: u64 = 600;
@@ -55,6 +55,8 @@ pub(crate) struct Program {
     environment: Vec<(OsString, OsString)>,
     /// Its own home, which keeps its login.
     home: PathBuf,
+    /// The exports that it shares with other reviewers, if it cannot write them.
+    pub exports: Exports,
 }
 
 /// The program and the directories of one run.
@@ -70,17 +72,16 @@ pub(crate) fn prompt_text(
     settings: &ReviewerSettings,
     assignment: &Assignment,
 ) -> std::result::Result<String, NoResult> {
-    Ok(prompt_for(settings, assignment)?.1.text)
+    let word = (settings.reads_files == Some(true)).then_some("");
+    Ok(Prompt::new(assignment, &material_for(settings, assignment)?, word)?.text)
 }
 
-fn prompt_for(
+fn material_for(
     settings: &ReviewerSettings,
     assignment: &Assignment,
-) -> std::result::Result<(Material, Prompt), NoResult> {
+) -> std::result::Result<Material, NoResult> {
     let limit = settings.patch_bytes.unwrap_or(PATCH_BYTES);
-    let material = Material::of(&assignment.repo, assignment.from, assignment.to, limit)?;
-    let prompt = Prompt::new(assignment, &material, settings.reads_files == Some(true))?;
-    Ok((material, prompt))
+    Material::of(&assignment.repo, assignment.from, assignment.to, limit)
 }
 
 impl ReviewerSettings {
@@ -107,7 +108,22 @@ impl Program {
             host: host.clone(),
             settings,
             home,
+            exports: Exports::default(),
         })
+    }
+
+    /// Returns whether the confinement keeps it from writing its working directory.
+    pub fn is_read_only(&self) -> bool {
+        self.settings.read_only == Some(true) && self.isolation.is_confined()
+    }
+
+    /// Writes the shared export of a commit, so that the next review needs only a difference.
+    pub fn prepare_export(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<()> {
+        // The next review meets the same failure, and reports it.
+        let _ = self
+            .exports
+            .of(&repo.objects()?, commit, &self.host.options.scratch, stop);
+        Ok(())
     }
 
     /// Runs one review. Its prompt, its output and its answer stay in the directory `kept`.
@@ -117,10 +133,23 @@ impl Program {
         kept: &Path,
         stop: &AtomicBool,
     ) -> std::result::Result<Reading, NoResult> {
-        let (material, prompt) = prompt_for(&self.settings, assignment)?;
-        let workspace = self.workspace()?;
-        export(&material.objects, &material.new_files, &workspace.files)?;
-        write(&workspace.files.join(WORD_FILE), &prompt.word_file)?;
+        let material = material_for(&self.settings, assignment)?;
+        let mut workspace = self.workspace()?;
+        let own = Exports::default();
+        let exports = if self.is_read_only() {
+            &self.exports
+        } else {
+            &own
+        };
+        let export = exports.of(
+            &material.objects,
+            assignment.to,
+            &self.host.options.scratch,
+            stop,
+        )?;
+        workspace.files.clone_from(&export.files);
+        let word = (self.settings.reads_files == Some(true)).then_some(&*export.word);
+        let prompt = Prompt::new(assignment, &material, word)?;
         let program = self.name_and_version(&workspace, stop);
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
@@ -261,14 +290,18 @@ impl Program {
             ("TMPDIR".into(), workspace.temporary.clone().into()),
             (
                 "GIT_CEILING_DIRECTORIES".into(),
-                workspace.root.0.path().into(),
+                directory_of(&workspace.files).into(),
             ),
         ]);
         if words.iter().any(|word| word == "-m" || word == "-c") {
             // Python would import the proposed files in place of its own modules.
             environment.push(("PYTHONSAFEPATH".into(), "1".into()));
         }
-        let prefix = self.isolation.prefix(&workspace.installation.readable)?;
+        let mut readable = workspace.installation.readable.clone();
+        if self.is_read_only() {
+            readable.push(workspace.files.clone());
+        }
+        let prefix = self.isolation.prefix(&readable)?;
         let request = IsolatedCommand {
             command: [prefix, words].concat(),
             environment,
@@ -296,6 +329,7 @@ impl Program {
     fn masked(&self, mut text: String, workspace: &Workspace) -> String {
         let paths = [
             (&*workspace.files, "."),
+            (directory_of(&workspace.files), ".."),
             (workspace.root.0.path(), ".."),
             (&self.home, "~"),
         ];

@@ -97,22 +97,21 @@ impl Assignment {
 pub(super) struct Prompt {
     pub text: String,
     pub words: Vec<String>,
-    /// The content of [`WORD_FILE`].
-    pub word_file: String,
 }
 
 impl Prompt {
-    /// Writes a prompt with new random words, which no author can know.
+    /// Writes a prompt with new random words, which no author can know. `in_file` is the word in
+    /// [`WORD_FILE`], if the answer must repeat it.
     pub fn new(
         assignment: &Assignment,
         material: &Material,
-        reads_files: bool,
+        in_file: Option<&str>,
     ) -> std::result::Result<Self, NoResult> {
-        let [before, after, in_file] = [new_word()?, new_word()?, new_word()?];
+        let [before, after] = [new_word()?, new_word()?];
         let mut text = INSTRUCTIONS.to_owned();
         let mut words = vec![before.clone(), after.clone()];
-        if reads_files {
-            words.push(in_file.clone());
+        if let Some(word) = in_file {
+            words.push(word.to_owned());
             text += &format!(
                 "It also repeats the check word in the file {WORD_FILE}.\n\n\
                  Your working directory has all files with the change applied. There, \"renamed-\" \
@@ -135,14 +134,10 @@ impl Prompt {
             material.patch,
             quote::indented(assignment.claim.trim_end()),
         );
-        Ok(Self {
-            text,
-            words,
-            word_file: format!("check-word: {in_file}\n"),
-        })
+        Ok(Self { text, words })
     }
 }
 
-fn new_word() -> Result<String> {
+pub(super) fn new_word() -> Result<String> {
     Ok(new_nonce()?.to_string().chars().take(12).collect())
 }

@@ -79,6 +79,8 @@ reviewer_settings! {
     model: String,
     /// Whether the answer must repeat a word from a file.
     reads_files: bool,
+    /// Whether the program works in a directory that it cannot write.
+    read_only: bool,
     /// How many seconds a review may take.
     timeout: NonZeroU64,
     /// The largest patch, in bytes.

@@ -92,6 +92,25 @@ fn the_export_has_nothing_that_an_agent_program_obeys_and_no_link() {
 }
 
 #[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn a_confined_reviewer_writes_its_directory_unless_that_is_read_only() {
+    let panel = Panel::new("");
+    let settings = read(panel.world.path("panel.toml"));
+    let change = panel.propose("code", "fine\n");
+    let script = "(echo more >>code; touch new; rm readme; cat code; ls) >~/seen 2>/dev/null";
+    panel.before("rev-a", script);
+    for (line, seen) in [
+        ("", "fine\nmore\ncheck-word.txt\ncode\nnew\n"),
+        ("read_only = true", "fine\ncheck-word.txt\ncode\nreadme\n"),
+    ] {
+        let text = settings.replace("reads_files", &format!("{line}\nreads_files"));
+        std::fs::write(panel.file(), text).unwrap();
+        let run = review(&panel, &change, &[]);
+        assert_eq!(read(panel.home("rev-a").join("seen")), seen, "{run:?}");
+    }
+}
+
+#[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_reviewer_that_breaks_the_contract_signs_nothing() {
     let panel = Panel::new("");
