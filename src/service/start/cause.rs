@@ -226,6 +226,11 @@ mod tests {
             (&[], "refused", "--env DB_URL"),
             (
                 &[],
+                "t: error while loading shared libraries: liba.so: cannot open shared object file: No such file",
+                "--env LD_LIBRARY_PATH",
+            ),
+            (
+                &[],
                 "/bin/cat: /usr: Permission denied",
                 "`read = [\"/usr\"]`",
             ),

@@ -191,7 +191,9 @@ impl Document {
         let secrets = setting("secrets").and_then(Item::as_table_like);
         let names = secrets.iter().flat_map(|it| it.iter());
         let names = Vec::from_iter(names.map(|(name, _)| name.to_owned()));
-        ToolSettings::read(site.host, &names).map(Some)
+        let mut found = ToolSettings::read(site.host, &names)?;
+        found.add_rustup_override(site.host, site.top());
+        Ok(Some(found))
     }
 
     fn record_tool_settings(&mut self, site: &Site<'_>) -> Result<()> {

@@ -12,7 +12,8 @@ use crate::service::reviewer::isolation::Host;
 const TOOLS: [&str; 4] = ["PATH", "RUSTUP_HOME", "JAVA_HOME", "LANG"];
 
 /// The variables that move a directory out of the home.
-const MOVED: [(&str, &str); 4] = [
+const MOVED: [(&str, &str); 5] = [
+    ("RUSTUP_HOME", ".rustup"),
     ("XDG_CONFIG_HOME", ".config"),
     ("XDG_DATA_HOME", ".local/share"),
     ("CARGO_HOME", ".cargo"),

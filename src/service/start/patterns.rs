@@ -32,6 +32,7 @@ pub(super) fn words<'a>(
 /// Returns the lines of a file. JSON and TOML become one line `a.b = value` for each setting, so
 /// their layout does not matter. If they are malformed, they have no lines.
 pub(super) fn lines_of(name: &str, text: &str) -> Vec<String> {
+    let text = text.trim_start_matches('\u{feff}');
     let parsed = match name.rsplit_once('.') {
         Some((_, "json")) => serde_json::from_str(text).unwrap_or_default(),
         Some((_, "toml")) => toml::from_str(text).unwrap_or_default(),

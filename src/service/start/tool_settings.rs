@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
+use std::path::Path;
 
 use serde::Deserialize;
 
@@ -64,6 +65,22 @@ impl ToolSettings {
             }
         }
         Ok(found)
+    }
+
+    /// Adds the toolchain that `rustup override` has chosen for her clone. A job runs elsewhere.
+    pub fn add_rustup_override(&mut self, host: &Host, clone: &Path) {
+        // Without a file that can be read, rustup has no overrides either.
+        let file = in_home(host, ".rustup/settings.toml");
+        let text = file.and_then(|it| std::fs::read_to_string(it).ok());
+        let settings = text.and_then(|it| it.parse::<toml::Table>().ok());
+        let overrides = settings.as_ref().and_then(|it| it.get("overrides"));
+        let mut chosen = clone
+            .ancestors()
+            .filter_map(|it| overrides?.get(it.to_str()?)?.as_str());
+        if let Some(toolchain) = chosen.next() {
+            let variable = self.variables.entry("RUSTUP_TOOLCHAIN".to_owned());
+            variable.or_insert(toolchain.to_owned());
+        }
     }
 
     fn add_file(&mut self, host: &Host, path: &str, keys: &str, secrets: &[String]) -> Result<()> {
@@ -191,6 +208,22 @@ mod tests {
         let own = [("HOME", home.path().to_str().unwrap())];
         let host = Host::with_variables(&[&own, variables].concat());
         ToolSettings::read(&host, &["NPM_TOKEN".to_owned()]).unwrap()
+    }
+
+    #[test]
+    fn the_toolchain_that_rustup_has_for_her_clone_reaches_the_tests() {
+        let home = tempfile::tempdir().unwrap();
+        let text = "[overrides]\n'/a' = 'outer'\n'/a/b' = 'inner'";
+        std::fs::write(home.path().join("settings.toml"), text).unwrap();
+        let host = Host::with_variables(&[("RUSTUP_HOME", home.path().to_str().unwrap())]);
+        for (clone, toolchain) in [("/a/b/c", Some("inner")), ("/other", None)] {
+            let mut found = ToolSettings::default();
+            found.add_rustup_override(&host, Path::new(clone));
+            assert_eq!(
+                found.variables.get("RUSTUP_TOOLCHAIN").map(String::as_str),
+                toolchain
+            );
+        }
     }
 
     #[test]

@@ -109,7 +109,35 @@ fn each_language_and_each_module_is_tested() {
     assert_finds(
         &files,
         "cd 'web ui' && test -d node_modules || npm install",
-        "go test ./... && (cd sdk && go test ./...) && (cd 'web ui' && npm run test)",
+        "go test -count=1 ./... && (cd sdk && go test -count=1 ./...) && (cd 'web ui' && npm run test)",
+    );
+}
+
+#[test]
+fn a_go_workspace_names_its_modules_at_any_depth() {
+    let files = ["go.work", "a/go.mod", "a/a_test.go", "b/c/d/go.mod"].map(|it| (it, ""));
+    assert_finds(
+        &files,
+        "",
+        "go test -count=1 $(go list -m | sed 's|$|/...|')",
+    );
+}
+
+#[test]
+fn a_byte_order_mark_hides_no_script() {
+    assert_eq!(
+        found(&[("package.json", &format!("\u{feff}{SCRIPT}"))]).1,
+        "npm run test"
+    );
+}
+
+#[test]
+fn requirements_that_include_others_are_installed_each_time() {
+    let files = [("requirements.txt", "-r reqs/base.txt"), ("test_a.py", "")];
+    assert!(
+        found(&files)
+            .0
+            .ends_with(") && .venv/bin/pip install -r requirements.txt")
     );
 }
 
@@ -134,7 +162,9 @@ fn python_projects_get_their_packages() {
         "poetry install",
         "poetry run python -m pytest",
     );
-    assert_finds(&[("tox.ini", "[testenv]")], "", "tox -e py");
+    let tox = ("tox.ini", "[testenv]");
+    assert_eq!(found(&[tox]).1, "tox -e py --develop --skip-pkg-install");
+    assert_finds(&[tox, ("setup.py", ""), ("a.c", "")], "", "tox -e py");
     let pip = "[project]\nname = 'a'\noptional-dependencies.test = ['mock']";
     assert_finds(
         &[("pyproject.toml", pip), ("tests/test_a.py", "")],
