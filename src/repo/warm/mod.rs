@@ -34,9 +34,9 @@ use contents::{Contents, Key};
 pub(crate) struct Checkout {
     pub repo: Repo,
     pub commit: Oid,
-    /// An ancestor that later commits probably contain too.
+    /// The value of the branch without the change. Later commits probably contain it too.
     pub base: Oid,
-    /// The full name of the branch on which the job finds itself. `None` detaches `HEAD`.
+    /// The full name of that branch. `None` for another ref.
     pub branch: Option<String>,
 }
 
@@ -124,11 +124,6 @@ impl WarmDirectory {
         let guard = self.new_staging()?;
         let (staging, failed) = (guard.0.path(), RepoError::io(guard.0.path()));
         let filled = self.fill(&objects, &listing, warmth, staging)?;
-        if listing.uses_lfs {
-            // Git hashes the files that are as young as its index, and expects pointers in these.
-            let later = restore::next_second(filled.fresh);
-            self.wait_for_clock(later, staging).map_err(failed)?;
-        }
         self.add_repositories(checkout, &listing, staging)?;
         self.date_directories().map_err(failed)?;
         self.wait_for_clock(filled.fresh, staging).map_err(failed)?;

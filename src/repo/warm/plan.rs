@@ -1,5 +1,6 @@
 //! What a job's directory should hold, and with which dates. Reads no file.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::Warmth;
@@ -21,7 +22,7 @@ const BUILD_FILES: &str = "\
     *.gradle.kts gradle*.properties *.versions.toml *.sbt cmakelists.txt *.cmake cmakepresets.json \
     meson.build meson.options meson_options.txt *.wrap *makefile makefile.* *.mk configure \
     configure.ac *justfile taskfile.y* gemfile *.gemspec composer.json mix.exs *.cabal *.csproj \
-    *.sln package.swift build.zig* *.bazel *.bzl";
+    *.sln package.swift build.zig* *.bazel *.bzl *.prisma";
 
 /// Directories whose files all say how a project is built.
 const BUILD_DIRECTORIES: [&[u8]; 4] = [b".cargo", b".mvn", b"requirements", b"patches"];
@@ -117,14 +118,30 @@ fn is_build_file(key: &[u8]) -> bool {
         })
 }
 
+/// Returns the directory and the extension of a file. `None` at the top, where files are of all sorts.
+fn kind_of(key: &[u8]) -> Option<(&[u8], &[u8])> {
+    let (directory, name) = split(key);
+    let dot = name.iter().rposition(|byte| *byte == b'.')?;
+    (directory != FILES).then_some((directory, name.get(dot..)?))
+}
+
 /// Gives the warm tree's date to each file that is as it was there. A directory keeps its date unless
 /// one of its entries is new, as after `git checkout`.
+///
+/// A new file also dates those of its kind anew. A build that reads all of them, such as the
+/// migrations of a database, watches only those that it has seen.
 fn take_dates(wanted: &mut Contents, warm: &Contents, fresh: Duration) {
+    let keys = wanted.entries.keys();
+    let added = Vec::from_iter(keys.filter(|key| !warm.entries.contains_key(*key)).cloned());
+    let new_kinds = BTreeSet::from_iter(added.iter().filter_map(|key| kind_of(key)));
     let mut touched: Vec<Key> = Vec::new();
     for (key, entry) in &mut wanted.entries {
         match warm.entries.get(key) {
             Some(old) if old.is_directory() && entry.is_directory() => {
                 entry.modified = old.modified;
+            }
+            _ if kind_of(key).is_some_and(|kind| new_kinds.contains(&kind)) => {
+                touched.push(split(key).0.to_vec());
             }
             Some(old) if old.content == entry.content && old.stamp.is_some() => {
                 entry.modified = old.modified;

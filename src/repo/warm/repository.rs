@@ -1,7 +1,7 @@
 //! The `.git` of a job, and of each of its submodules: one commit, its history and its tags.
 //!
-//! It is built beside the job's directory, and then moved there. It borrows most objects from a
-//! *history*, which has all that one ancestor reaches. So a job costs no copy of the repository.
+//! It is built beside the job's directory, and then moved there. Most objects come from a
+//! *history*, which has all that one ancestor reaches. So no job packs the whole repository.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -15,13 +15,25 @@ use crate::id::{Digest, ObjectFormat, Oid};
 use crate::repo::objects::export::listing::{Listing, Part};
 use crate::repo::process::git::GitCommand;
 use crate::repo::repository::quoted;
-use crate::repo::{Repo, RepoError, remove_all};
+use crate::repo::{Objects, Repo, RepoError, list_directory, remove_all};
 
 /// After how long a history is made again. Each job packs what has landed since.
 const HISTORY_AGE: Duration = Duration::from_secs(24 * 3600);
 
 /// The file of a history that names its commit. It is written last.
 const TIP: &str = "tip";
+
+/// The size up to which a job gets a copy of a history, in bytes. Some libraries, such as go-git,
+/// cannot borrow objects.
+const COPIED_BYTES: u64 = if cfg!(test) { 1 << 12 } else { 32 << 20 };
+
+/// The branch on which the job of a proposal finds itself.
+const CHANGE: &str = "refs/heads/proposed-change";
+
+/// The settings of each repository. Without them, Git takes submodules for missing, and a file of Git
+/// LFS for changed once it is touched.
+const SETTINGS: &str =
+    "[submodule]\n\tactive = .\n[filter \"lfs\"]\n\tclean = git-lfs clean -- %f\n";
 
 /// A git directory in the making. Its commands see the objects of other repositories.
 pub(super) struct NewRepository<'a> {
@@ -52,7 +64,10 @@ impl<'a> NewRepository<'a> {
             ObjectFormat::Sha1 => "repositoryformatversion = 0",
             _ => "repositoryformatversion = 1\n[extensions]\n\tobjectformat = sha256",
         };
-        new.write("config", format!("[core]\n\tbare = false\n\t{format}\n"))?;
+        new.write(
+            "config",
+            format!("[core]\n\tbare = false\n\t{format}\n{SETTINGS}"),
+        )?;
         new.write("HEAD", "ref: refs/heads/main\n")?;
         if source.is_shallow() {
             let shallow = source.git_dir().join("shallow");
@@ -109,6 +124,32 @@ impl<'a> NewRepository<'a> {
             .collect())
     }
 
+    /// Copies the packs of a history, or borrows them if they are large.
+    fn take_objects(&self, objects: &Path) -> Result<(), RepoError> {
+        let (files, failed) = (
+            list_directory(&objects.join("pack"))?,
+            RepoError::io(objects),
+        );
+        let mut bytes = 0;
+        for file in &files {
+            bytes += file.metadata().map_err(failed)?.len();
+        }
+        if bytes > COPIED_BYTES {
+            return self.write(
+                "objects/info/alternates",
+                objects.as_os_str().as_encoded_bytes(),
+            );
+        }
+        for file in files {
+            fs::copy(
+                file.path(),
+                self.path.join("objects/pack").join(file.file_name()),
+            )
+            .map_err(failed)?;
+        }
+        Ok(())
+    }
+
     /// Copies the objects that `tips` reach, and `known` does not.
     fn pack(&self, tips: impl Iterator<Item = Oid>, known: Option<Oid>) -> Result<(), RepoError> {
         let lines = tips.map(|oid| format!("{oid}\n"));
@@ -143,19 +184,24 @@ impl WarmDirectory {
             let key = key_below(FILES, &part.path);
             let is_top = part.path.is_empty();
             let mut new = NewRepository::create(&part.repo, staging.join("git"))?;
-            let base = if is_top { checkout.base } else { part.commit };
-            let (history, tip) = self.history_of(part, base)?;
+            let objects = part.repo.objects()?;
+            // A rewrite does not contain its base, and a submodule has none.
+            let has_base = is_top && contains(&objects, part.commit, checkout.base);
+            let base = if has_base { checkout.base } else { part.commit };
+            let (history, tip) = self.history_of(&objects, part, base)?;
             let mut refs = new.tags_within(part.commit)?;
             new.pack(refs.values().copied().chain([part.commit]), Some(tip))?;
+            new.take_objects(&history.join("objects"))?;
+            let mut head = part.commit.to_string();
             if is_top && let Some(branch) = &checkout.branch {
-                refs.insert(branch.clone(), part.commit);
-                new.write("HEAD", format!("ref: {branch}\n"))?;
-            } else {
-                new.write("HEAD", format!("{}\n", part.commit))?;
+                // Tools that test only what a change affects compare it with the branch.
+                let own = if base == part.commit { branch } else { CHANGE };
+                refs.insert(branch.clone(), base);
+                refs.insert(own.to_owned(), part.commit);
+                head = format!("ref: {own}");
             }
+            new.write("HEAD", head + "\n")?;
             new.set_refs(&refs)?;
-            let objects = history.join("objects").into_os_string();
-            new.write("objects/info/alternates", objects.as_encoded_bytes())?;
             new.write("index", index::encode(part, &key, &self.present))?;
             let target = path_of(&self.top(), &key).join(".git");
             fs::rename(&new.path, &target).map_err(RepoError::io(&target))?;
@@ -169,31 +215,38 @@ impl WarmDirectory {
     }
 
     /// Returns a history that has nothing but what the part's commit reaches, and its commit.
-    fn history_of(&self, part: &Part, base: Oid) -> Result<(PathBuf, Oid), RepoError> {
-        let (path, objects) = (self.history_path(part), part.repo.objects()?);
-        // A shallow submodule cannot tell. Then the history is made again.
-        let is_ancestor = |old| matches!(objects.is_ancestor(old, part.commit), Ok(true));
-        if let Some(tip) = recent_tip(&path).filter(|tip| is_ancestor(*tip)) {
+    fn history_of(
+        &self,
+        objects: &Objects,
+        part: &Part,
+        base: Oid,
+    ) -> Result<(PathBuf, Oid), RepoError> {
+        let path = self.history_path(part);
+        if let Some(tip) = recent_tip(&path).filter(|tip| contains(objects, part.commit, *tip)) {
             return Ok((path, tip));
         }
-        let tip = if is_ancestor(base) { base } else { part.commit };
         remove_all(&path).map_err(RepoError::io(&path))?;
         let history = NewRepository::create(&part.repo, path.clone())?;
-        history.pack([tip].into_iter(), None)?;
-        history.write(TIP, tip.to_string())?;
-        Ok((path, tip))
+        history.pack([base].into_iter(), None)?;
+        history.write(TIP, base.to_string())?;
+        Ok((path, base))
     }
 
     /// Removes the histories of submodules that the commit does not have.
     fn remove_other_histories(&self, listing: &Listing) -> Result<(), RepoError> {
         let own = Vec::from_iter(listing.parts.iter().map(|it| self.history_path(it)));
-        for entry in crate::repo::list_directory(&self.history())? {
+        for entry in list_directory(&self.history())? {
             if !own.contains(&entry.path()) {
                 remove_all(&entry.path()).map_err(RepoError::io(&entry.path()))?;
             }
         }
         Ok(())
     }
+}
+
+/// Returns whether a commit is known to contain another. A shallow submodule cannot always tell.
+fn contains(objects: &Objects, commit: Oid, ancestor: Oid) -> bool {
+    matches!(objects.is_ancestor(ancestor, commit), Ok(true))
 }
 
 /// Returns the commit of a history. `None` if the history is missing, unfinished or old.

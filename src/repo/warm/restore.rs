@@ -35,7 +35,7 @@ pub(super) fn now() -> Duration {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or(Duration::ZERO)
 }
 
-pub(super) fn next_second(time: Duration) -> Duration {
+fn next_second(time: Duration) -> Duration {
     Duration::from_secs(time.as_secs() + 1)
 }
 

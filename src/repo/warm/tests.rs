@@ -162,6 +162,26 @@ fn only_what_differs_is_written_and_sources_that_differ_are_dated_last() {
 }
 
 #[test]
+fn a_new_file_dates_the_others_of_its_kind_anew() {
+    let mut scene = Scene::new();
+    let old = ["a.md", "db/1.sql", "db/b.md"].map(|name| (name, ""));
+    let main = scene.commit(&[], &old);
+    scene.warm_up(main, &[]);
+    let dates = |scene: &Scene| old.map(|(name, _)| modified(&scene.path("files").join(name)));
+    let before = dates(&scene);
+    let next = scene.commit(
+        &[main],
+        &[&old[..], &[("db/2.sql", ""), ("c.md", "")]].concat(),
+    );
+    assert_eq!(scene.prepare(main, next), Warmth::Warm);
+    let after = dates(&scene);
+    assert_eq!(
+        [0, 1, 2].map(|n| after[n] > before[n]),
+        [false, true, false]
+    );
+}
+
+#[test]
 fn a_removal_or_a_new_manifest_starts_without_ignored_files_and_with_the_cache() {
     let mut scene = Scene::new();
     let ignore = (".gitignore", "out/");
@@ -198,7 +218,8 @@ fn a_damaged_warm_state_costs_only_time() {
 fn the_repository_has_the_history_and_its_tags_and_no_other_object() {
     let mut scene = Scene::new();
     let old = scene.commit(&[], &[("a", "1")]);
-    let main = scene.commit(&[old], &[("a", "2")]);
+    let noise = String::from_iter((0..200).map(|n| Digest::of(&[n]).to_string()));
+    let main = scene.commit(&[old], &[("a", &noise)]);
     let private = scene.commit(&[main], &[("key", "secret")]);
     let change = scene.commit(
         &[main],
@@ -215,7 +236,14 @@ fn the_repository_has_the_history_and_its_tags_and_no_other_object() {
     }
     for (base, commit) in [(main, change), (old, on_old)] {
         scene.prepare(base, commit);
-        assert_eq!(scene.git(&["rev-parse", "main"]), commit.to_string());
+        assert_eq!(
+            scene.git(&["rev-parse", "main", "HEAD"]),
+            format!("{base}\n{commit}")
+        );
+        assert_eq!(
+            scene.path("files/.git/objects/info/alternates").exists(),
+            base == main
+        );
         assert!(scene.git(&["describe"]).starts_with("v1-"));
         // This command trusts the index, and hashes no file that is older.
         assert_eq!(scene.git(&["diff-index", "HEAD"]), "");
@@ -236,11 +264,24 @@ fn a_submodule_has_its_files_and_a_repository_of_its_own() {
     let second = scene.sandbox.commit_text(&sub, &[first], &[("s", "2")]);
     for (inner, text) in [(first, "1"), (second, "2")] {
         let id = inner.to_string();
-        let top = scene
-            .sandbox
-            .commit(&scene.repo, &[], &[(b"lib/sub", "160000", id.as_bytes())]);
+        let top = scene.sandbox.commit(
+            &scene.repo,
+            &[],
+            &[
+                (b"lib/sub", "160000", id.as_bytes()),
+                (
+                    b".gitmodules",
+                    "100644",
+                    b"[submodule \"sub\"]\npath = lib/sub",
+                ),
+            ],
+        );
         scene.warm_up(top, &[]);
         assert_eq!(scene.files()["files/lib/sub/s"], text);
+        assert_eq!(
+            scene.git(&["submodule", "status"]).chars().next(),
+            Some(' ')
+        );
         assert_eq!(scene.git(&["-C", "lib/sub", "rev-parse", "HEAD"]), id);
         assert_eq!(scene.git(&["status", "--short"]), "");
     }

@@ -100,7 +100,6 @@ fn a_confined_check_has_a_repository_and_gets_nothing_from_a_change_that_has_not
         git describe | grep '^v1-'
         test -z "$(git status --short)$(git remote)"
         for file in out/left "$XDG_CACHE_HOME/left" ~/left .git/left; do test ! -e "$file"; done
-        if touch "$(cat .git/objects/info/alternates)/left"; then exit 1; fi
         mkdir -p out
         echo "$PWD" >>"$XDG_CACHE_HOME/paths"
         test "$(sort -u "$XDG_CACHE_HOME/paths")" = "$PWD"

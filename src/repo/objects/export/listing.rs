@@ -5,7 +5,7 @@ use std::cell::LazyCell;
 use super::budget::Budget;
 use crate::id::{Digest, Oid};
 use crate::repo::text::clean_text;
-use crate::repo::{ObjectKind, Objects, Repo, RepoError, TreeFile};
+use crate::repo::{Objects, Repo, RepoError, TreeFile};
 
 /// The files of a commit.
 pub(in crate::repo) struct Listing {
@@ -16,8 +16,6 @@ pub(in crate::repo) struct Listing {
     pub lacking: Vec<String>,
     /// The digest of all `.gitattributes` with their paths.
     pub attributes: Digest,
-    /// Whether one of them gives files to Git LFS.
-    pub uses_lfs: bool,
 }
 
 /// A commit, or one of its submodules.
@@ -36,7 +34,6 @@ impl Objects {
         let submodules = LazyCell::new(|| self.repo().submodules());
         let mut budget = Budget::new(commit);
         let (mut parts, mut lacking, mut attributes) = (Vec::new(), Vec::new(), Vec::new());
-        let mut uses_lfs = false;
         let mut pending = vec![(Vec::new(), self, self.peel(commit)?)];
         while let Some((top, objects, commit)) = pending.pop() {
             let changed = objects.changed_files(None, Some(commit))?.into_iter();
@@ -53,8 +50,6 @@ impl Objects {
                     }
                 } else if path.ends_with(b".gitattributes") {
                     attributes.extend([&below(&top, path), file.oid.bytes()].concat());
-                    let text = objects.expect(file.oid, ObjectKind::Blob)?;
-                    uses_lfs |= String::from_utf8_lossy(&text).contains("filter=lfs");
                 }
             }
             parts.push(Part {
@@ -69,7 +64,6 @@ impl Objects {
             parts,
             lacking,
             attributes: Digest::of(&attributes),
-            uses_lfs,
         })
     }
 }
