@@ -29,9 +29,10 @@ impl Repo {
         self.sources.first().map(Repo::work_dir)
     }
 
-    /// Iterates over this repository and its sources.
+    /// Iterates over this repository and those of its sources that are still in their place.
     pub(super) fn and_sources(&self) -> impl Iterator<Item = &Repo> {
-        std::iter::once(self).chain(&*self.sources)
+        let present = self.sources.iter().filter(|it| it.git_dir().exists());
+        std::iter::once(self).chain(present)
     }
 
     /// Returns the part of `lacking` without which a check of a change must not run.
