@@ -48,6 +48,8 @@ struct Origin {
     tree: Option<Oid>,
     /// When that tree last passed. `None` if it has failed since.
     passed: Option<SystemTime>,
+    /// The process that saw that. After a restart, a server that the tests need may be down.
+    process: u32,
     /// When the last cold run ended that the state goes back to, and whether warm runs have followed.
     cold: Option<SystemTime>,
     is_from_warm_run: bool,
@@ -105,6 +107,7 @@ impl CheckDirectory {
         self.files.save(repo)?;
         let mut origin = self.origin.clone();
         (origin.tree, origin.passed) = (Some(pass.tree), Some(pass.ended));
+        origin.process = std::process::id();
         origin.is_from_warm_run = pass.warmth == Warmth::Warm;
         if origin.is_from_warm_run {
             origin.longest = origin.longest.max(pass.took);
@@ -134,7 +137,9 @@ impl CheckDirectory {
     }
 
     pub fn has_passed_lately(&self, tree: Oid) -> bool {
-        self.has_passed(tree) && is_within(self.origin.passed, PASS_LASTS)
+        self.has_passed(tree)
+            && self.origin.process == std::process::id()
+            && is_within(self.origin.passed, PASS_LASTS)
     }
 
     /// Returns how long a run on the main branch takes at most. `None` before the first one.
