@@ -10,7 +10,7 @@ use super::main_branch::main_branch;
 use super::members::Members;
 use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone};
-use super::planner::{Plan, Planner, Roster, checks_with_commands};
+use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands};
 use super::publisher::Publisher;
 use super::queue::Wake;
 use super::runner::{Link, PanelNews, Serve};
@@ -23,7 +23,7 @@ use crate::client::runtime::jobs::Job;
 use crate::client::runtime::landing::Lander;
 use crate::client::runtime::member_loop::{CloneNode, LoopOptions, SHORTEST, glance_after};
 use crate::client::runtime::tick::{Tick, Ticker};
-use crate::client::{Context, Error, Result, WriteOptions};
+use crate::client::{Context, Error, Result, Session, WriteOptions};
 use crate::id::Oid;
 use crate::service::mirror::Mirror;
 use crate::service::reviewer::export::Exports;
@@ -291,16 +291,7 @@ impl<'a> Panel<'a> {
         let situation = self
             .survey
             .situation(&sources, self.opened.elapsed(), errors)?;
-        for open in &situation.changes {
-            if let Some(change) = session.loaded.tally.ref_change(open.id)
-                && let Some(to) = change.to
-                && self.copied.insert(to)
-                && let Err(error) = session.repo.keep_lfs_files(change.from, to)
-            {
-                // Checks and the mirror look into the sources again.
-                tracing::warn!(%error, "files of Git LFS were not copied");
-            }
-        }
+        keep_lfs_files(session, &situation.changes, &mut self.copied);
 
         // No other panel starts a job between this plan and its permits.
         let mut load = link.load.lock();
@@ -352,6 +343,20 @@ impl<'a> Panel<'a> {
 
     fn entries(&self) -> usize {
         self.observer.session.loaded.tally.dag().entries().len()
+    }
+}
+
+/// Copies the files of Git LFS that new changes name, before somebody prunes them in her clone.
+fn keep_lfs_files(session: &Session, changes: &[OpenChange], copied: &mut BTreeSet<Oid>) {
+    for open in changes {
+        if let Some(change) = session.loaded.tally.ref_change(open.id)
+            && let Some(to) = change.to
+            && copied.insert(to)
+            && let Err(error) = session.repo.keep_lfs_files(change.from, to)
+        {
+            // Checks and the mirror look into the sources again.
+            tracing::warn!(%error, "files of Git LFS were not copied");
+        }
     }
 }
 
