@@ -12,7 +12,8 @@ use crate::repo::objects::export::listing::Listing;
 /// Git's mode of a symbolic link.
 const LINK: u32 = 0o120_000;
 
-/// The names of manifests, lock files and build scripts, in lower case. `*` stands for any text.
+/// The names of manifests, lock files, build scripts, and schemas from which code is generated. They
+/// are in lower case, and `*` stands for any text.
 const BUILD_FILES: &str = "\
     .gitignore .gitmodules .tool-versions *mise.toml .*-version .nvmrc *.lock *.lockb *.lockfile \
     *-lock.json *-lock.yaml package.json npm-shrinkwrap.json pnpm-workspace.yaml .npmrc .yarnrc* \
@@ -22,10 +23,12 @@ const BUILD_FILES: &str = "\
     *.gradle.kts gradle*.properties *.versions.toml *.sbt cmakelists.txt *.cmake cmakepresets.json \
     meson.build meson.options meson_options.txt *.wrap *makefile makefile.* *.mk configure \
     configure.ac *justfile taskfile.y* gemfile *.gemspec composer.json mix.exs *.cabal *.csproj \
-    *.sln package.swift build.zig* *.bazel *.bzl *.prisma";
+    *.sln package.swift build.zig* *.bazel *.bzl \
+    *.prisma *.graphql *.graphqls *.gql *.proto *.thrift *.avsc *.xsd *.wsdl openapi.* swagger.*";
 
-/// Directories whose files all say how a project is built.
-const BUILD_DIRECTORIES: [&[u8]; 4] = [b".cargo", b".mvn", b"requirements", b"patches"];
+/// Directories whose files are applied once, to a dependency or to a database, or say how to build.
+const BUILD_DIRECTORIES: &str =
+    ".cargo .mvn requirements patches packagefiles migrations migration migrate alembic";
 
 /// Returns what the directory should hold for a commit, and whether that has the ignored files.
 /// What differs from the warm tree gets the date `fresh`.
@@ -108,10 +111,11 @@ fn may_start_from(warm: &Contents, commit: &Contents) -> bool {
 }
 
 fn is_build_file(key: &[u8]) -> bool {
-    let (directory, name) = split(path_in_commit(key).unwrap_or(key));
-    let name = String::from_utf8_lossy(name).to_lowercase();
+    let path = String::from_utf8_lossy(path_in_commit(key).unwrap_or(key)).to_lowercase();
+    let (directory, name) = path.rsplit_once('/').unwrap_or(("", &path));
+    let mut directories = BUILD_DIRECTORIES.split_whitespace();
     let mut patterns = BUILD_FILES.split_whitespace();
-    BUILD_DIRECTORIES.contains(&split(directory).1)
+    directories.any(|known| directory.split('/').any(|it| it == known))
         || patterns.any(|pattern| match pattern.split_once('*') {
             Some((start, end)) => name.strip_prefix(start).is_some_and(|it| it.ends_with(end)),
             None => name == pattern,
@@ -128,8 +132,8 @@ fn kind_of(key: &[u8]) -> Option<(&[u8], &[u8])> {
 /// Gives the warm tree's date to each file that is as it was there. A directory keeps its date unless
 /// one of its entries is new, as after `git checkout`.
 ///
-/// A new file also dates those of its kind anew. A build that reads all of them, such as the
-/// migrations of a database, watches only those that it has seen.
+/// A new file also dates those of its kind anew. A build that reads all of them, as a macro
+/// that embeds a directory does, watches only those that it has seen.
 fn take_dates(wanted: &mut Contents, warm: &Contents, fresh: Duration) {
     let keys = wanted.entries.keys();
     let added = Vec::from_iter(keys.filter(|key| !warm.entries.contains_key(*key)).cloned());
@@ -171,6 +175,9 @@ mod tests {
             ".python-version",
             "app/build.gradle.kts",
             ".cargo/config.toml",
+            "subprojects/packagefiles/lib/config.h",
+            "app/migrations/0001_initial.py",
+            "api/schema.graphql",
         ] {
             assert!(is_build_file(&key_below(FILES, path.as_bytes())), "{path}");
         }

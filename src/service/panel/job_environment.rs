@@ -98,6 +98,12 @@ mod tests {
     }
 
     #[test]
+    fn the_home_has_the_cache_and_a_name_for_git() {
+        let line = "readlink ~/.cache; git config --global user.name";
+        assert_eq!(printed("ci = true", &[], line), "TOP/cache\ngit-quorum\n");
+    }
+
+    #[test]
     fn recorded_files_arrive_and_a_recorded_variable_yields_to_a_login() {
         let settings = "ci = true\nvariables = { A = 'plain', B = 'plain' }\n\
                         home = { '.npmrc' = '$x ', '.cargo/config.toml' = 'mirror ' }";

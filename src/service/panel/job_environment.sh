@@ -36,6 +36,12 @@ unset PIPX_HOME UV_TOOL_DIR
 )
 UV_PYTHON_INSTALL_DIR=$XDG_CACHE_HOME/uv-python
 
+# Some tools download to `~/.cache` while they are installed, and a warm job does not install them.
+mkdir -p "$HOME"
+[ -e "$HOME/.cache" ] || ln -s "$XDG_CACHE_HOME" "$HOME/.cache"
+# Tests that commit need a name.
+printf '[user]\n\tname = git-quorum\n\temail = tests@git-quorum.invalid\n' >"$HOME/.gitconfig"
+
 # Maven has no variable for its downloads. Cargo and Gradle keep settings beside theirs.
 mkdir -p "$HOME/.m2" "$XDG_CACHE_HOME/maven/repository" "$XDG_CACHE_HOME/maven/wrapper" \
     "$XDG_CACHE_HOME/cargo" "$XDG_CACHE_HOME/gradle"

@@ -224,6 +224,7 @@ mod tests {
                 "--env NEW_NAME=VALUE",
             ),
             (&[], "refused", "--env DB_URL"),
+            (&[], "/bin/sh: 1: ./t: Permission denied", "not executable"),
             (
                 &[],
                 "t: error while loading shared libraries: liba.so: cannot open shared object file: No such file",

@@ -27,7 +27,7 @@ use crate::service::state::PanelHome;
 use crate::wording::with_and;
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
-const SHOWN_LINES: usize = 6;
+const SHOWN_LINES: usize = 12;
 const SEARCHED_LINES: usize = 2000;
 
 /// A panel that the service runs.

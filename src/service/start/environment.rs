@@ -12,7 +12,11 @@ use crate::service::reviewer::isolation::Host;
 const TOOLS: [&str; 4] = ["PATH", "RUSTUP_HOME", "JAVA_HOME", "LANG"];
 
 /// The variables that move a directory out of the home.
-const MOVED: [(&str, &str); 5] = [
+const MOVED: [(&str, &str); 9] = [
+    ("NPM_CONFIG_USERCONFIG", ".npmrc"),
+    ("npm_config_userconfig", ".npmrc"),
+    ("PIP_CONFIG_FILE", ".config/pip/pip.conf"),
+    ("UV_CONFIG_FILE", ".config/uv/uv.toml"),
     ("RUSTUP_HOME", ".rustup"),
     ("XDG_CONFIG_HOME", ".config"),
     ("XDG_DATA_HOME", ".local/share"),
@@ -26,7 +30,7 @@ pub(super) fn in_home(host: &Host, path: &str) -> Option<PathBuf> {
         if let Some(moved) = host.variable(name).filter(|it| !it.is_empty())
             && let Ok(rest) = Path::new(path).strip_prefix(usual)
         {
-            return Some(Path::new(moved).join(rest));
+            return Some(Path::new(moved).iter().chain(rest).collect());
         }
     }
     Some(Path::new(host.variable("HOME")?).join(path))

@@ -107,7 +107,7 @@ pub(super) fn await_report(
 ) -> Result<Report> {
     let last = Report::read(&panel.0)?;
     if has_changed || last.is_none_or(|it| !it.is_complete()) || is_mirror_stuck(panel)? {
-        site.tell("The service tries the panel. That can take some minutes.");
+        site.tell("The service tries the tests and the reviewers. That can take some minutes.");
         Report::request(&panel.0)?;
     }
     let longest_job = longest_job(&document.text(), &panel.settings(), site.host)?;

@@ -227,6 +227,17 @@ mod tests {
     }
 
     #[test]
+    fn a_file_is_read_where_her_variable_puts_it() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, "registry=https://a.test").unwrap();
+        let found = read(
+            &[("NPM_CONFIG_USERCONFIG", file.path().to_str().unwrap())],
+            &[],
+        );
+        assert!(found.home[".npmrc"].contains("a.test"));
+    }
+
+    #[test]
     fn variables_pass_without_their_logins() {
         let variables = [
             ("GOPROXY", "https://a.test,direct"),

@@ -60,7 +60,7 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     }
     if view.service == Manager::Detached {
         lines.push(
-            "No service manager has the service. After a reboot, run `git quorum start`."
+            "Nothing starts the service by itself. After a reboot, run `git quorum start`."
                 .to_owned(),
         );
     } else if view.ends_at_logout {

@@ -124,6 +124,41 @@ fn a_go_workspace_names_its_modules_at_any_depth() {
 }
 
 #[test]
+fn test_programs_that_ctest_does_not_know_are_run_by_name() {
+    let cmake = ("CMakeLists.txt", "project(a)\nadd_executable(a_tests t.c)");
+    assert_eq!(
+        found(&[cmake]).1,
+        "cmake --build .build -j 4 && .build/a_tests"
+    );
+}
+
+#[test]
+fn the_named_package_manager_beats_a_stray_lock_file_and_a_cold_install_checks_the_lock() {
+    let package = r#"{"packageManager": "npm@11", "scripts": {"test": "t", "postinstall": "p"}}"#;
+    let files = [
+        ("package.json", package),
+        ("yarn.lock", ""),
+        ("package-lock.json", ""),
+    ];
+    let setup = "if test -d node_modules; then npm install; else npm ci; fi";
+    assert_finds(&files, setup, "npm run test");
+}
+
+#[test]
+fn an_application_gets_its_dependencies_and_is_not_installed() {
+    let files = [
+        ("pyproject.toml", "[project]\nname = 'a'"),
+        ("main.py", ""),
+        ("test_a.py", ""),
+    ];
+    assert!(
+        found(&files)
+            .0
+            .ends_with("pip install -r .venv/list pytest)")
+    );
+}
+
+#[test]
 fn a_byte_order_mark_hides_no_script() {
     assert_eq!(
         found(&[("package.json", &format!("\u{feff}{SCRIPT}"))]).1,
@@ -183,7 +218,7 @@ fn java_and_c_projects_use_their_build_tools() {
     let test = ("src/test/java/A.java", "");
     assert_finds(&[("pom.xml", ""), test], "", "mvn --batch-mode test");
     let gradle = [("build.gradle.kts", ""), ("gradlew", ""), test];
-    assert_finds(&gradle, "", "./gradlew --no-daemon test");
+    assert_finds(&gradle, "", "sh ./gradlew --no-daemon test");
     let cmake = "project(a)\noption(A_BUILD_TESTS \"\" OFF)\nadd_test(NAME t COMMAND t)";
     let (setup, check) = found(&[("CMakeLists.txt", cmake)]);
     assert!(setup.contains(" -DA_BUILD_TESTS=ON ") && check.starts_with("ctest"));
