@@ -88,7 +88,7 @@ impl WarmRun {
                 .command
                 .splice(..0, isolation.prefix_writing(&read, &[top])?);
         }
-        self.may_be_warm &= !StateFile::WARM_OFF.path(&self.panel).exists();
+        self.may_be_warm &= StateFile::WARM_OFF.read::<String>(&self.panel)?.is_none();
         let mut running = Running {
             job: self,
             directory,
