@@ -6,6 +6,7 @@ pub(super) mod cause;
 pub(super) mod environment;
 pub(super) mod filter;
 pub mod git;
+pub(super) mod ignored;
 pub(super) mod isolated;
 pub(super) mod launch;
 pub(super) mod removal;

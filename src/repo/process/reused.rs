@@ -12,7 +12,8 @@ use std::sync::atomic::AtomicBool;
 
 use sha2::{Digest as _, Sha256};
 
-use super::git::{self, GitCommand};
+use super::git::GitCommand;
+use super::ignored::ignored;
 use super::launch::{IsolatedCommand, Launch, Ran, Site};
 use super::removal::{remove, unlock};
 use super::runner;
@@ -232,22 +233,10 @@ impl ReusedFolder {
 
     /// `git clean` would not look into the directories of submodules.
     fn remove_unless_ignored(&self, paths: &[PathBuf]) -> Result<(), RepoError> {
-        let mut input = Vec::new();
-        for path in paths {
-            input.extend_from_slice(bytes_of(path));
-            input.push(0);
-        }
-        let output = self
-            .git("check-ignore")
-            .config("core.excludesFile", "/dev/null")
-            .args(["--no-index", "-z", "--stdin"])
-            .input(input)
-            .output()?;
-        // Status 1 means that no path is ignored.
-        if !matches!(output.status.code(), Some(0 | 1)) {
-            return Err(git::failed("check-ignore", &output).into());
-        }
-        let ignored: BTreeSet<_> = output.stdout.split(|byte| *byte == 0).collect();
+        let ignored = ignored(
+            self.git("check-ignore"),
+            paths.iter().map(|it| bytes_of(it)),
+        )?;
         for path in paths {
             if !ignored.contains(bytes_of(path)) {
                 remove(path).map_err(RepoError::io(path))?;

@@ -15,7 +15,7 @@ use super::contents::{
 use super::repository::NewRepository;
 use super::restore::now;
 use super::sweep::{entries, stamps_show_writes};
-use crate::repo::process::git;
+use crate::repo::process::ignored::ignored;
 use crate::repo::process::removal::{remove, unlock};
 use crate::repo::{Repo, RepoError};
 
@@ -81,7 +81,7 @@ impl WarmDirectory {
     ) -> Result<BTreeSet<Key>, RepoError> {
         let (top, rules) = (self.top(), path_of(staging, FILES));
         let repository = NewRepository::create(repo, rules.join(".git"))?;
-        let mut input = Vec::new();
+        let mut new = Vec::new();
         for (key, metadata) in found {
             let Some(path) = path_in_commit(key) else {
                 continue;
@@ -94,23 +94,13 @@ impl WarmDirectory {
             }
             if !self.present.entries.contains_key(key) {
                 // Without `./`, Git would read a name that begins with a colon as a pattern.
-                let end: &[u8] = if metadata.is_dir() { b"/\0" } else { b"\0" };
-                input.extend([b"./", path, end].concat());
+                let end: &[u8] = if metadata.is_dir() { b"/" } else { b"" };
+                new.push([b"./", path, end].concat());
             }
         }
-        let output = repository
-            .git("check-ignore")
-            .env("GIT_WORK_TREE", &rules)
-            .config("core.excludesFile", "/dev/null")
-            .args(["--no-index", "-z", "--stdin"])
-            .input(input)
-            .output()?;
-        // Status 1 means that no path is ignored.
-        if !matches!(output.status.code(), Some(0 | 1)) {
-            return Err(git::failed("check-ignore", &output).into());
-        }
-        let lines = output.stdout.split(|byte| *byte == 0);
-        let paths = lines.filter_map(|line| line.strip_prefix(b"./"));
+        let command = repository.git("check-ignore").env("GIT_WORK_TREE", &rules);
+        let lines = ignored(command, new)?;
+        let paths = lines.iter().filter_map(|line| line.strip_prefix(b"./"));
         Ok(paths
             .map(|path| key_below(FILES, path.strip_suffix(b"/").unwrap_or(path)))
             .collect())

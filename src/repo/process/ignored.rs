@@ -1,0 +1,29 @@
+//! Asks Git which paths the `.gitignore` files of a working tree ignore.
+
+use std::collections::BTreeSet;
+
+use super::git::{self, GitCommand, GitError};
+
+/// Runs `git check-ignore`, and returns the ignored paths as they were given. Neither the index nor
+/// the user's own list has an effect.
+pub(in crate::repo) fn ignored<P: AsRef<[u8]>>(
+    check_ignore: GitCommand,
+    paths: impl IntoIterator<Item = P>,
+) -> Result<BTreeSet<Vec<u8>>, GitError> {
+    let mut input = Vec::new();
+    for path in paths {
+        input.extend_from_slice(path.as_ref());
+        input.push(0);
+    }
+    let output = check_ignore
+        .config("core.excludesFile", "/dev/null")
+        .args(["--no-index", "-z", "--stdin"])
+        .input(input)
+        .output()?;
+    // Status 1 means that no path is ignored.
+    if !matches!(output.status.code(), Some(0 | 1)) {
+        return Err(git::failed("check-ignore", &output));
+    }
+    let lines = output.stdout.split(|byte| *byte == 0);
+    Ok(lines.map(<[u8]>::to_vec).collect())
+}
