@@ -141,6 +141,8 @@ impl Set {
 fn tree(bench: &Bench) -> Tree {
     let mut tree = bench.tree();
     tree.remove("info/lefthook.checksum");
+    // Lefthook runs Git LFS wherever that is installed.
+    tree.retain(|path, _| !std::path::Path::new(path).starts_with("lfs"));
     tree
 }
 

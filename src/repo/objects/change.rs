@@ -97,13 +97,14 @@ impl Objects {
 
     /// Returns the digest of the change from nothing to a commit, which covers all its files.
     pub fn state_root(&self, commit: Option<Oid>) -> Result<Digest, RepoError> {
-        let tree = self.tree_of_side(commit)?;
-        match tree.filter(|_| self.remembers_digests) {
-            Some(tree) => self
-                .repo()
-                .digest_of(tree, || self.change_digest(None, commit)),
-            None => self.change_digest(None, commit),
+        // Only `start` remembers such a digest, because a refused push must leave nothing.
+        if self.remembers_digests
+            && let Some(tree) = self.tree_of_side(commit)?
+            && let Some(digest) = self.repo().known_digest(tree)
+        {
+            return Ok(digest);
         }
+        self.change_digest(None, commit)
     }
 
     /// Returns the digest of the state that a change leads to.

@@ -109,7 +109,7 @@ fn each_language_and_each_module_is_tested() {
     assert_finds(
         &files,
         "cd 'web ui' && test -d node_modules || npm install",
-        "go test -count=1 ./... && (cd sdk && go test -count=1 ./...) && (cd 'web ui' && npm run test)",
+        "(go test -count=1 $(go list ./... | grep -v /node_modules/)) && (cd sdk && go test -count=1 ./...) && (cd 'web ui' && npm run test)",
     );
 }
 
