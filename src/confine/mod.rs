@@ -4,6 +4,7 @@
 //! *helper*, which restricts itself and then executes the command. So no code runs between `fork`
 //! and `exec`. `docs/reference/confinement.md` lists the rules.
 
+mod caches;
 #[cfg(target_os = "linux")]
 mod decoy;
 mod error;
@@ -25,6 +26,7 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
+pub(crate) use caches::CACHES;
 pub(crate) use error::ConfineError;
 pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
@@ -34,18 +36,6 @@ pub(crate) use readable::MANAGERS;
 
 /// The exit status of a helper that fails. Docker and `env` use it for their own errors too.
 pub(crate) const NOT_STARTED: u8 = 125;
-
-/// The variables of download and build caches, and their directories in the job's cache.
-pub(crate) const CACHES: &[(&str, &str)] = &[
-    ("CARGO_HOME", "cargo"),
-    ("npm_config_cache", "npm"),
-    ("YARN_CACHE_FOLDER", "yarn"),
-    ("GOMODCACHE", "go-mod"),
-    ("GOCACHE", "go-build"),
-    ("PIP_CACHE_DIR", "pip"),
-    ("UV_CACHE_DIR", "uv"),
-    ("GRADLE_USER_HOME", "gradle"),
-];
 
 /// What this machine can enforce, and what confined commands must never read.
 #[derive(Debug, Clone)]

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::CACHES;
+use super::caches::CACHES;
 use super::paths::{is_within, resolve};
 
 /// Variables that are removed if they name a place that the job cannot write. Their defaults work.

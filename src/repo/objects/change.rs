@@ -319,7 +319,10 @@ fn check_limit(oid: Oid, count: usize, limit: usize, unit: &str) -> Result<(), R
 }
 
 fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
-    oid.map_or(Ok(Vec::new()), |oid| super::paths::entries(oid, raw))
+    let Some(oid) = oid else {
+        return Ok(Vec::new());
+    };
+    tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }
 
 fn item(entry: TreeEntry<'_>) -> TreeFile {

@@ -49,6 +49,6 @@ impl Objects {
     }
 }
 
-pub(super) fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
+fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
     parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }

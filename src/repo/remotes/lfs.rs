@@ -7,11 +7,6 @@ use crate::repo::{Repo, TransportError};
 /// What `git lfs` calls the remote. Given only an address, it would use `origin` for a local one.
 const REMOTE: &str = "quorum-lfs";
 
-/// Returns the setting that keeps the hook of Git LFS from uploading during our pushes to a remote.
-pub(crate) fn skip_lfs_key(remote: &str) -> String {
-    format!("remote.{remote}.quorumSkipLfs")
-}
-
 /// Returns the address at which Git LFS looks for the files of a repository by default.
 pub(crate) fn lfs_address(url: &str) -> String {
     if url.starts_with("http://") || url.starts_with("https://") {

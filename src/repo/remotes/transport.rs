@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use super::lfs::skip_lfs_key;
 use crate::fault;
 use crate::id::Oid;
 use crate::repo::process::cause::{
@@ -276,6 +275,11 @@ fn plain_push(command: GitCommand) -> GitCommand {
     command
         .config("push.pushOption", "")
         .config("push.gpgSign", "false")
+}
+
+/// Returns the setting that keeps the hook of Git LFS from uploading during our pushes to a remote.
+pub(crate) fn skip_lfs_key(remote: &str) -> String {
+    format!("remote.{remote}.quorumSkipLfs")
 }
 
 pub(in crate::repo) fn fetch_options(command: GitCommand) -> GitCommand {

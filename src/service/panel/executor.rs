@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 
 use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
-use super::main_branch::main_branch;
 use super::members::Members;
 use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone};
@@ -15,7 +14,7 @@ use super::publisher::Publisher;
 use super::queue::Wake;
 use super::runner::{Link, PanelNews, Serve};
 use super::settings::Settings;
-use super::survey::{Sources, Survey, date};
+use super::survey::{Sources, Survey, date, main_branch};
 use super::testers::Testers;
 use crate::client::note::Note;
 use crate::client::runtime::events::{Event, EventKind, Moment};

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 use super::planner::{MainBranch, checks_with_commands};
+use super::survey::main_branch;
 use super::testers::{TestRun, Testers};
 use crate::client::Result;
 use crate::client::runtime::jobs::Logs;
@@ -28,15 +29,6 @@ pub(super) fn check_main(
         results.push(run_on(&main, run, &testers.logs, stop)?);
     }
     Ok(results)
-}
-
-/// Returns `main` or `master`, or else the first protected branch.
-pub(super) fn main_branch(session: &Session) -> Result<Option<MainBranch>> {
-    let values = session.protected_values()?.into_iter();
-    let branches = values.map(|(name, commit)| MainBranch { name, commit });
-    Ok(branches
-        .filter(|it| it.name.as_str().starts_with("refs/heads/"))
-        .min_by_key(|it| !["main", "master"].contains(&it.name.short())))
 }
 
 /// Runs a check that was prepared on a branch.

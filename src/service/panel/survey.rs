@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::main_branch::main_branch;
-use super::planner::{OpenChange, Roster, Situation};
+use super::planner::{MainBranch, OpenChange, Roster, Situation};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::stopped::kind_for_person;
 use crate::client::runtime::events::Moment;
@@ -127,6 +126,15 @@ impl Survey {
             }
         }
     }
+}
+
+/// Returns `main` or `master`, or else the first protected branch.
+pub(super) fn main_branch(session: &Session) -> Result<Option<MainBranch>> {
+    let values = session.protected_values()?.into_iter();
+    let branches = values.map(|(name, commit)| MainBranch { name, commit });
+    Ok(branches
+        .filter(|it| it.name.as_str().starts_with("refs/heads/"))
+        .min_by_key(|it| !["main", "master"].contains(&it.name.short())))
 }
 
 /// Returns the time that new entries claim, in milliseconds. It decides on which day a run counts.

@@ -8,10 +8,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
 use super::no_result::{NoResult, Reaction};
-use super::prompt::new_word;
 use crate::client::Error;
 use crate::id::Oid;
 use crate::repo::{Objects, Scratch, TreeFile, fold};
+use crate::signer::new_nonce;
 
 /// The file with the word that proves that a reviewer can read files.
 pub(super) const WORD_FILE: &str = "check-word.txt";
@@ -145,6 +145,11 @@ impl Export {
             .map_err(|error| Error::file(&path, error))?;
         Ok(self)
     }
+}
+
+/// Returns a random word, which no author can know.
+pub(super) fn new_word() -> Result<String, Error> {
+    Ok(new_nonce()?.to_string().chars().take(12).collect())
 }
 
 /// Creates a file with its directories.

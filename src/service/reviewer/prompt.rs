@@ -1,6 +1,6 @@
 //! The prompt of a review. Instructions come from this program and from the base commit only.
 
-use super::export::WORD_FILE;
+use super::export::{WORD_FILE, new_word};
 use super::material::Material;
 use super::no_result::NoResult;
 use crate::client::changes::background::Background;
@@ -10,7 +10,6 @@ use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::quote;
 use crate::repo::Repo;
-use crate::signer::new_nonce;
 
 const INSTRUCTIONS: &str = include_str!("prompt.md");
 
@@ -136,8 +135,4 @@ impl Prompt {
         );
         Ok(Self { text, words })
     }
-}
-
-pub(super) fn new_word() -> Result<String> {
-    Ok(new_nonce()?.to_string().chars().take(12).collect())
 }
