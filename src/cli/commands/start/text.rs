@@ -19,8 +19,9 @@ pub(super) fn summary(view: &Started, shows_changes: bool) -> Text {
     }
     if !view.output.is_empty() {
         let end = quote::indented(&view.output.join("\n"));
+        let command = quote::line(view.check.as_deref().unwrap_or_default());
         lines.push(format!(
-            "See that the right tests have run. They end with:{end}"
+            "See that the right tests have run. `{command}` ends with:{end}"
         ));
     }
     lines.push(tried(view));
