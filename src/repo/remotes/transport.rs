@@ -112,6 +112,10 @@ impl Repo {
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
         let mut command = self.push_command(checked(remote)?)?;
+        if options.iter().any(|option| option == "--dry-run") {
+            // The remote hangs up before it reads push options, and Git may then die of SIGPIPE.
+            command = plain_push(command);
+        }
         command = command
             .limited(self.time_limit(remote)?)
             .args(options)
