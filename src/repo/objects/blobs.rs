@@ -23,7 +23,12 @@ impl Objects {
         if !self.remembers_digests || !self.is_large(oid)? {
             return self.hash_blob(oid);
         }
-        self.repo().digest_of(oid, || self.hash_blob(oid))
+        if let Some(digest) = self.repo().known_digest(oid) {
+            return Ok(digest);
+        }
+        let digest = self.hash_blob(oid)?;
+        self.repo().remember_digest(oid, digest);
+        Ok(digest)
     }
 
     fn is_large(&self, oid: Oid) -> Result<bool, RepoError> {
@@ -189,7 +194,9 @@ mod tests {
     fn all_files_of_a_commit_are_hashed_once_by_those_who_remember() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");
-        let commit = Some(sandbox.commit_text(&repo, &[], &[("f", "1")]));
+        let commit = sandbox.commit_text(&repo, &[], &[("f", "1")]);
+        repo.remember_state_root(commit, &[]).unwrap();
+        let commit = Some(commit);
         let (plain, mut remembering) = (repo.objects().unwrap(), repo.objects().unwrap());
         remembering.remember_digests();
         let digest = remembering.state_root(commit).unwrap();

@@ -35,20 +35,7 @@ impl Repo {
         Ok(())
     }
 
-    /// Returns the remembered digest of an object, or else computes it and remembers it.
-    pub(super) fn digest_of(
-        &self,
-        oid: Oid,
-        compute: impl FnOnce() -> Result<Digest, RepoError>,
-    ) -> Result<Digest, RepoError> {
-        if let Some(digest) = self.known_digest(oid) {
-            return Ok(digest);
-        }
-        let digest = compute()?;
-        self.remember_digest(oid, digest);
-        Ok(digest)
-    }
-
+    /// Returns the remembered digest of an object.
     pub(super) fn known_digest(&self, oid: Oid) -> Option<Digest> {
         let text = fs::read_to_string(self.digests_path()).ok()?;
         let id = oid.to_string();
