@@ -129,8 +129,10 @@ fn check_load(world: &World) {
 }
 
 /// No job runs without bound. In one process, a job with a result never runs again, and one without
-/// a result only after a pause. `restarts` are the times at which a process began or a pause ended.
-pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
+/// a result only after a pause.
+pub fn check_repetitions(world: &World) {
+    // `restarts` are the times at which a process began or a pause ended.
+    let (runs, restarts) = (&world.machine.runs, &world.restarts);
     let mut last: BTreeMap<JobId, &Run> = BTreeMap::new();
     let mut counts: BTreeMap<JobId, usize> = BTreeMap::new();
     for run in runs {
@@ -139,11 +141,15 @@ pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
         assert!(*count <= MOST_RUNS, "a job runs too often: {run:?}");
     }
     let mut ended: BTreeMap<JobId, usize> = BTreeMap::new();
+    let mut ended_for_other_causes: BTreeMap<JobId, usize> = BTreeMap::new();
     for run in runs
         .iter()
         .filter(|it| !matches!(it.work, Work::Main { .. }))
     {
-        let Some((end, ending)) = last.insert(run.work.id(), run).and_then(|it| it.end) else {
+        let Some(before) = last.insert(run.work.id(), run) else {
+            continue;
+        };
+        let Some((end, ending)) = before.end else {
             continue;
         };
         if restarts.iter().any(|it| (end..=run.started).contains(it)) {
@@ -157,8 +163,14 @@ pub fn check_repetitions(runs: &[Run], restarts: &[i64]) {
             Ending::Ended => {
                 let count = ended.entry(run.work.id()).or_default();
                 *count += 1;
-                // An early test gets twice the time after each end.
-                assert!(*count < 7, "a job is started and ended in turns: {run:?}");
+                assert!(*count < 7, "a job gives way without bound: {run:?}");
+                // An early test gives way for a directory, and gets twice the time after each end.
+                if world.setup.parallel > 0 && before.priority == Priority::Early {
+                    continue;
+                }
+                let count = ended_for_other_causes.entry(run.work.id()).or_default();
+                *count += 1;
+                assert!(*count < 3, "a job is started and ended in turns: {run:?}");
             }
             Ending::Crashed => {}
         }

@@ -88,7 +88,7 @@ impl Schedule {
         world.run_for(minutes(10 * 60));
 
         check_safety(world);
-        check_repetitions(&world.machine.runs, &world.restarts);
+        check_repetitions(world);
         for id in &world.changes {
             let fate = world.fate(*id);
             let names_nobody = matches!(fate, Fate::Open | Fate::Unchecked);

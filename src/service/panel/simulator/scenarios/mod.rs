@@ -59,7 +59,7 @@ impl World {
     fn settle(&mut self, id: EntryId) -> Fate {
         self.run_for(minutes(5));
         check_safety(self);
-        check_repetitions(&self.machine.runs, &self.restarts);
+        check_repetitions(self);
         self.fate(id)
     }
 
