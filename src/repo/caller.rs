@@ -13,7 +13,7 @@ use super::process::environment::Environment;
 use super::process::git::{self, GitCommand};
 use super::settings::cache::SettingsCache;
 use super::settings::config::all_settings;
-use super::text::clean_text;
+use super::text::{clean_bytes, clean_text};
 use super::{Repo, RepoError};
 
 /// The variables with which git finds the repository.
@@ -244,7 +244,7 @@ impl Setting {
 
     /// Returns the key for people.
     fn name(&self) -> String {
-        clean_text(&String::from_utf8_lossy(&self.key))
+        clean_bytes(&self.key)
     }
 
     /// Returns the setting as git passes it on in `GIT_CONFIG_PARAMETERS`: `'key'='value'`.

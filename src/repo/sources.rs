@@ -5,7 +5,8 @@
 use std::path::{Path, PathBuf};
 
 use super::objects::export::lfs::is_filled;
-use super::{Lacking, Repo, RepoError, clean_text};
+use super::text::clean_bytes;
+use super::{Lacking, Repo, RepoError};
 use crate::id::Oid;
 
 impl Repo {
@@ -49,8 +50,7 @@ impl Repo {
             return Ok(needed);
         };
         let paths = self.objects()?.changed_paths(from, Some(to))?;
-        let shown = |path: &Vec<u8>| clean_text(&String::from_utf8_lossy(path));
-        let changed = Vec::from_iter(paths.iter().map(shown));
+        let changed = Vec::from_iter(paths.iter().map(|path| clean_bytes(path)));
         let checked_out = self.submodule_trees(top);
         needed
             .submodules

@@ -11,6 +11,11 @@ pub fn clean_text(text: &str) -> String {
         .collect()
 }
 
+/// The same for bytes, such as a path of a commit. They need not be UTF-8.
+pub(super) fn clean_bytes(bytes: &[u8]) -> String {
+    clean_text(&String::from_utf8_lossy(bytes))
+}
+
 /// How many of the first and of the last lines a quotation keeps.
 const LINES: usize = 20;
 /// The most characters of a quoted line.

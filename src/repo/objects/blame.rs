@@ -113,11 +113,7 @@ impl Objects {
         let mut names = path.split('/').peekable();
         while let Some(name) = names.next() {
             let raw = self.expect(directory, ObjectKind::Tree)?;
-            let entries =
-                tree::parse_tree(&raw, directory.format()).map_err(|why| RepoError::Malformed {
-                    oid: directory,
-                    why,
-                })?;
+            let entries = tree::entries(directory, &raw)?;
             let found = entries.iter().find(|entry| entry.name == name.as_bytes());
             match (found, names.peek()) {
                 (Some(entry), Some(_)) if entry.is_tree() => directory = entry.oid,

@@ -183,7 +183,7 @@ fn parse(tree: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError>
     let Some(oid) = tree else {
         return Ok(Vec::new());
     };
-    tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
+    tree::entries(oid, raw)
 }
 
 #[cfg(test)]

@@ -322,7 +322,7 @@ fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> 
     let Some(oid) = oid else {
         return Ok(Vec::new());
     };
-    tree::parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
+    tree::entries(oid, raw)
 }
 
 fn item(entry: TreeEntry<'_>) -> TreeFile {

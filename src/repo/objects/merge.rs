@@ -199,9 +199,7 @@ fn conflict(output: &Output) -> Result<Vec<String>, RepoError> {
     let mut parts = output.stdout.split(|b| *b == 0);
     parse_oid("merge-tree", parts.next().unwrap_or_default())?;
     let paths = parts.take_while(|path| !path.is_empty());
-    Ok(paths
-        .map(|path| crate::repo::text::clean_text(&String::from_utf8_lossy(path)))
-        .collect())
+    Ok(paths.map(crate::repo::text::clean_bytes).collect())
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Reads and writes single files of a commit, without a walk through its whole tree.
 
-use super::tree::{TreeEntry, encode_tree, parse_tree};
+use super::tree::{TreeEntry, encode_tree, entries};
 use super::{ObjectKind, Objects};
 use crate::id::Oid;
 use crate::repo::{RepoError, TreeFile};
@@ -47,8 +47,4 @@ impl Objects {
         }
         self.expect(oid, ObjectKind::Tree)
     }
-}
-
-fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
-    parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::id::{ObjectFormat, Oid};
+use crate::repo::RepoError;
 
 /// The mode of a directory.
 pub(super) const TREE: u32 = 0o040_000;
@@ -46,10 +47,7 @@ impl TreeEntry<'_> {
 ///
 /// # Errors
 /// If a mode is unknown, a file cannot have the name, or names are repeated or not in order.
-pub(super) fn parse_tree(
-    mut raw: &[u8],
-    format: ObjectFormat,
-) -> Result<Vec<TreeEntry<'_>>, &'static str> {
+fn parse_tree(mut raw: &[u8], format: ObjectFormat) -> Result<Vec<TreeEntry<'_>>, &'static str> {
     let mut entries: Vec<TreeEntry<'_>> = Vec::new();
     let mut names = BTreeSet::new();
     while !raw.is_empty() {
@@ -68,6 +66,11 @@ pub(super) fn parse_tree(
         raw = rest;
     }
     Ok(entries)
+}
+
+/// Parses the tree with this id.
+pub(super) fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
+    parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }
 
 /// Returns the bytes of a tree with these entries, in the order that Git wants.

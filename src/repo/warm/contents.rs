@@ -1,12 +1,10 @@
 //! What a job's directory holds or should hold, as plain data.
 
 use std::collections::BTreeMap;
-use std::ffi::OsStr;
 use std::fs::{self, Metadata};
 use std::io;
-use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -158,8 +156,4 @@ pub(super) fn split(key: &[u8]) -> (&[u8], &[u8]) {
 /// Returns the path of a key in the commit. `None` if it lies elsewhere.
 pub(super) fn path_in_commit(key: &[u8]) -> Option<&[u8]> {
     key.strip_prefix(FILES)?.strip_prefix(b"/")
-}
-
-pub(super) fn path_of(top: &Path, key: &[u8]) -> PathBuf {
-    top.join(OsStr::from_bytes(key))
 }

@@ -7,10 +7,8 @@ use super::Warmth;
 use super::contents::{
     CACHE, Content, Contents, Entry, FILES, HOME, Key, key_below, path_in_commit, split,
 };
+use crate::repo::TreeFile;
 use crate::repo::objects::export::listing::Listing;
-
-/// Git's mode of a symbolic link.
-const LINK: u32 = 0o120_000;
 
 /// The names of manifests, lock files, build scripts, and schemas from which code is generated. They
 /// are in lower case, and `*` stands for any text.
@@ -102,11 +100,13 @@ fn may_start_from(warm: &Contents, commit: &Contents) -> bool {
         return false;
     }
     commit.entries.iter().all(|(key, entry)| {
-        let Content::Tracked { mode, .. } = entry.content else {
+        let Content::Tracked { mode, oid } = entry.content else {
             return true;
         };
-        let old = warm.entries.get(key);
-        old.is_some_and(|old| old.content == entry.content) || (mode != LINK && !is_build_file(key))
+        match warm.entries.get(key) {
+            Some(old) if old.content == entry.content => true,
+            _ => !TreeFile { mode, oid }.is_link() && !is_build_file(key),
+        }
     })
 }
 

@@ -9,9 +9,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::contents::{FILES, key_below, path_of};
+use super::contents::{FILES, key_below};
 use super::{Checkout, WarmDirectory, index};
 use crate::id::{Digest, ObjectFormat, Oid};
+use crate::repo::objects::export::files::path_below;
 use crate::repo::objects::export::listing::{Listing, Part};
 use crate::repo::process::git::GitCommand;
 use crate::repo::repository::quoted;
@@ -203,7 +204,7 @@ impl WarmDirectory {
             new.write("HEAD", head + "\n")?;
             new.set_refs(&refs)?;
             new.write("index", index::encode(part, &key, &self.present))?;
-            let target = path_of(&self.top(), &key).join(".git");
+            let target = path_below(&self.top(), &key).join(".git");
             fs::rename(&new.path, &target).map_err(RepoError::io(&target))?;
             self.repositories.push(key);
         }

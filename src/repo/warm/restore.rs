@@ -10,11 +10,13 @@ use std::path::Path;
 use std::time::{Duration, SystemTime};
 
 use super::contents::{
-    Content, Contents, Entry, FILES, Key, SAVED, Stamp, modified, path_in_commit, path_of,
+    Content, Contents, Entry, FILES, Key, SAVED, Stamp, modified, path_in_commit,
 };
 use super::{WarmDirectory, Warmth, plan, sweep};
+use crate::repo::objects::export::files::path_below;
 use crate::repo::objects::export::listing::Listing;
-use crate::repo::{Lacking, Objects, RepoError, clean_text};
+use crate::repo::text::clean_bytes;
+use crate::repo::{Lacking, Objects, RepoError};
 
 /// How far the dates of the warm state may lie ahead. After more, the clock was set back.
 const AHEAD: Duration = Duration::from_secs(2);
@@ -58,12 +60,12 @@ impl WarmDirectory {
             return self.fill(objects, listing, asked, staging);
         }
 
-        let exported = path_of(staging, FILES);
+        let exported = path_below(staging, FILES);
         fs::create_dir(&exported).map_err(RepoError::io(&exported))?;
         let mut missing = HashSet::new();
         for (key, entry) in &wanted.entries {
             if entry.is_tracked() && !kept.contains_key(key) {
-                missing.extend(path_in_commit(key).map(|it| path_of(&exported, it)));
+                missing.extend(path_in_commit(key).map(|it| path_below(&exported, it)));
             }
         }
         let mut lacking = objects.export_only(listing.commit, &exported, missing)?;
@@ -73,10 +75,10 @@ impl WarmDirectory {
         lacking.submodules.dedup();
 
         for (key, entry) in &mut wanted.entries {
-            let (path, found) = (path_of(&top, key), kept.get(key));
+            let (path, found) = (path_below(&top, key), kept.get(key));
             let failed = RepoError::io(&path);
             if found.is_none() {
-                self.create(&path, entry, &path_of(staging, key))
+                self.create(&path, entry, &path_below(staging, key))
                     .map_err(failed)?;
             }
             entry.stamp = match found {
@@ -168,7 +170,7 @@ impl WarmDirectory {
         let top = self.top();
         for (key, entry) in &mut self.present.entries {
             if entry.is_directory() {
-                entry.stamp = Some(date(&path_of(&top, key), entry)?);
+                entry.stamp = Some(date(&path_below(&top, key), entry)?);
             }
         }
         Ok(())
@@ -193,9 +195,7 @@ impl WarmDirectory {
 
 /// Returns a key as [`Lacking`] names its file.
 fn shown(key: &[u8]) -> String {
-    clean_text(&String::from_utf8_lossy(
-        path_in_commit(key).unwrap_or_default(),
-    ))
+    clean_bytes(path_in_commit(key).unwrap_or_default())
 }
 
 /// Gives a file or directory the date of its entry, and returns its stamp. A link keeps its date.

@@ -10,11 +10,12 @@ use std::path::Path;
 use super::WarmDirectory;
 use super::contents::{
     CACHE, Content, Contents, Entry, FILES, Key, SAVED, Stamp, key_below, modified, path_in_commit,
-    path_of, split,
+    split,
 };
 use super::repository::NewRepository;
 use super::restore::now;
 use super::sweep::{entries, stamps_show_writes};
+use crate::repo::objects::export::files::path_below;
 use crate::repo::process::ignored::ignored;
 use crate::repo::process::removal::{remove, unlock};
 use crate::repo::{Repo, RepoError};
@@ -53,7 +54,7 @@ impl WarmDirectory {
         let (top, mut found) = (self.top(), Found::new());
         let mut pending = vec![Key::new()];
         while let Some(directory) = pending.pop() {
-            unlock(&path_of(&top, &directory))?;
+            unlock(&path_below(&top, &directory))?;
             for (key, metadata) in entries(&top, &directory)? {
                 let is_left_out = if directory.is_empty() {
                     key != FILES && key != CACHE
@@ -79,7 +80,7 @@ impl WarmDirectory {
         found: &Found,
         staging: &Path,
     ) -> Result<BTreeSet<Key>, RepoError> {
-        let (top, rules) = (self.top(), path_of(staging, FILES));
+        let (top, rules) = (self.top(), path_below(staging, FILES));
         let repository = NewRepository::create(repo, rules.join(".git"))?;
         let mut new = Vec::new();
         for (key, metadata) in found {
@@ -88,8 +89,8 @@ impl WarmDirectory {
             };
             let (directory, name) = split(key);
             if name == b".gitignore" && metadata.is_file() && metadata.len() <= RULES_BYTES {
-                fs::create_dir_all(path_of(staging, directory))
-                    .and_then(|()| fs::copy(path_of(&top, key), path_of(staging, key)))
+                fs::create_dir_all(path_below(staging, directory))
+                    .and_then(|()| fs::copy(path_below(&top, key), path_below(staging, key)))
                     .map_err(RepoError::io(&rules))?;
             }
             if !self.present.entries.contains_key(key) {
@@ -128,7 +129,7 @@ impl WarmDirectory {
         });
         let (mut numbers, latest) = (BTreeMap::new(), now());
         for (key, metadata) in found {
-            let (path, mode) = (path_of(&top, key), metadata.mode() & 0o777);
+            let (path, mode) = (path_below(&top, key), metadata.mode() & 0o777);
             let content = if warm.entries.contains_key(key) {
                 continue;
             } else if metadata.is_dir() {

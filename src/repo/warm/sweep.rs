@@ -7,10 +7,9 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::Path;
 
-use super::contents::{
-    CACHE, Content, Contents, Entry, FILES, Key, Stamp, key_below, modified, path_of,
-};
+use super::contents::{CACHE, Content, Contents, Entry, FILES, Key, Stamp, key_below, modified};
 use crate::private_directory;
+use crate::repo::objects::export::files::path_below;
 use crate::repo::process::removal::{remove, unlock};
 
 /// Gives `top` a new directory, with the files and the cache of the old one. The rest goes to `trash`.
@@ -24,10 +23,10 @@ pub(super) fn renew(top: &Path, trash: &Path) -> io::Result<()> {
     remove(top)?;
     private_directory::create(top)?;
     for name in [FILES, CACHE] {
-        let old = path_of(trash, name);
+        let old = path_below(trash, name);
         if is_directory(&old) {
             unlock(&old)?;
-            fs::rename(old, path_of(top, name))?;
+            fs::rename(old, path_below(top, name))?;
         }
     }
     Ok(())
@@ -58,7 +57,7 @@ pub(super) fn sweep(
                     ..
                 }) if metadata.is_dir() => {
                     if untouched.is_none() || metadata.mode() & 0o7777 != *mode {
-                        reset_directory(&path_of(top, &key), *mode)?;
+                        reset_directory(&path_below(top, &key), *mode)?;
                     }
                     pending.push(key.clone());
                     Content::Directory { mode: *mode }
@@ -71,7 +70,7 @@ pub(super) fn sweep(
                     entry.content.clone()
                 }
                 _ => {
-                    remove(&path_of(top, &key))?;
+                    remove(&path_below(top, &key))?;
                     continue;
                 }
             };
@@ -89,7 +88,7 @@ pub(super) fn sweep(
 /// Lists a directory. The metadata of a link are its own.
 pub(super) fn entries(top: &Path, directory: &[u8]) -> io::Result<Vec<(Key, Metadata)>> {
     let mut found = Vec::new();
-    for entry in fs::read_dir(path_of(top, directory))? {
+    for entry in fs::read_dir(path_below(top, directory))? {
         let entry = entry?;
         let key = key_below(directory, entry.file_name().as_bytes());
         found.push((key, entry.metadata()?));

@@ -89,12 +89,8 @@ impl Objects {
             let what = format!("at most {} components in a path", change::MAX_DEPTH);
             return Err(RepoError::TooLarge { oid, what });
         }
-        if oid == oid.format().empty_tree() {
-            return Ok(());
-        }
-        let raw = self.expect(oid, ObjectKind::Tree)?;
-        let entries = tree::parse_tree(&raw, oid.format());
-        for entry in entries.map_err(|why| RepoError::Malformed { oid, why })? {
+        let raw = self.raw_tree(oid)?;
+        for entry in tree::entries(oid, &raw)? {
             let path = path_below(directory, entry.name);
             if !special.wants(&path) {
                 continue;
@@ -165,13 +161,13 @@ fn cannot_write(path: &Path, source: io::Error) -> RepoError {
 }
 
 #[cfg(unix)]
-pub(super) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
+pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     use std::os::unix::ffi::OsStrExt as _;
     directory.join(std::ffi::OsStr::from_bytes(name))
 }
 
 #[cfg(not(unix))]
-pub(super) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
+pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     directory.join(String::from_utf8_lossy(name).as_ref())
 }
 

@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 
 use super::budget::Budget;
 use crate::id::{Digest, Oid};
-use crate::repo::text::clean_text;
+use crate::repo::text::clean_bytes;
 use crate::repo::{Objects, Repo, RepoError, TreeFile};
 
 /// The files of a commit.
@@ -46,7 +46,7 @@ impl Objects {
                     let mut holders = submodules.iter();
                     match holders.find(|it| matches!(it.contains(file.oid), Ok(true))) {
                         Some(holder) => pending.push((whole, holder, file.oid)),
-                        None => lacking.push(clean_text(&String::from_utf8_lossy(&whole))),
+                        None => lacking.push(clean_bytes(&whole)),
                     }
                 } else if path.ends_with(b".gitattributes") {
                     attributes.extend([&below(&top, path), file.oid.bytes()].concat());

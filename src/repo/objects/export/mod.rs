@@ -2,7 +2,7 @@
 
 mod budget;
 mod conversions;
-mod files;
+pub(in crate::repo) mod files;
 pub(in crate::repo) mod lfs;
 pub(in crate::repo) mod listing;
 mod submodules;
