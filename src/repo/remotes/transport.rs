@@ -13,7 +13,7 @@ use crate::repo::process::cause::{
 };
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
 use crate::repo::text::{clean_text, quoted_lines};
-use crate::repo::{PushReport, Repo, RepoError, TransportError};
+use crate::repo::{PushReport, RefPush, Repo, RepoError, TransportError};
 
 impl Repo {
     /// Lists the refs of a remote that match one of the patterns, or all refs if there is no
@@ -111,11 +111,37 @@ impl Repo {
         options: &[String],
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
-        let mut command = self.push_command(checked(remote)?)?;
-        if options.iter().any(|option| option == "--dry-run") {
-            // The remote hangs up before it reads push options, and Git may then die of SIGPIPE.
-            command = plain_push(command);
-        }
+        self.run_push(
+            self.push_command(checked(remote)?)?,
+            remote,
+            options,
+            refspecs,
+        )
+    }
+
+    /// Logs in to a remote as for a push, and sends nothing. The remote's hooks do not run.
+    pub(crate) fn rehearse_push(
+        &self,
+        remote: &str,
+        pushed: &RefPush,
+    ) -> Result<PushReport, TransportError> {
+        // The remote hangs up before it reads push options, and Git may then die of SIGPIPE.
+        let command = plain_push(self.push_command(checked(remote)?)?);
+        self.run_push(
+            command,
+            remote,
+            &["--dry-run".to_owned()],
+            &[pushed.refspec()],
+        )
+    }
+
+    fn run_push(
+        &self,
+        mut command: GitCommand,
+        remote: &str,
+        options: &[String],
+        refspecs: &[String],
+    ) -> Result<PushReport, TransportError> {
         command = command
             .limited(self.time_limit(remote)?)
             .args(options)
@@ -145,13 +171,15 @@ impl Repo {
 
     fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
         let mut command = without_colours(self.git("push"));
-        // A mirror setting would make git push every ref.
-        let mirror = format!("remote.{remote}.mirror");
-        if self.remote_exists(remote)? && self.config(&mirror)?.is_some() {
-            command = command.config(&mirror, "false");
-        }
-        if self.remote_exists(remote)? && self.is_on(&skip_lfs_key(remote))? {
-            command = command.env("GIT_LFS_SKIP_PUSH", "1");
+        if self.remote_exists(remote)? {
+            // A mirror setting would make git push every ref.
+            let mirror = format!("remote.{remote}.mirror");
+            if self.config(&mirror)?.is_some() {
+                command = command.config(&mirror, "false");
+            }
+            if self.is_on(&skip_lfs_key(remote))? {
+                command = command.env("GIT_LFS_SKIP_PUSH", "1");
+            }
         }
         let command = command.args(["--porcelain", "--no-follow-tags", "--recurse-submodules=no"]);
         Ok(command.watched(&self.watcher))

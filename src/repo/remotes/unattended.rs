@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::quote::shell_path;
 use crate::repo::settings::cache::SettingsCache;
-use crate::repo::{PushReport, RefPush, Repo, RepoError, TransportError};
+use crate::repo::{Repo, RepoError};
 
 /// A credential helper that reads `TOKEN` or `USER:TOKEN` from the file that it is given. Most
 /// forges ignore the user beside a token. `read` and `printf` are built into the shell, so no process
@@ -75,15 +75,6 @@ impl Repo {
             settings: SettingsCache::default(),
             ..self.clone()
         })
-    }
-
-    /// Logs in to a remote as for a push, and sends nothing. The remote's hooks do not run.
-    pub(crate) fn rehearse_push(
-        &self,
-        remote: &str,
-        pushed: &RefPush,
-    ) -> Result<PushReport, TransportError> {
-        self.push_refspecs(remote, &["--dry-run".to_owned()], &[pushed.refspec()])
     }
 
     /// Returns the shell command with which the user's git starts ssh.
