@@ -46,7 +46,7 @@ impl WarmDirectory {
         }
         found.retain(|key, _| lasting.contains(key));
         self.replace_warm(&found)
-            .map_err(RepoError::io(&self.store.clone()))
+            .map_err(RepoError::io(&self.store))
     }
 
     /// Lists the files and the cache, without the repositories that each job gets anew.

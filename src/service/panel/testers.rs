@@ -203,9 +203,9 @@ impl Testers {
         (checkout, tested): (Checkout, Tested),
         id: &str,
     ) -> Result<TestRun> {
-        let (tester, words) = self.words(session, name, check)?;
+        let (tester, options, words) = self.invocation(session, name, check)?;
         let command = CheckCommand {
-            request: self.options(tester)?.request(&session.repo, &words)?,
+            request: options.request(&session.repo, &words)?,
             files: tester.files.clone(),
         };
         let objects = session.loaded.objects();
@@ -255,28 +255,33 @@ impl Testers {
         Ok(known.entry(key).or_insert(directories.into()).clone())
     }
 
-    /// Returns the settings of a tester, and the words that run its setup and a check.
-    fn words(
+    /// Returns the settings of a tester, its options, and the words that run its setup and a check.
+    fn invocation(
         &self,
         session: &Session,
         name: &MemberName,
         check: &MemberName,
-    ) -> Result<(&TesterSettings, Vec<OsString>)> {
+    ) -> Result<(&TesterSettings, RunOptions, Vec<OsString>)> {
         let line = command_of(session.charter()?.1, check);
         let (Some(tester), Some(line)) = (self.settings_of(name), line) else {
             return Err(Error::internal("A run has no tester, or no command."));
         };
+        let options = RunOptions {
+            environment: tester.environment(&self.host)?,
+            time_limit: tester.time_limit(&self.host),
+            scratch: self.host.options.scratch.clone(),
+        };
         let mut words = Vec::new();
         // A container has its own home and toolchains.
         if !self.isolation.has_runner() {
-            words = tester.prefix(&tester.environment(&self.host)?);
+            words = tester.prefix(&options.environment);
         }
         if let Some(setup) = &tester.setup {
             words.extend(shell_command(AFTER_SETUP));
             words.push(setup.into());
         }
         words.extend(shell_command(line));
-        Ok((tester, words))
+        Ok((tester, options, words))
     }
 
     /// Returns the command of a run in a new directory, and its copy of the cache.
@@ -286,8 +291,7 @@ impl Testers {
         (name, check): (&MemberName, &MemberName),
         is_approved: bool,
     ) -> Result<(CheckCommand, Option<CacheCopy>)> {
-        let (tester, words) = self.words(session, name, check)?;
-        let options = self.options(tester)?;
+        let (tester, options, words) = self.invocation(session, name, check)?;
         let mut request = options.request_with_cache(&session.repo, &words, is_approved)?;
         let mut cache = None;
         if self.is_confined(name) {
@@ -300,15 +304,6 @@ impl Testers {
         }
         let files = tester.files.clone();
         Ok((CheckCommand { request, files }, cache))
-    }
-
-    fn options(&self, tester: &TesterSettings) -> Result<RunOptions> {
-        let usual = &self.host.options;
-        Ok(RunOptions {
-            environment: tester.environment(&self.host)?,
-            time_limit: tester.time_limit(&self.host),
-            scratch: usual.scratch.clone(),
-        })
     }
 }
 

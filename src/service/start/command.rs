@@ -261,8 +261,11 @@ fn find_cause(
 /// passes too, and only the owner can tell.
 fn last_output(site: &Site<'_>, proof: &Proof, tried_now: &TriedNow) -> Vec<String> {
     let mut lines = Vec::new();
+    if !site.has_owner() || !proof.holds() {
+        return lines;
+    }
     for (check, log) in &proof.logs {
-        if site.has_owner() && proof.holds() && tried_now.checks.contains(check) {
+        if tried_now.checks.contains(check) {
             lines.extend(last_lines(log, SHOWN_LINES).into_iter().rev());
         }
     }
