@@ -218,8 +218,13 @@ impl Readable<'_> {
                 continue;
             }
             let program = resolve(&entry.path());
-            let is_executable = |it: fs::Metadata| it.is_file() && it.mode() & 0o111 != 0;
-            if is_within(&program, &self.read) || !program.metadata().is_ok_and(is_executable) {
+            if is_within(&program, &self.read) {
+                continue;
+            }
+            let Ok(file) = program.metadata() else {
+                continue;
+            };
+            if !file.is_file() || file.mode() & 0o111 == 0 {
                 continue;
             }
             let packages = program

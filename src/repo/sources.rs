@@ -46,7 +46,10 @@ impl Repo {
         (from, to): (Option<Oid>, Oid),
     ) -> Result<Lacking, RepoError> {
         let mut needed = lacking.clone();
-        let Some(top) = self.source_directory().filter(|_| !lacking.is_empty()) else {
+        if lacking.is_empty() {
+            return Ok(needed);
+        }
+        let Some(top) = self.source_directory() else {
             return Ok(needed);
         };
         let paths = self.objects()?.changed_paths(from, Some(to))?;

@@ -90,11 +90,20 @@ pub(super) fn modified(metadata: &Metadata) -> Duration {
 
 /// A time before 1970 counts as 1970.
 fn time(seconds: i64, nanoseconds: i64) -> Duration {
-    let unsigned = |number| u64::try_from(number).unwrap_or(0);
-    Duration::from_secs(unsigned(seconds)) + Duration::from_nanos(unsigned(nanoseconds))
+    Duration::from_secs(u64::try_from(seconds).unwrap_or(0))
+        + Duration::from_nanos(u64::try_from(nanoseconds).unwrap_or(0))
 }
 
 impl Entry {
+    /// Returns the entry of a file that is not written yet.
+    pub fn unwritten(content: Content, modified: Duration) -> Self {
+        Self {
+            content,
+            modified,
+            stamp: None,
+        }
+    }
+
     pub fn is_directory(&self) -> bool {
         matches!(self.content, Content::Directory { .. })
     }

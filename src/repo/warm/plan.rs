@@ -54,12 +54,7 @@ pub(super) fn wanted(
 }
 
 fn of_commit(listing: &Listing, fresh: Duration) -> Contents {
-    let entry = |content| Entry {
-        content,
-        modified: fresh,
-        stamp: None,
-    };
-    let directory = entry(Content::Directory { mode: 0o755 });
+    let directory = Entry::unwritten(Content::Directory { mode: 0o755 }, fresh);
     let mut wanted = Contents {
         attributes: Some(listing.attributes),
         ..Contents::default()
@@ -80,7 +75,7 @@ fn of_commit(listing: &Listing, fresh: Duration) -> Contents {
             if file.is_submodule() {
                 wanted.entries.insert(key, directory.clone());
             } else {
-                let tracked = entry(Content::Tracked { mode, oid });
+                let tracked = Entry::unwritten(Content::Tracked { mode, oid }, fresh);
                 wanted.entries.insert(key, tracked);
             }
         }

@@ -129,10 +129,11 @@ impl WarmDirectory {
         });
         let (mut numbers, latest) = (BTreeMap::new(), now());
         for (key, metadata) in found {
-            let (path, mode) = (path_below(&top, key), metadata.mode() & 0o777);
-            let content = if warm.entries.contains_key(key) {
+            if warm.entries.contains_key(key) {
                 continue;
-            } else if metadata.is_dir() {
+            }
+            let (path, mode) = (path_below(&top, key), metadata.mode() & 0o777);
+            let content = if metadata.is_dir() {
                 Content::Directory { mode: mode | 0o700 }
             } else if metadata.is_symlink() {
                 let target = fs::read_link(path)?.into_os_string().into_vec();

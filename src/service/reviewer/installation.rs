@@ -72,8 +72,10 @@ impl Installation {
         // npm puts the parts of one program beside each other.
         let packages = real.ancestors().filter(|it| it.ends_with("node_modules"));
         // The installer of Codex puts its search tool beside `bin`.
-        let is_package = |it: &&Path| it.join("codex-package.json").is_file();
-        let package = packages.last().or(real.ancestors().find(is_package));
+        let codex = real
+            .ancestors()
+            .find(|it| it.join("codex-package.json").is_file());
+        let package = packages.last().or(codex);
         let directory = package.or(real.parent()).unwrap_or(&real);
         let shared = [
             host.variable("HOME").map(Path::new),

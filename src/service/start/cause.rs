@@ -96,31 +96,23 @@ impl Failure<'_> {
         // A line often begins with the program that complains, and ends with what it lacks.
         let all = lines.iter().flat_map(|line| words(line, "._-/").rev());
         let mut named = all.map(|word| word.trim_end_matches('.'));
-        let is_lacking = |name: &&str| matches(names, name) && !self.is_given(name);
-        let is_file = |path: &&str| is_lacking(path) && self.is_uncommitted(path);
-        let is_variable = |it: &&str| {
-            is_lacking(it)
-                && it
-                    .chars()
-                    .all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
-        };
         let found = match row.subject {
             Subject::Nothing => Some(""),
             Subject::NamedFile => named
                 .flat_map(ends_of)
-                .filter(is_file)
+                .filter(|it| self.lacks_file(names, it))
                 .find(|it| self.clone.join(it).is_file()),
-            Subject::ListedFile => names.split('|').find(is_file),
+            Subject::ListedFile => names.split('|').find(|it| self.lacks_file(names, it)),
             Subject::DirectoryOfPath => {
                 let directories = self.host.variable("PATH")?.to_str()?.split(':');
                 directories
                     .filter_map(|it| Path::new(it).strip_prefix(self.clone).ok()?.to_str())
-                    .find(is_file)
+                    .find(|it| self.lacks_file(names, it))
             }
             Subject::NamedPath => named.find(|it| it.starts_with('/') && matches(names, it)),
-            Subject::NamedVariable => named.find(is_variable),
+            Subject::NamedVariable => named.find(|it| self.lacks_variable(names, it)),
             Subject::NamedVariableOfShell => named
-                .filter(is_variable)
+                .filter(|it| self.lacks_variable(names, it))
                 .find(|it| self.host.variable(it).is_some()),
             Subject::DocumentedVariableOfShell => {
                 let files = self
@@ -130,10 +122,25 @@ impl Failure<'_> {
                     .filter(|it| matches(DOCUMENTS, it));
                 let text = String::from_iter(files.map(|it| (self.project.read)(it)));
                 let own = self.host.environment.iter().filter_map(|it| it.0.to_str());
-                own.filter(is_variable).find(|it| text.contains(it))
+                own.filter(|it| self.lacks_variable(names, it))
+                    .find(|it| text.contains(it))
             }
         };
         found.map(str::to_owned)
+    }
+
+    /// Returns whether the clone has a file that matches `names`, and the tests do not get it.
+    fn lacks_file(&self, names: &str, path: &str) -> bool {
+        matches(names, path) && !self.is_given(path) && self.is_uncommitted(path)
+    }
+
+    /// Returns whether a word looks like a variable that matches `names`, and the tests do not get it.
+    fn lacks_variable(&self, names: &str, word: &str) -> bool {
+        matches(names, word)
+            && !self.is_given(word)
+            && word
+                .chars()
+                .all(|c| matches!(c, 'A'..='Z' | '0'..='9' | '_'))
     }
 
     /// Returns whether the tests get this variable or file.

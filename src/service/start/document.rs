@@ -178,17 +178,19 @@ impl Document {
 
     /// Returns whether the tester lacks settings that a new panel gets.
     pub fn is_outdated(&self) -> bool {
-        let lacks = |name| self.tester().is_some_and(|it| it.get(name).is_none());
-        lacks("ci") || lacks("parallel")
+        self.tester()
+            .is_some_and(|it| it.get("ci").is_none() || it.get("parallel").is_none())
     }
 
     /// Reads the settings of her tools. `None` if the tests do not get them.
     pub fn tool_settings(&self, site: &Site<'_>) -> Result<Option<ToolSettings>> {
-        let setting = |name| self.tester()?.get(name);
-        if setting("ci").and_then(Item::as_bool) != Some(true) || runner(site.repo)?.is_some() {
+        let Some(tester) = self.tester() else {
+            return Ok(None);
+        };
+        if tester.get("ci").and_then(Item::as_bool) != Some(true) || runner(site.repo)?.is_some() {
             return Ok(None);
         }
-        let secrets = setting("secrets").and_then(Item::as_table_like);
+        let secrets = tester.get("secrets").and_then(Item::as_table_like);
         let names = secrets.iter().flat_map(|it| it.iter());
         let names = Vec::from_iter(names.map(|(name, _)| name.to_owned()));
         let mut found = ToolSettings::read(site.host, &names)?;

@@ -102,10 +102,13 @@ impl Project<'_> {
             }
             // A task runs the tests at the top, and those of the directories that its file names.
             let name = directory.path.trim_end_matches('/');
-            let names = |task: &Task| top.holds(&format!("{}: *cd {name}*|*-C {name}*", task.file));
-            if !task.is_some_and(|task| name.is_empty() || names(task)) {
-                checks.push(directory.command(&format!("{}{}", ecosystem.run, ecosystem.check)));
+            if let Some(task) = task
+                && (name.is_empty()
+                    || top.holds(&format!("{}: *cd {name}*|*-C {name}*", task.file)))
+            {
+                continue;
             }
+            checks.push(directory.command(&format!("{}{}", ecosystem.run, ecosystem.check)));
         }
         let setup = joined(&setups);
         // A part of the tests would be worse than none: it passes when the rest is broken.
@@ -140,17 +143,25 @@ impl<'a> Directory<'a> {
         for path in paths {
             let here = Self { path, ..self };
             for ecosystem in &self.rules.ecosystems {
-                let covers = |(above, other): &(Self, &Ecosystem)| {
-                    let is_alone = || other.stands_alone.iter().any(|it| above.holds(it));
-                    other.language == ecosystem.language
-                        && (path == above.path || (path.starts_with(above.path) && !is_alone()))
-                };
-                if here.all(&ecosystem.when) && !found.iter().any(covers) {
+                if here.all(&ecosystem.when) && !here.is_covered(ecosystem, &found) {
                     found.push((here, ecosystem));
                 }
             }
         }
         found
+    }
+
+    /// Returns whether one of `found` tests this language here.
+    fn is_covered(self, ecosystem: &Ecosystem, found: &[(Self, &Ecosystem)]) -> bool {
+        for (above, other) in found {
+            if other.language != ecosystem.language || !self.path.starts_with(above.path) {
+                continue;
+            }
+            if self.path == above.path || !other.stands_alone.iter().any(|it| above.holds(it)) {
+                return true;
+            }
+        }
+        false
     }
 
     fn all(self, conditions: &[String]) -> bool {
@@ -194,8 +205,12 @@ impl<'a> Directory<'a> {
             let text = top.lines("<ci>").join(" ");
             return Vec::from_iter(text.split(" steps:").map(str::to_owned));
         }
-        let read = |name| lines_of(name, &(self.project.read)(&[self.path, name].concat()));
-        Vec::from_iter(self.files(files).flat_map(read))
+        let mut lines = Vec::new();
+        for name in self.files(files) {
+            let text = (self.project.read)(&[self.path, name].concat());
+            lines.extend(lines_of(name, &text));
+        }
+        lines
     }
 
     /// Returns the command of a template, for a shell at the top of the repository.

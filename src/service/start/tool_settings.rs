@@ -169,13 +169,16 @@ impl ToolSettings {
     /// Removes the logins from the addresses in a value. `None` if it may still have one.
     fn without_login(&mut self, source: &str, value: &str) -> Option<String> {
         let plain = quote::without_credentials(value);
-        let is_token = |it: &str| it.len() >= TOKEN_BYTES && it.contains(char::is_numeric);
         let is_doubtful = plain.contains(['@', '?', '$']) || words(&plain, "").any(is_token);
         if is_doubtful || plain != value {
             self.left_out.insert(source.to_owned());
         }
         (!is_doubtful).then_some(plain)
     }
+}
+
+fn is_token(word: &str) -> bool {
+    word.len() >= TOKEN_BYTES && word.contains(char::is_numeric)
 }
 
 /// Returns the content of each XML element with this name.

@@ -75,6 +75,7 @@ impl CheckRun {
         })
     }
 
+    /// Returns the name of the check, and where its output goes.
     pub fn description(&self) -> String {
         describe_run(&self.name, self.log.path())
     }

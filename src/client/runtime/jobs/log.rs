@@ -319,10 +319,13 @@ pub(super) fn secrets_beside(
             );
         }
     }
-    let is_switch = |it: &str| ["true", "false"].contains(&it.to_lowercase().as_str());
     secrets.retain(|secret| secret.len() >= MIN_SECRET_BYTES && !is_switch(secret));
     secrets.sort_by_key(|secret| Reverse(secret.len()));
     secrets
+}
+
+fn is_switch(value: &str) -> bool {
+    matches!(value.to_lowercase().as_str(), "true" | "false")
 }
 
 /// Returns whether the name of a variable or setting says that its value is a secret.

@@ -41,11 +41,13 @@ pub(super) struct Stores(Vec<PathBuf>);
 
 /// Returns whether a working tree has the file itself at this path, and not its pointer.
 pub(in crate::repo) fn is_filled(path: &Path) -> bool {
-    let Ok(file) = path.metadata() else {
-        return false;
-    };
-    let is_pointer = || fs::read(path).is_ok_and(|bytes| Pointer::parse(path, &bytes).is_some());
-    file.is_file() && (file.len() >= POINTER_BYTES as u64 || !is_pointer())
+    match path.metadata() {
+        Ok(file) if file.is_file() && file.len() < POINTER_BYTES as u64 => {
+            !fs::read(path).is_ok_and(|bytes| Pointer::parse(path, &bytes).is_some())
+        }
+        Ok(file) => file.is_file(),
+        Err(_) => false,
+    }
 }
 
 impl Pointer {
