@@ -24,7 +24,7 @@ use crate::repo::{Lacking, Repo, RepoError, StartError};
 const ALTERNATES: &str = ".git/objects/info/alternates";
 
 /// The user's variables that a runner should pass on to its container. Others may be secrets.
-const PASSED_ON: [&str; 4] = ["LANG", "LC_ALL", "TERM", "TZ"];
+const PASSED_ON: [&str; 5] = ["LANG", "LC_ALL", "LC_CTYPE", "TERM", "TZ"];
 
 /// The directory, locked for this process.
 #[derive(Debug)]

@@ -9,12 +9,16 @@ use crate::client::{Error, Result};
 use crate::confine::CACHES;
 use crate::service::reviewer::isolation::Host;
 
+/// The variables that are `true` in a job. Turborepo and Nx would repeat a cached pass after a change
+/// of a file that the project has not declared as an input.
+const IN_CI: [&str; 3] = ["CI", "TURBO_FORCE", "NX_SKIP_NX_CACHE"];
+
 impl TesterSettings {
     /// Returns the variables that a command starts with. A later value wins.
     pub(super) fn environment(&self, host: &Host) -> Result<Vec<(OsString, OsString)>> {
         let mut variables = Vec::new();
         if self.ci {
-            variables.push(("CI".into(), "true".into()));
+            variables.extend(IN_CI.map(|name| (name.into(), "true".into())));
         }
         variables.extend(host.variables(&self.env));
         for (name, file) in &self.secrets {
@@ -95,6 +99,15 @@ mod tests {
              TOP/cache/maven/repository\n"
         );
         assert_eq!(printed("", &[], "echo $PNPM_HOME$JAVA_TOOL_OPTIONS"), "\n");
+    }
+
+    #[test]
+    fn task_runners_repeat_no_cached_pass() {
+        let tester: TesterSettings = toml::from_str("key = 'k'\nci = true").unwrap();
+        let variables = tester.environment(&Host::with_variables(&[])).unwrap();
+        for name in ["TURBO_FORCE", "NX_SKIP_NX_CACHE"] {
+            assert!(variables.contains(&(name.into(), "true".into())), "{name}");
+        }
     }
 
     #[test]

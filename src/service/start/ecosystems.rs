@@ -94,7 +94,7 @@ impl Project<'_> {
         let (mut setups, mut checks) = (Vec::new(), Vec::new());
         if let Some(task) = task {
             let run = String::from_iter(at_top.iter().map(|(_, it)| it.run.as_str()));
-            checks.push(run + &task.check);
+            checks.push(top.command(&(run + &task.check)));
         }
         for (directory, ecosystem) in &found {
             if !ecosystem.setup.is_empty() {

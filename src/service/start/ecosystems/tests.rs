@@ -221,6 +221,7 @@ fn java_and_c_projects_use_their_build_tools() {
     assert_finds(&gradle, "", "sh ./gradlew --no-daemon test");
     let cmake = "project(a)\noption(A_BUILD_TESTS \"\" OFF)\nadd_test(NAME t COMMAND t)";
     let (setup, check) = found(&[("CMakeLists.txt", cmake)]);
+    assert!(setup.starts_with("rm -f .build/CMakeCache.txt && "));
     assert!(setup.contains(" -DA_BUILD_TESTS=ON ") && check.starts_with("ctest"));
     let meson = found(&[("meson.build", "project('a')\ntest('t', t)")]);
     assert!(meson.1.starts_with("meson test"));
@@ -228,7 +229,9 @@ fn java_and_c_projects_use_their_build_tools() {
 
 #[test]
 fn a_task_counts_if_ci_runs_it_or_nothing_else_is_known() {
-    let (make, ci) = (("Makefile", "test: all"), (CI, "- run: make test"));
+    let make = ("Makefile", ".PHONY: all test\ntest: all");
+    let ci = (CI, "- run: make test");
+    assert_finds(&[("Makefile", "test: all")], "", "make -B test");
     assert_finds(&[make], "", "make test");
     assert_finds(&[make, ("Cargo.toml", "")], "", "cargo test --workspace");
     assert_finds(&[make, ("Cargo.toml", ""), ci], "", "make test");
