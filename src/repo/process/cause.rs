@@ -283,6 +283,14 @@ const CONNECTION_ENDED: &[&str] = &[
     "early EOF",
 ];
 
+/// What GitHub and GitLab say about an ssh key that may only read, before they end the connection.
+const READ_ONLY: &[&str] = &[
+    "has been marked as read only",
+    "ERROR: Permission to ",
+    "does not have write access",
+    "not allowed to push code to this project",
+];
+
 /// Phrases that only follow from another error, and explain nothing.
 const FOLLOW_UP_ERRORS: &[&str] = &["error in sideband demultiplexer", FAILED_TO_PUSH];
 
@@ -325,7 +333,9 @@ impl RemoteCause {
         {
             return None;
         }
-        if local.iter().any(|line| gives_reason(line)) {
+        if contains_any(message, READ_ONLY) {
+            Some(Self::Denied)
+        } else if local.iter().any(|line| gives_reason(line)) {
             Some(Self::Stopped)
         } else {
             Some(Self::Unreachable)
@@ -404,6 +414,14 @@ mod tests {
             ),
             (
                 &format!("git@example.org: Permission denied (publickey).\n{ended}"),
+                Some(RemoteCause::Denied),
+            ),
+            (
+                &format!("ERROR: Permission to ann/p.git denied to bob.\n{ended}"),
+                Some(RemoteCause::Denied),
+            ),
+            (
+                &format!("remote: ERROR: This deploy key does not have write access.\n{ended}"),
                 Some(RemoteCause::Denied),
             ),
             (
