@@ -86,7 +86,7 @@ impl Objects {
     }
 }
 
-/// A commit, split into its headers and its message.
+/// A commit in UTF-8, split into its headers and its message.
 pub(crate) struct CommitText {
     headers: String,
     pub message: String,
@@ -94,13 +94,27 @@ pub(crate) struct CommitText {
 
 impl CommitText {
     pub fn read(objects: &Objects, commit: Oid) -> Result<Self, RepoError> {
-        let raw = objects.expect(commit, ObjectKind::Commit)?;
-        let text = String::from_utf8_lossy(&raw);
+        let text = Self::parse(&objects.expect(commit, ObjectKind::Commit)?);
+        if text.header("encoding").is_none() {
+            return Ok(text);
+        }
+        // Git knows every encoding that it can show.
+        let format = "--format=author %an <%ae> %ad%ncommitter %cn <%ce> %cd%n%n%B";
+        let command = objects.repo().git("rev-list");
+        let output = command
+            .args(["--max-count=1", "--encoding=UTF-8", "--date=raw", format])
+            .arg(commit.to_string())
+            .run()?;
+        Ok(Self::parse(&output.stdout))
+    }
+
+    fn parse(raw: &[u8]) -> Self {
+        let text = String::from_utf8_lossy(raw);
         let (headers, message) = text.split_once("\n\n").unwrap_or((&text, ""));
-        Ok(Self {
+        Self {
             headers: headers.to_owned(),
             message: message.to_owned(),
-        })
+        }
     }
 
     /// Returns the value of the first header of this name.
