@@ -1,6 +1,6 @@
 //! The policy of a charter, in words.
 
-use crate::charter::{Charter, History, Holders, MemberName, PathPattern};
+use crate::charter::{Charter, History, Holders, MemberName, PathPattern, Policy};
 
 use super::names::{describe_holders, with_commas};
 
@@ -10,7 +10,7 @@ const OVERRIDE: &str = "can replace the approvals of a quorum, and end objection
 
 /// Returns everything that the policy of a charter says, one fact a line.
 pub(crate) fn describe_policy(charter: &Charter) -> Vec<String> {
-    let mut facts = plain_facts(charter);
+    let mut facts = plain_facts(charter, &Policy::default());
     if charter.policy().objections {
         facts.push(OBJECTIONS.to_owned());
     }
@@ -50,34 +50,38 @@ pub(super) fn policy_changes(before: &Charter, after: &Charter) -> Vec<String> {
         (false, true) => changes.push(OBJECTIONS.to_owned()),
         _ => {}
     }
-    let (old_facts, new_facts) = (plain_facts(before), plain_facts(after));
-    for fact in old_facts.iter().filter(|fact| !new_facts.contains(fact)) {
+    for fact in plain_facts(before, new) {
         changes.push(format!("NO LONGER: {fact}"));
     }
-    changes.extend(
-        new_facts
-            .into_iter()
-            .filter(|fact| !old_facts.contains(fact)),
-    );
+    changes.extend(plain_facts(after, old));
     changes
 }
 
-/// Returns the facts about the history and about merges.
-fn plain_facts(charter: &Charter) -> Vec<String> {
+/// Returns the facts about the history and about merges that `other` lacks.
+fn plain_facts(charter: &Charter, other: &Policy) -> Vec<String> {
     let policy = charter.policy();
     let mut facts = Vec::new();
-    if policy.history == History::Linear {
+    if policy.history == History::Linear && other.history != History::Linear {
         facts.push(LINEAR.to_owned());
     }
-    for pattern in policy.lines_except.iter().map(PathPattern::as_str) {
-        facts.push(format!("lines of {pattern:?} are never merged"));
-    }
-    for pattern in policy.lists.iter().map(PathPattern::as_str) {
+    let unmerged = quoted_without(&policy.lines_except, &other.lines_except);
+    if !unmerged.is_empty() {
         facts.push(format!(
-            "{pattern:?} is a list: two insertions at one place both stay"
+            "lines of {} are never merged",
+            with_commas(unmerged)
+        ));
+    }
+    for pattern in quoted_without(&policy.lists, &other.lists) {
+        facts.push(format!(
+            "{pattern} is a list: two insertions at one place both stay"
         ));
     }
     facts
+}
+
+fn quoted_without(patterns: &[PathPattern], others: &[PathPattern]) -> Vec<String> {
+    let own = patterns.iter().filter(|it| !others.contains(it));
+    own.map(|it| format!("{:?}", it.as_str())).collect()
 }
 
 fn overriders(charter: &Charter) -> impl Iterator<Item = &MemberName> {
