@@ -550,7 +550,7 @@ impl ServerTests<'_> {
             .keys()
             .filter_map(|name| name.parse().ok())
             .collect();
-        let audits = names
+        let audits: Vec<_> = names
             .iter()
             .filter(|name| self.charter.protects(name))
             .filter_map(|name| {
@@ -560,12 +560,23 @@ impl ServerTests<'_> {
                     Location::Here,
                     self.refs.get(name.as_str()).copied(),
                 )
-            });
+            })
+            .collect();
         let unbacked = audits
+            .iter()
             .filter(|audit| matches!(audit.backing, Backing::NotBacked | Backing::AgreementBroken));
         let names: Vec<_> = unbacked.map(|audit| audit.name.to_string()).collect();
+        // Before its first decision, a ref may hold anything.
+        let holds = if audits
+            .iter()
+            .any(|it| it.backing == Backing::NothingDecided)
+        {
+            "no protected ref contradicts a decision; some have none yet"
+        } else {
+            "protected refs hold decided values"
+        };
         let wording = Wording {
-            holds: "protected refs hold decided values",
+            holds,
             missing: "protected refs hold values that no decision leads to",
         };
         let mend = "git quorum verify shows more; move the refs back to a decided value with git update-ref";
