@@ -102,7 +102,7 @@ fn row(change: &Progress, needs: &[Need], place: &Place<'_>) -> Markup {
                     code { (view.change_id.short()) }
                     span { (view.proposer) }
                     @if let Some(time) = change.proposed { (ago(time, place.now)) }
-                    @if view.status.waits_for_author() { span { "waits for its author" } }
+                    @if view.status.waits_for_author() && view.status.needs_person.is_none() { span { "waits for its author" } }
                 }
             }
             (steps(&change.steps, STEPS))
