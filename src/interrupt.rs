@@ -23,12 +23,14 @@ pub(crate) use unix::{PromptDetector, extend_grace};
 pub(crate) use usage::Usage;
 
 /// Makes this process independent of the terminal and the process group that started it. Its children
-/// do not inherit that `nohup` or a shell ignores a signal.
+/// do not inherit that `nohup` or a shell ignores a signal, nor the shell's umask.
 pub(crate) fn leave_session() {
     #[cfg(unix)]
     {
         // This fails only in a process that already leads a group of its own.
         let _ = rustix::process::setsid();
+        // The usual one, which systemd sets too. The data directory is private all the same.
+        rustix::process::umask(rustix::fs::Mode::WGRP | rustix::fs::Mode::WOTH);
         unix::catch_ignored_signals();
     }
 }
