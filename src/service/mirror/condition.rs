@@ -39,7 +39,7 @@ pub(crate) enum MirrorCondition {
     RewriteDecided { forge: Oid },
     /// The forge held the branch, and has lost it.
     Deleted,
-    /// The forge lacks landed commits, and the panel no longer knows whether it has held them.
+    /// The forge lacks landed commits, and the panel cannot tell whether it has held them.
     Forgotten { forge: Option<Oid> },
     /// The settings have no mirror any more. The file stays for its memory.
     Off,

@@ -67,6 +67,10 @@ pub(crate) fn course(memory: ForgeMemory, sighting: Sighting) -> (Course, ForgeM
     };
     let forge = tip.commit;
     let is_in_doubt = memory == ForgeMemory::Lost && tip.is_behind;
+    // A new forge may be an older copy, from which nobody has removed anything.
+    if tip.has_shrunk && !tip.is_ahead && matches!(memory, ForgeMemory::HeldElsewhere(_)) {
+        return wait(MirrorCondition::Forgotten { forge: Some(forge) });
+    }
     match (tip.is_ahead, is_in_doubt) {
         _ if tip.has_shrunk => wait(MirrorCondition::Rewritten { forge }),
         (false, true) => wait(MirrorCondition::Forgotten { forge: Some(forge) }),
@@ -115,9 +119,15 @@ mod tests {
 
     #[test]
     fn a_forge_that_has_lost_commits_gets_neither_a_push_nor_a_merge() {
-        let wait = Course::Wait(MirrorCondition::Rewritten { forge: commit(1) });
-        for memory in [Held(commit(2)), HeldElsewhere(commit(2))] {
-            for is_ahead in [false, true] {
+        let forge = commit(1);
+        let rewritten = MirrorCondition::Rewritten { forge };
+        let unknown = MirrorCondition::Forgotten { forge: Some(forge) };
+        for (memory, if_behind) in [
+            (Held(commit(2)), &rewritten),
+            (HeldElsewhere(commit(2)), &unknown),
+        ] {
+            for (is_ahead, condition) in [(false, if_behind), (true, &rewritten)] {
+                let wait = Course::Wait(condition.clone());
                 let tip = ForgeTip {
                     is_ahead,
                     has_shrunk: true,
