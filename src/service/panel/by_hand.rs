@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
 use super::planner::History;
+use super::repetition::fingerprint;
 use super::settings::Settings;
 use super::survey::paths_of;
 use crate::charter::MemberName;
@@ -102,7 +103,7 @@ impl ByHand {
         let history = History::of(
             &session.loaded.tally,
             id,
-            &paths_of(session, id)?,
+            (&paths_of(session, id)?, fingerprint(session, id)?),
             &rejections,
         );
         Assignment::of(session, id, &history.earlier())

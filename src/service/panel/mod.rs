@@ -22,6 +22,7 @@ mod preflight;
 pub(crate) mod proof;
 mod publisher;
 mod queue;
+mod repetition;
 pub(crate) mod report;
 mod runner;
 mod serve;

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::planner::{MainBranch, OpenChange, Roster, Situation};
+use super::repetition;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::stopped::kind_for_person;
 use crate::client::runtime::events::Moment;
@@ -11,7 +12,7 @@ use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
 use crate::consensus::State;
-use crate::id::EntryId;
+use crate::id::{Digest, EntryId};
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Memory;
 
@@ -24,6 +25,8 @@ pub(super) struct Survey {
     /// The paths of the changes that match their objects.
     paths: BTreeMap<EntryId, BTreeSet<String>>,
     safe_to_check: BTreeSet<EntryId>,
+    /// Those of open changes, and of the changes that the owner does not want.
+    fingerprints: BTreeMap<EntryId, Option<Digest>>,
 }
 
 /// Where a survey reads.
@@ -47,9 +50,15 @@ impl Survey {
         let (session, open) = (sources.session, &sources.moment.open);
         let (tally, now) = (&session.loaded.tally, sources.clock.now());
         self.paths.retain(|id, _| open.contains_key(id));
+        let mut unwanted = BTreeSet::new();
+        if !open.is_empty() {
+            unwanted = repetition::unwanted(tally, session.charter()?.1);
+            self.fingerprints
+                .retain(|id, _| open.contains_key(id) || unwanted.contains(id));
+        }
         let mut changes = Vec::new();
         for view in open.values().filter(|view| view.state.is_open()) {
-            match self.change(sources, view) {
+            match self.change(sources, view, &unwanted) {
                 Ok(change) => changes.push(change),
                 // A gate drops the commits of a version that has lost its slot. Its renewal brings
                 // them again.
@@ -79,7 +88,12 @@ impl Survey {
         })
     }
 
-    fn change(&mut self, sources: &Sources<'_>, view: &ProposalView) -> Result<OpenChange> {
+    fn change(
+        &mut self,
+        sources: &Sources<'_>,
+        view: &ProposalView,
+        unwanted: &BTreeSet<EntryId>,
+    ) -> Result<OpenChange> {
         let (session, memory, id) = (sources.session, sources.memory, view.change_id);
         if view.parts.is_empty() && !self.paths.contains_key(&id) {
             session.check_bound(id)?;
@@ -92,7 +106,21 @@ impl Survey {
                 verdicts.extend(reading.map(|it| (name.clone(), it)));
             }
         }
+        let fingerprint = self.fingerprint(session, id)?;
+        let mut repeats = None;
+        for &old in unwanted {
+            // The commits of an old change may be gone. Then nothing can be compared.
+            if fingerprint.is_some()
+                && self
+                    .fingerprint(session, old)
+                    .is_ok_and(|it| it == fingerprint)
+            {
+                repeats = Some(old);
+            }
+        }
         Ok(OpenChange {
+            fingerprint,
+            repeats,
             id,
             version: view.id,
             author: view.proposer.clone(),
@@ -103,6 +131,15 @@ impl Survey {
             verdicts,
             runs_of_author: memory.runs_today(&view.proposer, date(sources.clock)),
         })
+    }
+
+    fn fingerprint(&mut self, session: &Session, id: EntryId) -> Result<Option<Digest>> {
+        if let Some(known) = self.fingerprints.get(&id) {
+            return Ok(*known);
+        }
+        let found = repetition::fingerprint(session, id)?;
+        self.fingerprints.insert(id, found);
+        Ok(found)
     }
 
     fn find_safe_to_check(&mut self, session: &Session, errors: &mut Vec<Error>) {

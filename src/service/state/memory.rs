@@ -25,6 +25,8 @@ const RECENT_MILLIS: i64 = 7 * DAY_MILLIS;
 pub(crate) struct Rejection {
     pub change: EntryId,
     pub paths: BTreeSet<String>,
+    /// What it does, whatever its base and its white space. Version 0.2.0 did not record that.
+    pub fingerprint: Option<Digest>,
     /// How many versions of this work were rejected, with this one.
     pub versions: usize,
     /// Milliseconds since 1970.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::client::changes::successor::{replaced_changes, successor};
 use crate::consensus::{Opinion, Tally};
-use crate::id::EntryId;
+use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;
 use crate::service::state::memory::Rejection;
 
@@ -21,11 +21,12 @@ pub(crate) struct History {
 
 impl History {
     /// A version is a change that this one replaces. So is a recent one of the same author, with the
-    /// same title and a common file: leaving out `--replaces` starts no new count.
+    /// same title and a common file, and one with the same fingerprint. So neither a new branch nor
+    /// leaving out `--replaces` starts a new count.
     pub fn of(
         tally: &Tally,
         change: EntryId,
-        paths: &BTreeSet<String>,
+        (paths, fingerprint): (&BTreeSet<String>, Option<Digest>),
         rejections: &[&Rejection],
     ) -> Self {
         let mut versions: Vec<_> = replaced_changes(tally, change).collect();
@@ -38,7 +39,10 @@ impl History {
             {
                 continue;
             }
-            if is_same_work(tally, old.change, change) && !has_landed(tally, old.change) {
+            let is_repeated = fingerprint.is_some() && old.fingerprint == fingerprint;
+            if (is_repeated || is_same_work(tally, old.change, change))
+                && !has_landed(tally, old.change)
+            {
                 versions.push(old.change);
             } else if related.len() < RELATED {
                 related.push(old.change);

@@ -61,6 +61,13 @@ pub(super) fn advance<'a>(
         }
         return;
     }
+    if let Some(old) = change.repeats
+        && !knows_owners_word(planning, change)
+    {
+        let why = format!("it repeats {}, which the owner has rejected", old.short());
+        planning.leave_to_owner(first, change.id, &why);
+        return;
+    }
     let Some(standing) = Standing::of(planning, attempts, change, reviewers) else {
         return;
     };
@@ -88,6 +95,19 @@ pub(super) fn advance<'a>(
     {
         planning.leave_to_owner(speaker, change.id, &why);
     }
+}
+
+/// Returns whether an owner has reviewed a change, or the ledger has passed her objection on to it.
+fn knows_owners_word(planning: &Planning<'_>, change: &OpenChange) -> bool {
+    let (tally, charter) = (planning.tally, planning.situation.charter);
+    let reviewers = tally.opinions(change.id).into_iter().map(|it| it.member);
+    let objectors = tally
+        .objections(change.version)
+        .into_iter()
+        .map(|it| it.member);
+    reviewers
+        .chain(objectors)
+        .any(|name| charter.is_owner(&name))
 }
 
 /// Starts the further runs of reviewers. They come after all first runs and tests, because a reviewer
@@ -186,8 +206,18 @@ impl<'a> Standing<'a> {
     }
 
     fn history(&self, planning: &Planning<'_>) -> History {
-        let OpenChange { id, paths, .. } = self.change;
-        History::of(planning.tally, *id, paths, &planning.situation.rejections)
+        let OpenChange {
+            id,
+            paths,
+            fingerprint,
+            ..
+        } = self.change;
+        History::of(
+            planning.tally,
+            *id,
+            (paths, *fingerprint),
+            &planning.situation.rejections,
+        )
     }
 
     fn sign_rejections(&self, planning: &mut Planning<'_>) {
@@ -201,6 +231,7 @@ impl<'a> Standing<'a> {
             planning.plan.rejections.push(Rejection {
                 change: id,
                 paths: self.change.paths.clone(),
+                fingerprint: self.change.fingerprint,
                 versions: self.history(planning).rejected_versions() + 1,
                 time: situation.now,
             });

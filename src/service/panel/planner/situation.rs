@@ -7,7 +7,7 @@ use std::time::Duration;
 use crate::charter::{Charter, MemberName, RefName};
 use crate::client::changes::status::{Blocker, ProposalState};
 use crate::consensus::Tally;
-use crate::id::{EntryId, Oid};
+use crate::id::{Digest, EntryId, Oid};
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
@@ -71,6 +71,10 @@ pub(crate) struct OpenChange {
     pub kind_for_person: Option<&'static str>,
     /// The first of the paths that it changes.
     pub paths: BTreeSet<String>,
+    /// What it does, whatever its base and its white space.
+    pub fingerprint: Option<Digest>,
+    /// A change with that fingerprint which the owner does not want.
+    pub repeats: Option<EntryId>,
     /// The remembered verdicts on its content.
     pub verdicts: BTreeMap<MemberName, Reading>,
     /// How many runs of reviewers the changes of its author have had today.

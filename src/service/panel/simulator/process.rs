@@ -306,6 +306,8 @@ impl Disk {
             },
             // The text of a simulated change is its path.
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
+            fingerprint: None,
+            repeats: None,
             verdicts,
             runs_of_author: self.runs.get(&proposal.author).copied().unwrap_or(0),
         })
