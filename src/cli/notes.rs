@@ -23,6 +23,22 @@ fn sentences(note: &Note) -> String {
             "The hooks of git-quorum are no longer in place ({why}). Install them again: git quorum install"
         ),
         Note::ForOwner(next) => format!("In the owner's clone, {}", hints::step(next).text),
+        Note::Behind(branch) => format!(
+            "{branch} is behind what has landed, because it has other commits, or uncommitted work is \
+             in the way. Save that, and run: git quorum sync"
+        ),
+        Note::TagLeft { tag, is_annotated, landed } => {
+            let (tag, option) = (shell_word(tag), if *is_annotated { "-fa" } else { "-f" });
+            format!(
+                "The tag {tag} names a commit that has landed as another one. To move it: \
+                 git tag {option} {tag} {}",
+                landed.short()
+            )
+        }
+        Note::ForgeAhead(branch) => format!(
+            "{branch} has commits that NOBODY HAS DECIDED, as of the last fetch. The panel proposes \
+             their merge."
+        ),
         Note::ReplaceRefs => {
             "This clone has replace refs, so `git log` and `git show` do not show what was checked. \
              List them: git replace -l"

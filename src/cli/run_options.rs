@@ -11,7 +11,17 @@ use crate::service::reviewer::isolation::Host;
 pub const TIMEOUT: u64 = 3600;
 
 /// Variables that a command gets without `--env`. None of them leads to a secret.
-const ALWAYS_INHERITED: [&str; 9] = ["PATH", "LANG", "LC_ALL", "LC_CTYPE", "TERM", "TZ", "USER", "LOGNAME", "RUSTUP_HOME"];
+const ALWAYS_INHERITED: [&str; 9] = [
+    "PATH",
+    "LANG",
+    "LC_ALL",
+    "LC_CTYPE",
+    "TERM",
+    "TZ",
+    "USER",
+    "LOGNAME",
+    "RUSTUP_HOME",
+];
 
 /// How a check runs: with few variables, and those of `--env`.
 pub fn check_options(env_args: &[OsString], seconds: u64) -> RunOptions {

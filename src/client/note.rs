@@ -33,6 +33,19 @@ pub enum Note {
     },
     /// What the owner of a panel does next, in her own clone.
     ForOwner(NextStep),
+    /// This branch of the clone lacks commits that have landed. Holds its short name.
+    Behind(String),
+    /// A tag names a commit that has landed as another one.
+    TagLeft {
+        /// Its short name.
+        tag: String,
+        /// Whether it has a message.
+        is_annotated: bool,
+        /// The commit that has landed.
+        landed: Oid,
+    },
+    /// The forge was seen with commits that have not landed. Holds the remote-tracking branch.
+    ForgeAhead(String),
     /// Other git commands show replaced objects in this clone. The result is about the real ones.
     ReplaceRefs,
     /// Other git commands show a grafted history in this clone. The result is about the real one.

@@ -9,6 +9,7 @@ use crate::charter::{MemberName, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
 use crate::client::changes::next::own_name;
+use crate::client::changes::origins::Origins;
 use crate::client::changes::pause::is_pause;
 use crate::client::changes::proposal::{ProposalState, ProposalView};
 use crate::client::changes::status::Blocker;
@@ -152,10 +153,11 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let (charter, electorate) = session.charter()?;
     let threshold = electorate.threshold();
     let faults = tally.faults();
+    let origins = Origins::of(session)?;
     let proposals = if mine {
         let own = own_name(session)?;
         let mut all = session.open_proposals(usize::MAX)?.shown;
-        all.retain(|proposal| proposal.proposer == own);
+        all.retain(|proposal| proposal.proposer == own && !origins.is_elsewhere(proposal));
         Bounded::first(all, limit)
     } else {
         session.open_proposals(limit)?
@@ -169,7 +171,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let mut others = Vec::new();
     if !mine {
         others = session.waiting_for_authors(None, usize::MAX)?.shown;
-        others.retain(|proposal| Some(&proposal.proposer) != author.as_ref());
+        others.retain(|it| Some(&it.proposer) != author.as_ref() || origins.is_elsewhere(it));
     }
     let stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
     let can_land = proposals

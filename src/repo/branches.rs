@@ -1,32 +1,38 @@
 //! The everyday commands that `start` runs on a user's behalf: commit, fast-forward, track.
 
+use std::collections::BTreeMap;
+
 use super::process::git::parse_oid;
 use super::{Expect, RefEdit, Repo, RepoError};
 use crate::id::Oid;
 
 impl Repo {
-    /// Adds a commit to a branch that is at `parent` and is not checked out. It writes these files
-    /// into the top directory, and is not signed. `identity` is a name and an email address.
+    /// Stores a commit that writes these files, with the user's name and signature. No ref moves.
     pub(crate) fn commit_files(
         &self,
-        (branch, parent): (&str, Oid),
-        files: &[(&str, Vec<u8>)],
+        parent: Oid,
+        files: &BTreeMap<String, Vec<u8>>,
         message: &str,
-        identity: (&str, &str),
-    ) -> Result<(), RepoError> {
-        let tree = self.objects()?.tree_with_files(parent, files)?;
+    ) -> Result<Oid, RepoError> {
+        let objects = self.objects()?;
+        let mut tree = objects.tree_of(parent)?;
+        for (path, content) in files {
+            tree = objects.tree_with_file(tree, path, content)?;
+        }
+        let name = self.config("user.name")?;
         let output = self
             .git("commit-tree")
-            .config("user.name", identity.0)
-            .config("user.email", identity.1)
-            .args(["--no-gpg-sign", "-m", message, "-p"])
+            .config("user.name", name.as_deref().unwrap_or("owner"))
+            .config(
+                "user.email",
+                &self.config("user.email")?.unwrap_or_default(),
+            )
+            // This command ignores the setting.
+            .args(self.is_on("commit.gpgSign")?.then_some("--gpg-sign"))
+            .args(["-m", message, "-p"])
             .args([parent.to_string(), tree.to_string()])
             .run()?;
-        let commit = parse_oid("commit-tree", output.stdout.trim_ascii())?;
-        self.git("update-ref")
-            .args([branch, &commit.to_string()])
-            .run()?;
-        Ok(())
+        Ok(parse_oid("commit-tree", output.stdout.trim_ascii())?)
     }
 
     /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
@@ -57,6 +63,57 @@ impl Repo {
             new: Some(to),
         };
         Ok(self.transaction(&[edit]).is_ok())
+    }
+
+    /// Moves a branch forward, in whichever working tree has it. Returns `false` if that tree has
+    /// uncommitted changes, or is in the middle of a merge, a rebase or a bisection.
+    pub(crate) fn catch_up(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {
+        if self.read(branch)? == Some(to) {
+            return Ok(true);
+        }
+        let Some(top) = self.checked_out()?.remove(branch) else {
+            return self.fast_forward(branch, to);
+        };
+        match self.working_tree_at(&top)? {
+            Some(tree) if !tree.is_merging() && tree.uncommitted()?.changed.is_empty() => {
+                tree.fast_forward(branch, to)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    /// Returns the short names of the tags that `tip` contains and `other` does not, and whether
+    /// each is annotated.
+    pub(crate) fn tags_between(
+        &self,
+        other: Oid,
+        tip: Oid,
+    ) -> Result<Vec<(String, bool)>, RepoError> {
+        let output = self
+            .git("for-each-ref")
+            .args([format!("--merged={tip}"), format!("--no-merged={other}")])
+            .args(["--format=%(objecttype) %(refname:strip=2)", "refs/tags/"])
+            .run()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let rows = text.lines().filter_map(|line| line.split_once(' '));
+        Ok(rows
+            .map(|(kind, name)| (name.to_owned(), kind == "tag"))
+            .collect())
+    }
+
+    /// Returns the full names that a branch had before `git branch -m`, the latest first.
+    pub(crate) fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
+        let command = self
+            .git("log")
+            .args(["--walk-reflogs", "--no-show-signature"]);
+        let output = command.args(["--format=%gs", branch, "--"]).run()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        let moves = text
+            .lines()
+            .filter_map(|it| it.strip_prefix("Branch: renamed "));
+        Ok(moves
+            .filter_map(|it| Some(it.split_once(' ')?.0.to_owned()))
+            .collect())
     }
 
     /// Removes a remote with its tracking refs, and ends the tracking of its branches.

@@ -131,6 +131,12 @@ impl Repo {
             .run()?;
         let bare = Repo::open_with(path, self.with_lasting_settings().env)?;
         bare.set_own_settings(true)?;
+        self.copy_into(&bare, refspecs)?;
+        Ok(bare)
+    }
+
+    /// Gives a bare repository these refspecs of this one.
+    pub(crate) fn copy_into(&self, bare: &Repo, refspecs: &[String]) -> Result<(), RepoError> {
         fetch_options(bare.git("fetch"))
             // Old histories have flaws, and she has these objects already.
             .config("fetch.fsckObjects", "false")
@@ -140,6 +146,6 @@ impl Repo {
             .arg(self.git_dir())
             .input(format!("{}\n", refspecs.join("\n")).into_bytes())
             .run()?;
-        Ok(bare)
+        Ok(())
     }
 }

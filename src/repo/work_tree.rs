@@ -47,6 +47,13 @@ impl Repo {
         IN_PROGRESS.iter().any(|it| self.own_dir.join(it).exists())
     }
 
+    /// Returns whether a cherry-pick or a revert has stopped here.
+    pub(crate) fn is_picking(&self) -> bool {
+        ["CHERRY_PICK_HEAD", "REVERT_HEAD"]
+            .iter()
+            .any(|it| self.own_dir.join(it).exists())
+    }
+
     /// Checks out a commit, and moves the current branch there. Git refuses to overwrite a file that
     /// is in no commit.
     pub(crate) fn move_head(&self, to: Oid) -> Result<(), RepoError> {

@@ -44,14 +44,14 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     let none = &[
         "NO_PROPOSAL",
         "refs/heads/main: the ref is protected",
-        "git switch -c",
+        " NAME ",
         "git quorum propose",
     ][..];
     let reset = &["reset", "-q", "--hard"][..];
     let undo = &["reset", "-q", "--merge"][..];
     let told = desk.refused(&["merge", "topic"], none, undo);
     assert!(
-        told.contains("hint: to put the files back: git reset --merge"),
+        told.contains("hint: to put the files back: git read-tree -mu "),
         "{told}"
     );
     assert!(

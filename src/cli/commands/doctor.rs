@@ -6,9 +6,9 @@ use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::{CommandResult, confining, shell};
+use crate::cli::{CommandResult, confining, shell, texts};
 use crate::client::setup::doctor::doctor;
-use crate::client::{Code, Error};
+use crate::client::{Code, Error, Session};
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 use crate::service::health::PanelState;
@@ -52,11 +52,26 @@ pub fn run(_: DoctorArgs) -> CommandResult {
     if answer.view.kind == RepositoryKind::Clone {
         answer.view.findings.push(confining::finding(&repo)?);
     }
-    reply(
-        WithPanel::answer(answer, panel),
-        |it| it.text_after(text(&it.view)),
-        |it| refusal(&it.view),
-    )
+    if panel.is_some()
+        && let Ok(session) = Session::open(repo, &shell::context())
+    {
+        // The findings say why a ledger cannot be opened.
+        answer = answer.notes(session.notes_on_forge()?);
+    }
+    reply(WithPanel::answer(answer, panel), text_with_panel, |it| {
+        refusal(&it.view)
+    })
+}
+
+fn text_with_panel(found: &WithPanel<Diagnosis>) -> Text {
+    let Some(health) = &found.panel else {
+        return text(&found.view);
+    };
+    Text::lines([
+        texts::health::lines(health, panel_health::now()),
+        Text::from("The attempts below change nothing."),
+        text(&found.view),
+    ])
 }
 
 fn refusal(diagnosis: &Diagnosis) -> String {

@@ -10,6 +10,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
 use crate::cli::{CommandResult, progress, texts};
+use crate::client::changes::branch_change::Head;
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::pending::record_owed;
 use crate::client::changes::progress::Stage;
@@ -182,7 +183,12 @@ pub fn run(args: ProposeArgs) -> CommandResult {
     }
     let session = shell::open_session(&context)?;
     let mut writer = Writer::open(session, &context, &write)?;
+    let head = Head::of_target(&writer.session().repo, &request.target)?;
     let mut answer = propose_with(&mut writer, &context, &request, &options)?;
+    if let Some(head) = head {
+        let change = answer.view.proposal.change_id;
+        head.remember(writer.session(), change, request.title.clone())?;
+    }
     if let Some(owner) = owner {
         answer.view.proposal = owner.sign(answer.view.id, request.text.as_deref())?;
         answer.next = writer

@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::cli::output::Printer;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
@@ -11,7 +12,7 @@ use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
-use crate::client::{Answer, Bounded, SHOWN, Session};
+use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -23,7 +24,8 @@ use crate::client::{Answer, Bounded, SHOWN, Session};
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say what is pending from each member, and since when this clone has seen that.
-/// If you run a panel for the clone, its health follows.
+/// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, each
+/// change has its branch and one line instead.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough.
@@ -70,32 +72,55 @@ pub fn run(args: StatusArgs) -> CommandResult {
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
-        return reply_with_pending(&session, answer, owed, proposal_status_text);
+        let lines = with_pending(proposal_status_text(&answer.view), &owed);
+        return reply_with_panel(&session, answer, owed, lines);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
-    let text = if args.mine {
-        proposals_text
-    } else {
-        overview_text
-    };
-    let answer = overview(&session, limit, args.mine)?;
+    let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
-    reply_with_pending(&session, answer, owed, text)
+    let lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
+        if shell::printer() == Printer::Lines {
+            // `start` has said what the panel is worth.
+            answer
+                .notes
+                .retain(|note| !matches!(note, Note::Charter(_)));
+        }
+        texts::plain_status::lines(&session, &answer.view)?
+    } else if args.mine {
+        with_pending(proposals_text(&answer.view), &owed)
+    } else {
+        with_pending(overview_text(&answer.view), &owed)
+    };
+    reply_with_panel(&session, answer, owed, lines)
 }
 
-fn reply_with_pending<V: Serialize>(
-    session: &Session,
-    found: Answer<V>,
-    owed: Bounded<Owed>,
-    text: fn(&V) -> Text,
-) -> CommandResult {
-    let takeover = needs::takeover(session)?.map(ListedNeed::from);
-    let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
-    lines.push(text(&found.view));
+/// Returns whether the ledger has something that only the words of the protocol can say.
+fn has_trouble(view: &Overview) -> bool {
+    !view.pinned
+        || view.questions > 0
+        || !view.faults.shown.is_empty()
+        || !view.forks.is_empty()
+        || view.subjects.shown.iter().any(|it| !it.rivals.is_empty())
+}
+
+fn with_pending(text: Text, owed: &Bounded<Owed>) -> Vec<Text> {
+    let mut lines = vec![text];
     lines.extend(owed.shown.iter().map(pending_line));
     if owed.more > 0 {
         lines.push(Text::of(Role::Faint, format!("… and {} more", owed.more)));
     }
+    lines
+}
+
+fn reply_with_panel<V: Serialize>(
+    session: &Session,
+    found: Answer<V>,
+    owed: Bounded<Owed>,
+    text: Vec<Text>,
+) -> CommandResult {
+    let takeover = needs::takeover(session)?.map(ListedNeed::from);
+    let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
+    lines.extend(text);
     let answer = Answer::yes(WithPending {
         view: found.view,
         owed,

@@ -46,7 +46,7 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
             push(&format!("--force-with-lease={branch}:{commit} ")),
         ),
         ForgeAction::Follow(commit) => (
-            "to remove the commits here too, which the owner then approves",
+            "to rewrite the branch here to what the forge has, which the owner then approves",
             format!(
                 "git fetch {url} {branch} && git quorum propose {commit} --rewrite -m 'Follow the forge'"
             ),

@@ -9,6 +9,7 @@ pub mod flow;
 pub mod health;
 pub mod needs;
 pub mod patch;
+pub mod plain_status;
 pub mod progress;
 pub mod proposal;
 pub mod question;

@@ -8,14 +8,13 @@ use super::progress::is_outdated;
 use super::proposal::{ProposalState, ProposalView};
 use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
 use super::proposed_value::override_own;
+use super::squash::title_of;
 use super::stack_files::{BranchRecord, StackFiles};
 use crate::charter::{MemberName, RefName};
-use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
 use crate::client::{Code, Context, Error, Result, Writer};
 use crate::id::{EntryId, Oid};
-use crate::ledger::limits::TITLE_BYTES;
 use crate::repo::Repo;
 use crate::repo::objects::history::CommitText;
 use crate::store::ChangedPaths;
@@ -49,6 +48,42 @@ impl Head {
         Ok(Some(Self { name, tip }))
     }
 
+    /// Reads what a request proposes. Returns `None` for a rewrite or a deletion too.
+    pub fn of_target(repo: &Repo, target: &Target) -> Result<Option<Self>> {
+        match target {
+            Target::Commit(revision) | Target::Merge(revision) => Self::read(repo, revision),
+            Target::Rewrite(_) | Target::Delete => Ok(None),
+        }
+    }
+
+    /// Records the change that was proposed from here, so that `propose --wait` goes on with it.
+    pub fn remember(
+        &self,
+        session: &Session,
+        change: EntryId,
+        title: Option<String>,
+    ) -> Result<()> {
+        StackFiles::of(session).save_branch(&BranchRecord {
+            name: self.name.clone(),
+            tip: self.tip,
+            change,
+            title,
+            worktree: session.repo.worktree_git_dir().canonicalize().ok(),
+        })
+    }
+
+    /// Returns what was last proposed from here, also under an earlier name of the branch.
+    fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
+        let files = StackFiles::of(session);
+        let mut record = files.branch(&self.name)?;
+        if record.is_none() && !self.is_detached() {
+            for name in session.repo.earlier_names(&self.name)? {
+                record = record.or(files.branch(&name)?);
+            }
+        }
+        Ok(record)
+    }
+
     fn is_detached(&self) -> bool {
         !self.name.starts_with(BRANCHES)
     }
@@ -69,6 +104,12 @@ pub(crate) fn propose_branch(
         Some(_) => None,
         None => search.own_change()?,
     };
+    if let Some(view) = &own
+        && request.title.is_none()
+    {
+        request.title = search.given_title(view).cloned();
+    }
+    let title = request.title.clone();
     let id = match own {
         Some(view) if search.is_up_to_date(&view)? => {
             if options.overrides && view.status.stack.is_none() {
@@ -94,11 +135,7 @@ pub(crate) fn propose_branch(
             propose_with(writer, context, &request, options)?.view.id
         }
     };
-    StackFiles::of(writer.session()).save_branch(&BranchRecord {
-        name: head.name.clone(),
-        tip: head.tip,
-        change: id,
-    })?;
+    head.remember(writer.session(), id, title)?;
     Ok(id)
 }
 
@@ -122,7 +159,7 @@ impl<'a> Search<'a> {
             member: writer.member(),
             head,
             request,
-            record: StackFiles::of(session).branch(&head.name)?,
+            record: head.record(session)?,
             commits: session.repo.commits_between(&landed, head.tip)?,
         })
     }
@@ -212,7 +249,16 @@ impl<'a> Search<'a> {
 
     fn has_new_title(&self, view: &ProposalView) -> bool {
         let title = self.request.title.as_ref();
-        title.is_some_and(|title| *title != view.title)
+        title.is_some_and(|title| *title != view.title && self.given_title(view) != Some(title))
+    }
+
+    /// Returns the title that the author gave a change. One of a single commit has its subject instead.
+    fn given_title(&self, view: &ProposalView) -> Option<&String> {
+        let record = self
+            .record
+            .as_ref()
+            .filter(|it| it.change == view.change_id);
+        record?.title.as_ref()
     }
 
     fn shares_a_file(&self, view: &ProposalView) -> Result<bool> {
@@ -259,15 +305,8 @@ impl<'a> Search<'a> {
             }
             None => tip,
         };
-        let text = CommitText::read(session.loaded.objects(), first)?;
-        let subject = text.message.lines().next().unwrap_or_default();
-        // A character has at most four bytes.
-        let most = if subject.len() > TITLE_BYTES {
-            TITLE_BYTES / 4
-        } else {
-            TITLE_BYTES
-        };
-        Ok(start_of(&subject.replace(char::is_control, " "), most))
+        let commit = CommitText::read(session.loaded.objects(), first)?;
+        Ok(title_of(&commit))
     }
 }
 

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::renewable::next_move;
 use super::status::{Duty, ProposalState};
@@ -140,7 +141,8 @@ impl Session {
         author: &MemberName,
         limit: usize,
     ) -> Result<Bounded<LostProposal>> {
-        let Bounded { shown, more } = self.waiting_for_authors(Some(author), limit)?;
+        let Bounded { shown, more } =
+            Bounded::first(Origins::of(self)?.lost_here(self, author)?, limit);
         let numbered = shown.iter().enumerate();
         let lost = numbered.map(|(index, view)| self.lost_proposal(view, index < MERGES_TRIED));
         let shown = lost.collect();

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
+use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::proposal_step::ask_person;
 use super::status::{Blocker, Duty, ProposalState};
@@ -108,6 +109,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
     let next = agenda.tasks.shown.first().map(|task| task.step.clone());
     Ok(Answer::yes(agenda)
         .next(next)
+        .notes(session.notes_on_forge()?)
         .notes(session.daily_notes(Some(&member))))
 }
 
@@ -128,7 +130,8 @@ impl Session {
         limit: usize,
     ) -> Result<Agenda> {
         let mut tasks = self.answer_tasks(member);
-        let lost = self.waiting_for_authors(Some(member), usize::MAX)?.shown;
+        let origins = Origins::of(self)?;
+        let lost = origins.lost_here(self, member)?;
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }
@@ -137,6 +140,10 @@ impl Session {
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;
         for proposal in open {
+            if origins.is_elsewhere(proposal) {
+                waiting += 1;
+                continue;
+            }
             let mut is_own_turn = false;
             for duty in proposal.status.duties_of(member) {
                 let Some(step) = self.step_for(proposal, member, duty) else {

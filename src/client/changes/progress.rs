@@ -149,8 +149,9 @@ impl Progress {
             (Stage::NeedsPerson, _) => Some(ask_person(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
             (_, Some(lower)) => Some(NextStep::Do(format!(
-                "fix {} on its own branch and run `git quorum propose --wait` there; then do the same \
-                 here",
+                "fix {0} on its own branch and run `git quorum propose --wait` there; then do the same \
+                 here. If it has no branch, fix it here, and make both one change: \
+                 git quorum propose --wait --replaces {0}",
                 lower.short()
             ))),
             (Stage::Outdated | Stage::Ended, None) => {

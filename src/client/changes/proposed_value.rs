@@ -2,6 +2,7 @@
 
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
+use super::file_sizes::check_file_sizes;
 use super::own_merge::Merger;
 use super::propose_request::Target;
 use super::review::{ReviewOptions, review_with};
@@ -12,7 +13,7 @@ use crate::charter::{History, RefName};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep, Note};
+use crate::client::{Code, NextStep, Note, has_service};
 use crate::consensus::State;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Review, Statement, Verdict, Withdraw};
@@ -98,6 +99,7 @@ impl Order<'_> {
         if from == ready.wanted.to {
             return Err(has_value(session, name, from)?);
         }
+        check_file_sizes(session, from, ready.wanted.to)?;
         Ok(Prepared::Ready(Box::new(ready)))
     }
 
@@ -151,7 +153,13 @@ impl Order<'_> {
         let mut squash = None;
         if squashes {
             let whole = squash.insert(Squash::of(session, &branch, from)?);
-            ready.wanted.text = whole.text(&intent.title, intent.description.as_deref());
+            // The commit may land as it is, and its cherry-pick gets the title. Both must agree.
+            if has_service(&session.repo)
+                && let Some(subject) = whole.only_subject()
+            {
+                ready.wanted.title = subject;
+            }
+            ready.wanted.text = whole.text(&ready.wanted.title, intent.description.as_deref());
         }
         if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
             return Ok(Some(Prepared::Open(id)));
@@ -271,7 +279,7 @@ fn squash_into(
     if tree == objects.tree_of(from)? {
         return Err(contained(name, tip));
     }
-    let words = (merger.title, ready.wanted.text.as_str());
+    let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
     let made = squash.store(tree, words, merger.writer.member())?;
     ready.wanted.to = Some(made);
     ready.sources.push(tip);
@@ -478,9 +486,9 @@ fn not_descendant_step(session: &Session) -> Result<NextStep> {
 
 /// A merge of the commit would change no file, so reviewers would see nothing.
 fn contained(name: &RefName, commit: Oid) -> Error {
-    let message = format!("{name} contains {commit} already, and a merge would change no file.");
-    let advice = "nothing is left to do, unless somebody reverted your change: then make a new commit \
-                  with it";
+    let message = format!("{commit} would change no file of {name}.");
+    let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
+                  is empty, make a new commit that changes a file";
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
 }
 

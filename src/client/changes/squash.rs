@@ -6,6 +6,7 @@ use super::branch::Branch;
 use super::squash_text::{Message, compose};
 use crate::charter::MemberName;
 use crate::client::error::Result;
+use crate::client::excerpt::start_of;
 use crate::client::session::Session;
 use crate::id::Oid;
 use crate::ledger::limits;
@@ -40,6 +41,14 @@ impl<'a> Squash<'a> {
             from,
             commits,
         })
+    }
+
+    /// Returns the subject of the only commit. `None` for several commits, and for no subject.
+    pub fn only_subject(&self) -> Option<String> {
+        match &*self.commits {
+            [only] => Some(title_of(only)).filter(|it| !it.is_empty()),
+            _ => None,
+        }
     }
 
     /// Returns the text of the proposal. It credits the authors of all commits but the first.
@@ -119,6 +128,18 @@ impl<'a> Squash<'a> {
         let tip = objects.commit_time(self.branch.tip).unwrap_or(0);
         Ok(objects.commit_time(self.from)?.max(tip).min(limits::TIME))
     }
+}
+
+/// Returns the subject of a commit, cut to the length of a title.
+pub(super) fn title_of(commit: &CommitText) -> String {
+    let subject = commit.message.lines().next().unwrap_or_default();
+    // A character has at most four bytes.
+    let most = if subject.len() > limits::TITLE_BYTES {
+        limits::TITLE_BYTES / 4
+    } else {
+        limits::TITLE_BYTES
+    };
+    start_of(subject.replace(char::is_control, " ").trim(), most)
 }
 
 /// Returns the name and the address in the value of an `author` or `committer` header.

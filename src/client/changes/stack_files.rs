@@ -27,7 +27,7 @@ const SOURCES: &str = "sources";
 /// The directory of the records of branches.
 const BRANCHES: &str = "branches";
 
-/// What `propose --wait` last proposed from a branch.
+/// What was last proposed from a branch.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct BranchRecord {
     /// The full name of the branch, or a name for a detached `HEAD`.
@@ -35,6 +35,10 @@ pub(super) struct BranchRecord {
     pub tip: Oid,
     /// The id of a proposal, or of a stacked change.
     pub change: EntryId,
+    /// The value of `-m`. Version 0.2.0 recorded neither it nor the working tree.
+    pub title: Option<String>,
+    /// The git directory of the working tree that proposed it.
+    pub worktree: Option<PathBuf>,
 }
 
 /// What a member wants to propose, with nothing left to look up.

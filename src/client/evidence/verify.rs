@@ -302,6 +302,7 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
     });
     let ways_out = bypasses.into_iter().map(Note::Bypassed);
     Ok(answer
+        .notes(session.notes_on_forge()?)
         .notes(session.notes)
         .notes(former)
         .notes(ways_out)

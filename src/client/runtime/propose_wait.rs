@@ -13,11 +13,11 @@ use super::wait::INTERVAL;
 use crate::client::changes::branch_change::{Head, propose_branch};
 use crate::client::changes::owners_override::OwnersOverride;
 use crate::client::changes::progress::{Progress, Stage};
-use crate::client::changes::propose::{Propose, ProposeOptions, Target, propose_with};
+use crate::client::changes::propose::{Propose, ProposeOptions, propose_with};
 use crate::client::session::Session;
 use crate::client::session::service::has_service;
 use crate::client::{
-    Answer, Bounded, Code, Context, Error, NextStep, Result, SHOWN, WriteOptions, Writer,
+    Answer, Bounded, Code, Context, Error, NextStep, Note, Result, SHOWN, WriteOptions, Writer,
 };
 use crate::id::EntryId;
 use crate::quote;
@@ -70,10 +70,7 @@ pub(crate) fn propose_and_wait(
     mut report: impl FnMut(&Progress) -> ControlFlow<()>,
 ) -> Result<Answer<Awaited>> {
     let started = Instant::now();
-    let head = match &order.request.target {
-        Target::Commit(revision) | Target::Merge(revision) => Head::read(repo, revision)?,
-        Target::Rewrite(_) | Target::Delete => None,
-    };
+    let head = Head::of_target(repo, &order.request.target)?;
     let is_checked_out = head.is_some() && head == Head::read(repo, "HEAD")?;
     if is_checked_out && repo.is_merging() {
         let message = "A merge or a rebase has stopped halfway here, so nothing was proposed.";
@@ -106,12 +103,15 @@ pub(crate) fn propose_and_wait(
         }
         repetitions += 1;
     };
-    if is_checked_out && let Some(head) = head {
-        catch_up(
-            Session::open(repo.clone(), context)?,
-            &head,
-            &mut answer.view,
-        )?;
+    let session = Session::open(repo.clone(), context)?;
+    if is_checked_out && let Some(head) = &head {
+        catch_up(&session, head, &mut answer.view)?;
+    }
+    if answer.view.progress.stage == Stage::Landed {
+        // The author's next branch begins there.
+        answer = answer.notes(session.follow_landings()?);
+        let tags = tags_left(&session, answer.view.id, head)?;
+        answer = answer.notes(tags);
     }
     Ok(answer)
 }
@@ -183,9 +183,25 @@ fn follow(
     })
 }
 
-/// Lists what is not committed, and moves the branch of a landed change if that loses nothing. In a
-/// clone of `start`, the protected branch follows too.
-fn catch_up(session: Session, proposed: &Head, view: &mut Awaited) -> Result<()> {
+/// Names the tags on the commits that a landing has replaced.
+fn tags_left(session: &Session, change: EntryId, head: Option<Head>) -> Result<Vec<Note>> {
+    let mut notes = Vec::new();
+    if let (Some(landed), Some(head)) = (session.decided_value(change), head)
+        && landed != head.tip
+    {
+        for (tag, is_annotated) in session.repo.tags_between(landed, head.tip)? {
+            notes.push(Note::TagLeft {
+                tag,
+                is_annotated,
+                landed,
+            });
+        }
+    }
+    Ok(notes)
+}
+
+/// Lists what is not committed, and moves the branch of a landed change if that loses nothing.
+fn catch_up(session: &Session, proposed: &Head, view: &mut Awaited) -> Result<()> {
     let repo = &session.repo;
     let files = repo.uncommitted()?;
     if view.progress.stage == Stage::Landed
@@ -199,15 +215,6 @@ fn catch_up(session: Session, proposed: &Head, view: &mut Awaited) -> Result<()>
         } else if let Err(error) = repo.move_head(landed) {
             view.not_moved = Some(error.to_string());
         }
-    }
-    if view.progress.stage == Stage::Landed
-        && has_service(repo)
-        && let Some(branch) = view.progress.proposal.subject.ref_name()
-        && repo.head()?.as_deref() != Some(branch.as_str())
-        && let Some(landed) = session.decided_value(view.id)
-    {
-        // The author's next branch begins there. If it cannot move, `git pull` says why.
-        repo.fast_forward(branch.as_str(), landed)?;
     }
     view.uncommitted = Bounded::first([files.changed, files.untracked].concat(), SHOWN);
     Ok(())

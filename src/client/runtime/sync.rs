@@ -117,5 +117,6 @@ pub fn sync(participant: &mut Participant) -> Result<Answer<Synced>> {
     } else {
         Answer::yes(view).next(next)
     };
+    let answer = answer.notes(session.follow_landings()?);
     Ok(answer.notes(session.daily_notes(participant.member())))
 }

@@ -588,6 +588,12 @@ fn not_here(pin: EntryId) -> Error {
 fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
+        ([], _) if service::has_service(repo) => {
+            let message =
+                "Nothing is protected here, because `git quorum start` has not succeeded yet.";
+            Err(Error::new(Code::NoLedger, message)
+                .next(NextStep::Do("the owner runs: git quorum start".to_owned())))
+        }
         ([], _) => Err(LoadError::NoLedger.into()),
         ([one], _) => Ok(*one),
         (several, Some(asked)) => find_id(asked, "ledger", several.iter().copied()),

@@ -1,7 +1,8 @@
 //! A clone that `start` has set up. Its remote is the user's own service.
 
 use super::{REMOTE_KEY, Session};
-use crate::client::{Code, Error, NextStep};
+use crate::charter::RefName;
+use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
 use crate::repo::Repo;
 
@@ -27,6 +28,46 @@ pub(crate) fn with_limits_for(repo: &Repo, remote: &str) -> Repo {
 }
 
 impl Session {
+    /// Brings the protected branches of a clone of `start` to what has landed. Names those that stay behind.
+    pub(crate) fn follow_landings(&self) -> Result<Vec<Note>> {
+        let mut notes = Vec::new();
+        if !has_service(&self.repo) {
+            return Ok(notes);
+        }
+        for (branch, landed) in self.protected_branches()? {
+            // The landing has happened, whatever stops Git here. `git pull` names the cause.
+            if !self.repo.catch_up(branch.as_str(), landed).unwrap_or(false) {
+                notes.push(Note::Behind(RefName::shorten(branch.as_str()).to_owned()));
+            }
+        }
+        Ok(notes)
+    }
+
+    /// Returns the remote of the forge. `None` outside of a clone of `start`.
+    pub(crate) fn forge_remote(&self) -> Result<Option<String>> {
+        match self.repo.config(REMOTE_KEY)? {
+            Some(service) if has_service(&self.repo) => Ok(self.repo.usual_remote(&service)?),
+            _ => Ok(None),
+        }
+    }
+
+    /// Names the protected branches that the forge was seen to hold with commits that have not landed.
+    pub(crate) fn notes_on_forge(&self) -> Result<Vec<Note>> {
+        let mut notes = Vec::new();
+        let Some(forge) = self.forge_remote()? else {
+            return Ok(notes);
+        };
+        for (branch, landed) in self.protected_branches()? {
+            let tracking = format!("{forge}/{}", RefName::shorten(branch.as_str()));
+            if let Some(seen) = self.repo.read(&format!("refs/remotes/{tracking}"))?
+                && !self.loaded.objects().is_ancestor(seen, landed)?
+            {
+                notes.push(Note::ForgeAhead(tracking));
+            }
+        }
+        Ok(notes)
+    }
+
     /// Replaces the error of a sync if it means that the service is not running.
     pub(super) fn or_service_down(&self, remote: &str, error: Error) -> Error {
         if !is_service(&self.repo, remote) {

@@ -1,10 +1,13 @@
-//! Judges a push to the forge that a panel mirrors to (spec, "Clones", section 2). The forge has no
-//! gate, so this hook may be all that stops the push.
+//! Judges pushes to the forge that a panel mirrors to, and pulls from there (spec, "Clones"). The
+//! forge has no gate, so a hook may be all that stops a push.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::rule;
-use super::state::{Protected, ledger_remote, read_and_update_list, read_values, tracking};
+use super::state::{
+    CloneState, Protected, ledger_remote, read_and_update_list, read_values, tracking, unreadable,
+};
+use super::transaction::{NewValue, Update};
 use crate::gate::commands::PushedRef;
 use crate::gate::protected::steps;
 use crate::gate::refusal::{Refusal, RefusalCode};
@@ -15,8 +18,53 @@ use crate::repo::Repo;
 /// The setting that marks a clone whose ledger a panel of the user holds.
 pub(crate) const PANEL_KEY: &str = "quorum.panel";
 
-/// The remote that is the forge in such a clone.
-pub(super) const FORGE: &str = "origin";
+pub(super) fn has_panel(repo: &Repo) -> Result<bool, Refusal> {
+    Ok(repo.config(PANEL_KEY).map_err(unreadable)?.is_some())
+}
+
+/// Returns the remote that is the forge. `None` unless the clone has a panel.
+pub(super) fn remote(repo: &Repo) -> Result<Option<String>, Refusal> {
+    if !has_panel(repo)? {
+        return Ok(None);
+    }
+    repo.usual_remote(&ledger_remote(repo)?).map_err(unreadable)
+}
+
+/// Returns whether a ref is to get the value that the forge was seen to hold.
+pub(super) fn is_pulled(repo: &Repo, update: &Update) -> Result<bool, Refusal> {
+    let Some(name) = remote(repo)?.and_then(|forge| tracking(&forge, &update.name)) else {
+        return Ok(false);
+    };
+    let seen = repo.read(&name).map_err(unreadable)?;
+    Ok(seen.map(NewValue::Object) == Some(update.new))
+}
+
+/// Judges a pull again with the entries of the panel, because the forge has brought none.
+pub(super) fn judge_pull(
+    repo: &Repo,
+    name: &str,
+    judge: impl FnOnce(&CloneState) -> Result<(), Refusal>,
+) -> Result<(), Refusal> {
+    let panel = ledger_remote(repo)?;
+    let refspecs = repo.config_all(&format!("remote.{panel}.fetch"));
+    let fetched = repo
+        .expecting_quick_listing()
+        .fetch(&panel, &refspecs.map_err(unreadable)?);
+    if fetched.is_err() {
+        let reason = format!("{name}: this clone knows no decision for what the forge holds");
+        let refusal = Refusal::new(RefusalCode::NoProposal, reason, "ask the panel");
+        return Err(refusal.then("git quorum sync".to_owned()));
+    }
+    match judge(&read_and_update_list(repo)?) {
+        Err(refusal) if refusal.code != RefusalCode::WentBack => {
+            let reason = format!("{name} on the forge has commits that did not land");
+            let help =
+                "the panel proposes their merge within five minutes; pull when that has landed";
+            Err(Refusal::new(refusal.code, reason, help))
+        }
+        judged => judged,
+    }
+}
 
 /// Allows a protected ref of the forge the values that it allows in the clone. So the owner can
 /// restore a branch that somebody has deleted or rewritten there.
@@ -49,8 +97,8 @@ fn judge_move(scene: &Scene<'_>, moved: &PushedRef, seen: &[Oid]) -> Result<(), 
         Some(_) => format!("no decision moves it to {}", short_value(*new)),
         None => "no decision deletes it".to_owned(),
     };
-    let reason = format!("{name} is protected, also on {FORGE}, and {what}");
-    let help = format!("propose it; the panel pushes to {FORGE} what has landed");
+    let reason = format!("{name} is protected, also on the forge, and {what}");
+    let help = "propose it; the panel pushes to the forge what has landed";
     let refusal = Refusal::new(RefusalCode::NoProposal, reason, help);
     Err(refusal.then(scene.propose_command(name, &proposed(*new))))
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::forge::{self, FORGE, PANEL_KEY};
+use super::forge;
 use super::protected_list;
 use super::rule;
 use super::state::{
@@ -71,8 +71,13 @@ pub fn judge_transaction(
     }
     let state = state?;
     for update in moves {
-        let judged = judge_update(&state, update, &remote, &values);
-        judged.map_err(|refusal| with_undo_hint(refusal, reflog_action))?;
+        let mut judged = judge_update(repo, &state, update, &remote, &values);
+        if judged.is_err() && forge::is_pulled(repo, update)? {
+            judged = forge::judge_pull(repo, &update.name, |state| {
+                judge_update(repo, state, update, &remote, &values)
+            });
+        }
+        judged.map_err(|refusal| with_undo_hint(refusal, update.new, reflog_action))?;
     }
     Ok(())
 }
@@ -97,6 +102,7 @@ pub(in crate::gate) fn leaves_as_is(
 }
 
 fn judge_update(
+    repo: &Repo,
     state: &CloneState,
     update: &Update,
     remote: &str,
@@ -119,12 +125,17 @@ fn judge_update(
     };
     let seen = state.seen(remote, name, values);
     state.with_scene(std::slice::from_ref(&moved), values, |scene| {
-        judge_move(scene, &moved, &seen)
+        judge_move(repo, scene, &moved, &seen)
     })
 }
 
 /// Judges a move of a protected ref by its chain of decisions.
-fn judge_move(scene: &Scene<'_>, moved: &PushedRef, seen: &[Oid]) -> Result<(), Refusal> {
+fn judge_move(
+    repo: &Repo,
+    scene: &Scene<'_>,
+    moved: &PushedRef,
+    seen: &[Oid],
+) -> Result<(), Refusal> {
     let PushedRef { name, old, new } = moved;
     let parsed = name.parse::<RefName>().ok();
     let chain = parsed.as_ref().and_then(|parsed| scene.chain(parsed));
@@ -155,31 +166,52 @@ fn judge_move(scene: &Scene<'_>, moved: &PushedRef, seen: &[Oid]) -> Result<(), 
         to: *new,
     };
     let refusal = not_backed(scene, parsed, &ref_chain, ref_move);
-    Err(for_a_clone(scene, refusal, name, *new))
+    Err(for_a_clone(repo, scene, refusal, moved)?)
 }
 
 /// Replaces help that is meant for somebody who pushes with help for somebody who works here.
-fn for_a_clone(scene: &Scene<'_>, refusal: Refusal, name: &str, new: Option<Oid>) -> Refusal {
+fn for_a_clone(
+    repo: &Repo,
+    scene: &Scene<'_>,
+    refusal: Refusal,
+    PushedRef { name, new, .. }: &PushedRef,
+) -> Result<Refusal, Refusal> {
     let refusal = match (refusal.code, new) {
         (RefusalCode::NoProposal, None) => {
             with_help(refusal, "propose the deletion").then(scene.propose_command(name, "--delete"))
         }
-        (RefusalCode::NoProposal, Some(commit)) => with_help(
-            refusal,
-            "keep the commit on a branch and propose it; if it is decided, run git quorum sync",
-        )
-        // The refused commit is on no branch yet.
-        .then(format!(
-            "git switch -c NAME {} && {}",
-            commit.short(),
-            scene.propose_command(name, "")
-        )),
+        (RefusalCode::NoProposal, Some(commit)) => {
+            let propose = scene.propose_command(name, "");
+            let help =
+                "keep the commit on a branch and propose it; if it is decided, run git quorum sync";
+            let keep = keeping_command(repo, name, *commit)?;
+            with_help(refusal, help).then(format!("{keep} && {propose}"))
+        }
         _ => refusal,
     };
-    Refusal {
+    Ok(Refusal {
         reason: format!("{name}: {}", refusal.reason),
         ..refusal
+    })
+}
+
+/// Returns the command that puts a refused commit on a new branch.
+fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
+    let commit = commit.short();
+    let switch = format!("git switch -c NAME {commit}");
+    match repo.head().map_err(unreadable)? {
+        Some(head) if head == name => {}
+        None if repo.is_merging() => return Ok(format!("git rebase --abort && {switch}")),
+        _ => return Ok(switch),
     }
+    // The files are those of the commit already, and Git would refuse to check them out. After a
+    // cherry-pick or a revert it refuses `switch` too.
+    let create = if repo.is_picking() {
+        "checkout -b"
+    } else {
+        "switch -c"
+    };
+    Ok(format!("git {create} NAME && git reset -q {commit}"))
 }
 
 fn with_help(refusal: Refusal, help: &str) -> Refusal {
@@ -192,14 +224,21 @@ fn with_help(refusal: Refusal, help: &str) -> Refusal {
 
 /// Adds how to put the files back, if Git has changed them already: a fast-forward changes the
 /// files before it asks the hook.
-fn with_undo_hint(refusal: Refusal, reflog_action: Option<&str>) -> Refusal {
+fn with_undo_hint(refusal: Refusal, new: NewValue, reflog_action: Option<&str>) -> Refusal {
     let action = reflog_action.unwrap_or_default();
+    let NewValue::Object(commit) = new else {
+        return refusal;
+    };
     if !action.starts_with("merge") && !action.starts_with("pull") {
         return refusal;
     }
-    let undo = "to put the files back: git reset --merge";
+    // `git reset --merge` would also throw away what is staged.
+    let undo = format!(
+        "to put the files back: git read-tree -mu {} HEAD",
+        commit.short()
+    );
     let help = if refusal.help.is_empty() {
-        undo.to_owned()
+        undo
     } else {
         format!("{}\n{undo}", refusal.help)
     };
@@ -232,8 +271,7 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
 /// panel, also refuses an undecided value for the forge. Allows every other push.
 pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<(), Refusal> {
     if !goes_to(repo, target, &ledger_remote(repo)?)? {
-        let has_panel = repo.config(PANEL_KEY).map_err(unreadable)?.is_some();
-        if has_panel && goes_to_forge(repo, target, pushed)? {
+        if forge::has_panel(repo)? && goes_to_forge(repo, target, pushed)? {
             return forge::judge_push(repo, pushed);
         }
         return Ok(());
@@ -264,7 +302,7 @@ pub fn judge_push(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Res
     })
 }
 
-/// Returns whether a push goes to `origin`, or to the remote that the settings choose for its refs.
+/// Returns whether a push goes to the forge, or to the remote that the settings choose for its refs.
 fn goes_to_forge(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Result<bool, Refusal> {
     for moved in pushed {
         if let Some(remote) = repo.push_remote(&moved.name).map_err(unreadable)?
@@ -273,7 +311,10 @@ fn goes_to_forge(repo: &Repo, target: &PushTarget, pushed: &[PushedRef]) -> Resu
             return Ok(true);
         }
     }
-    goes_to(repo, target, FORGE)
+    match forge::remote(repo)? {
+        Some(forge) => goes_to(repo, target, &forge),
+        None => Ok(false),
+    }
 }
 
 /// Refuses a ref that Git could take for a guarded one. The pusher may have named the guarded ref,

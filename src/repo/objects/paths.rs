@@ -21,20 +21,25 @@ impl Objects {
         Ok(found)
     }
 
-    /// Stores the tree of a commit with these files in its top directory. A file keeps its mode.
-    pub(in crate::repo) fn tree_with_files(
+    /// Stores a tree with another content at a path, whose directories must exist. A file keeps its mode.
+    pub(in crate::repo) fn tree_with_file(
         &self,
-        commit: Oid,
-        files: &[(&str, Vec<u8>)],
+        tree: Oid,
+        path: &str,
+        content: &[u8],
     ) -> Result<Oid, RepoError> {
-        let tree = self.tree_of(commit)?;
         let raw = self.raw_tree(tree)?;
         let mut all = entries(tree, &raw)?;
-        for (name, content) in files {
-            let (name, oid, mode) = (name.as_bytes(), self.write_blob(content)?, 0o100_644);
-            match all.iter_mut().find(|it| it.name == name) {
-                Some(entry) => entry.oid = oid,
-                None => all.push(TreeEntry { name, mode, oid }),
+        let (name, below) = path.split_once('/').unwrap_or((path, ""));
+        let (name, mode) = (name.as_bytes(), 0o100_644);
+        match all.iter_mut().find(|it| it.name == name) {
+            Some(entry) if entry.is_tree() => {
+                entry.oid = self.tree_with_file(entry.oid, below, content)?;
+            }
+            Some(entry) => entry.oid = self.write_blob(content)?,
+            None => {
+                let oid = self.write_blob(content)?;
+                all.push(TreeEntry { name, mode, oid });
             }
         }
         self.write(ObjectKind::Tree, &encode_tree(all))

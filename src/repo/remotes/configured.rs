@@ -56,6 +56,25 @@ impl Repo {
         })
     }
 
+    /// Returns the user's usual remote, which is not `besides`: `origin`, the only one, or the one
+    /// that `main` or `master` tracks.
+    pub(crate) fn usual_remote(&self, besides: &str) -> Result<Option<String>, RepoError> {
+        let mut names = self.remotes()?;
+        names.remove(besides);
+        if names.len() == 1 {
+            return Ok(names.pop_first());
+        }
+        let candidates = [
+            Some("origin".to_owned()),
+            self.config("branch.main.remote")?,
+            self.config("branch.master.remote")?,
+        ];
+        Ok(candidates
+            .into_iter()
+            .flatten()
+            .find(|it| names.contains(it)))
+    }
+
     /// Returns the address from which git fetches. `remote` is a name or itself an address.
     pub fn fetch_address(&self, remote: &str) -> Result<String, RepoError> {
         let first = self.addresses(remote)?.into_iter().next();

@@ -13,7 +13,7 @@ use crate::client::file::{directory_of, json_line};
 use crate::client::runtime::events::{Event, EventKind};
 use crate::client::{Context, Error, Result, WriteOptions};
 use crate::id::Digest;
-use crate::service::mirror::DryPush;
+use crate::service::mirror::{DryPush, MirrorState};
 use crate::service::panel::opening::{fetched_session, open_clone};
 use crate::service::panel::proof::{Bench, Proof};
 use crate::service::panel::report::{Report, context_of_panel, request_in};
@@ -22,8 +22,8 @@ use crate::service::panel::{
     Link, Panel, PanelNews, Polling, Publisher, Runner, Serve, Wake, Wakers,
 };
 use crate::service::restore::ensure_may_sign;
-use crate::service::state::StateFile;
 use crate::service::state::signed::{SignedSettings, unsigned};
+use crate::service::state::{PanelHome, StateFile};
 
 /// How often the service looks for new panels and requests.
 const POLL: Duration = Duration::from_secs(1);
@@ -154,14 +154,24 @@ impl Keeper<'_> {
         let mut settings = Settings::parse(signed.text(), &self.file, user)?;
         settings.name.clone_from(&self.name);
         self.prove(&signed, &settings, report)?;
+        if PanelHome(self.directory().to_owned()).is_untried() {
+            report.failure = None;
+            self.save(report)?;
+            // The next request of `start` opens the panel.
+            self.rest(Duration::MAX);
+            return Ok(());
+        }
         ensure_may_sign(
             self.directory(),
             settings.mirror.as_ref(),
             &self.context,
             &self.serve.git,
         )?;
-        if let (Some(mirror), Some(DryPush::Denied { .. })) =
-            (&mut settings.mirror, &report.proof.mirror)
+        // Forges lock out an address after many failed logins. A login that has worked may work again.
+        if let Some(mirror) = &mut settings.mirror
+            && matches!(report.proof.mirror, Some(DryPush::Denied { .. }))
+            && MirrorState::read(self.directory())?
+                .is_none_or(|it| it.url != mirror.url || it.mirrored.is_none())
         {
             mirror.paused = true;
         }

@@ -143,7 +143,7 @@ impl MirrorState {
             }
             MirrorCondition::Deleted => format!("somebody deleted {branch} on the forge"),
             MirrorCondition::Forgotten { .. } => format!(
-                "the forge lacks commits of {branch}, and the panel no longer knows whether \
+                "the forge lacks commits of {branch}, and the panel cannot tell whether \
                  somebody removed them"
             ),
             MirrorCondition::Undecided => {
@@ -177,13 +177,15 @@ impl MirrorState {
         Some(self.step(action))
     }
 
-    /// Returns the owner's other choice if the forge has lost commits: to remove them here too.
+    /// Returns the owner's other choice if the forge has lost commits, or will never take them: to
+    /// remove them here too.
     pub fn other_step(&self) -> Option<NextStep> {
         match self.condition {
             MirrorCondition::Rewritten { forge }
             | MirrorCondition::Forgotten { forge: Some(forge) } => {
                 Some(self.step(ForgeAction::Follow(forge)))
             }
+            MirrorCondition::Refused { .. } => Some(self.step(ForgeAction::Follow(self.mirrored?))),
             _ => None,
         }
     }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use super::charter::key_in;
-use super::detect::FORGE;
+use super::detect::forge_remote;
 use super::forge_address::push_addresses;
 use super::locate::DRAFT_KEY;
 use super::names::{AUTHOR, OWNER, REMOTE};
@@ -29,6 +29,14 @@ const AUTHORS: &str = "quorum-author";
 
 /// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.
 const NEW_KEYS: &str = "new";
+
+/// The settings with which `git quorum --help` works without a man page. Git turns that command into
+/// `git help quorum`, and gives the viewer the name of each page.
+const VIEWER: (&str, &str) = ("man.viewer", "git-quorum");
+const HELP: (&str, &str) = (
+    "man.git-quorum.cmd",
+    r#"f() { if test "$1" = git-quorum && ! man -w "$1" >/dev/null 2>&1; then git-quorum --help; else man "$@"; fi; }; f"#,
+);
 
 /// Returns the key file of an author that `--author` has added. `None` is the clone's own author.
 pub(super) fn author_key(repo: &Repo, name: Option<&MemberName>) -> PathBuf {
@@ -132,15 +140,13 @@ pub(super) struct Link<'a> {
     pub author: &'a MemberName,
     /// The full name of the protected branch.
     pub branch: &'a str,
+    pub has_mirror: bool,
 }
 
 /// Sets the remote, the author and the hooks, and brings the protected branch up to date.
 pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     let repo = site.repo;
     let short = RefName::shorten(link.branch);
-    // A renamed branch still tracks its old name.
-    let is_new = repo.config(&format!("branch.{short}.remote"))?.as_deref() != Some(REMOTE)
-        || repo.config(&format!("branch.{short}.merge"))?.as_deref() != Some(link.branch);
     configure(site, link)?;
     let tracking = format!("refs/remotes/{REMOTE}/{short}");
     repo.fetch(REMOTE, &[format!("+{}:{tracking}", link.branch)])?;
@@ -161,16 +167,13 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     };
     join(repo, site.context, &request)?;
     let mut notes = Vec::new();
-    if is_new && let Some(commit) = repo.read(&tracking)? {
-        if !repo.fast_forward(link.branch, commit)? {
-            notes.push(Note::Install(format!(
-                "{short} was left as it is, because it has other commits, or files of yours are in \
-                 the way. Save those, and run `git pull` there."
-            )));
-        }
-        repo.set_config(&format!("branch.{short}.merge"), link.branch)?;
-        repo.set_config(&format!("branch.{short}.remote"), REMOTE)?;
+    if let Some(commit) = repo.read(&tracking)?
+        && !repo.fast_forward(link.branch, commit)?
+        && !repo.catch_up(link.branch, commit)?
+    {
+        notes.push(Note::Behind(short.to_owned()));
     }
+    choose_upstream(repo, link)?;
     let hooks = Install::Clone {
         program: site.home.program(),
         remote: None,
@@ -183,6 +186,38 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     }
     repo.unset_config(DRAFT_KEY)?;
     Ok(notes)
+}
+
+/// Returns the remote that a branch tracks. `None` if it tracks none, or another name there, as
+/// after a renaming.
+fn tracked_remote(repo: &Repo, branch: &str) -> Result<Option<String>> {
+    let short = RefName::shorten(branch);
+    if repo.config(&format!("branch.{short}.merge"))?.as_deref() != Some(branch) {
+        return Ok(None);
+    }
+    Ok(repo.config(&format!("branch.{short}.remote"))?)
+}
+
+fn track(repo: &Repo, branch: &str, remote: &str) -> Result<()> {
+    let short = RefName::shorten(branch);
+    repo.set_config(&format!("branch.{short}.merge"), branch)?;
+    Ok(repo.set_config(&format!("branch.{short}.remote"), remote)?)
+}
+
+/// Lets the branch track her forge, so that tags and relative addresses of submodules work as before.
+/// Without a mirror, only the service has what lands.
+fn choose_upstream(repo: &Repo, link: &Link<'_>) -> Result<()> {
+    let tracked = tracked_remote(repo, link.branch)?;
+    let wanted = match forge_remote(repo)? {
+        Some(forge) if link.has_mirror => {
+            tracked.clone().filter(|it| it != REMOTE).unwrap_or(forge)
+        }
+        _ => REMOTE.to_owned(),
+    };
+    if tracked.as_ref() == Some(&wanted) {
+        return Ok(());
+    }
+    track(repo, link.branch, &wanted)
 }
 
 fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
@@ -217,6 +252,8 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         (&for_pushes, url.clone()),
         // The service takes the files of Git LFS from this clone, and serves none.
         (&skip_lfs_key(REMOTE), "true".to_owned()),
+        // The service has no tags, so `fetch.pruneTags` would delete all of hers.
+        (&format!("remote.{REMOTE}.pruneTags"), "false".to_owned()),
         (&url_key(), url),
         (REMOTE_KEY, REMOTE.to_owned()),
         (MEMBER_KEY, link.author.to_string()),
@@ -238,6 +275,10 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         repo.set_config(&fetch, &format!("+refs/heads/*:refs/remotes/{REMOTE}/*"))?;
         // The token must not travel through the user's proxy.
         repo.set_config(&format!("remote.{REMOTE}.proxy"), "")?;
+    }
+    if repo.config(VIEWER.0)?.is_none() {
+        repo.set_config(HELP.0, HELP.1)?;
+        repo.set_config(VIEWER.0, VIEWER.1)?;
     }
     // Git LFS downloads from the remote that a branch tracks.
     if let Some(forge) = push_addresses(site, Some(link.branch))?.first() {
@@ -275,12 +316,13 @@ pub(super) fn detach(repo: &Repo, branch: &str) -> Result<()> {
     if repo.remote_exists(REMOTE)? {
         repo.remove_remote(REMOTE)?;
     }
-    let short = RefName::shorten(branch);
-    if repo.remote_exists(FORGE)? {
-        repo.set_config(&format!("branch.{short}.remote"), FORGE)?;
-        repo.set_config(&format!("branch.{short}.merge"), branch)?;
+    if let Some(forge) = forge_remote(repo)?
+        && tracked_remote(repo, branch)?.is_none()
+    {
+        track(repo, branch, &forge)?;
     }
-    let names = [REMOTE_KEY, MEMBER_KEY, "quorum.key", SIGN_STATE_KEY];
+    repo.remove_config(VIEWER.0, VIEWER.1)?;
+    let names = [REMOTE_KEY, MEMBER_KEY, "quorum.key", SIGN_STATE_KEY, HELP.0];
     for name in names
         .into_iter()
         .chain([OWNER_SETTING, OWNER_KEY_SETTING, PANEL_KEY])

@@ -1,6 +1,7 @@
 //! The charter of one person and her panel, and the edits that bring a charter up to date.
 
 use super::document::{Document, TESTER};
+use super::links::cover_targets;
 use super::names::{AUTHOR, OWNER};
 use super::request::usage;
 use crate::charter::{
@@ -13,6 +14,8 @@ use crate::client::charter::workflow::parse_paths;
 use crate::client::file::{directory_of, remove_if_present};
 use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Result, parse_name, public_key};
+use crate::id::Oid;
+use crate::repo::Repo;
 use crate::service::reviewer::export::OBEYED;
 use crate::service::state::PanelHome;
 
@@ -52,6 +55,8 @@ pub(super) struct Wishes<'a> {
     pub authors: Vec<(MemberName, PublicKey)>,
     /// `None` leaves the check as it is.
     pub check: Option<&'a str>,
+    /// The commit whose links the owner's paths follow. `None` leaves them as they are.
+    pub commit: Option<(&'a Repo, Oid)>,
 }
 
 /// Returns the public key of a key file, which is created without a passphrase if it is missing.
@@ -171,7 +176,21 @@ impl Wishes<'_> {
             }
         }
         edits.extend(self.check_edits(charter)?);
+        edits.extend(self.link_edit(charter)?);
         Ok(edits)
+    }
+
+    /// Extends the owner's paths to what their links lead to.
+    fn link_edit(&self, charter: &Charter) -> Result<Option<CharterEdit>> {
+        let mut requirements = charter.rules().requirements.iter();
+        let hers = requirements.find(|it| it.name.as_str() == OWNER);
+        let (Some(old), Some((repo, commit))) = (hers, self.commit) else {
+            return Ok(None);
+        };
+        let mut new = old.clone();
+        cover_targets(&repo.objects()?, commit, &mut new.paths)?;
+        new.paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        Ok((new.paths.len() > old.paths.len()).then_some(CharterEdit::Require(new)))
     }
 
     fn check_edits(&self, charter: &Charter) -> Result<Vec<CharterEdit>> {

@@ -10,7 +10,7 @@ use super::attach::author_key;
 use super::cause::{Cause, Failure};
 use super::charter::check_of;
 use super::document::Document;
-use super::forge_address::note_on_mirror;
+use super::forge_address::{note_on_mirror, note_on_remotes};
 use super::instructions::Instructed;
 use super::locate::Situation;
 use super::request::{Site, Start, usage};
@@ -22,8 +22,9 @@ use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::daemon::Manager;
+use crate::service::mirror::{DryPush, ForgeBranch, MirrorState};
 use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
-use crate::service::state::PanelHome;
+use crate::service::state::{PanelHome, StateFile};
 use crate::wording::with_and;
 
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
@@ -35,8 +36,10 @@ const SEARCHED_LINES: usize = 2000;
 pub(crate) struct Started {
     /// The id of the ledger.
     pub ledger: EntryId,
-    /// Whether this run has created the ledger.
+    /// Whether the ledger is new: no earlier run has protected the branch with it.
     pub created: bool,
+    /// Whether no trial has passed yet. The clone and the forge are as before then.
+    pub untried: bool,
     /// What this run has changed in the settings and the charter, a line each.
     pub changes: Vec<String>,
     /// The files to which a commit of this run has added the line for agents.
@@ -102,31 +105,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         site.service().end_process()?;
     }
     let situation = Situation::of(site)?;
-    let mut instructed = Instructed::default();
-    let (ledger, created) = match situation {
-        Situation::New => {
-            let ledger;
-            (ledger, instructed) = create::first(site, request)?;
-            (ledger, true)
-        }
-        Situation::Own(old) | Situation::Lost(old) if request.again => {
-            (create::successor(site, request, old)?, true)
-        }
-        Situation::Own(ledger) | Situation::Team(ledger) => (ledger, false),
-        Situation::Lost(ledger) => {
-            let message = format!(
-                "{} has no panel for the ledger {}. The panel may be another user's, or XDG_DATA_HOME may \
-                 have had another value.",
-                quote::path(&site.home.0),
-                ledger.short()
-            );
-            let next = "if its keys are lost, the owner runs: git quorum start --again";
-            return Err(usage(message, next));
-        }
-    };
+    let (ledger, created, mut instructed) = find_or_create(site, request, situation)?;
     let panel = site.home.panel(ledger);
     let earlier = Report::read(&panel.0)?;
     let health = last_record(&panel)?.health;
+    let old_forge = MirrorState::read(&panel.0)?.map(|it| it.url);
     let is_team = matches!(situation, Situation::Team(_));
     let (mut updated, proposal) = if is_team {
         team::update(site, request, ledger)?
@@ -140,9 +123,18 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let deploy_key = deploy_key(&panel, &updated.document)?;
     run_logins(site, &panel, &request.logins)?;
-    let has_changed = created || !updated.changes.is_empty() || !request.logins.is_empty();
+    let was_untried = panel.is_untried();
+    let has_changed =
+        created || was_untried || !updated.changes.is_empty() || !request.logins.is_empty();
     let mut report = await_report(site, (&panel, &updated.document), has_changed)?;
     let tried_now = report.tried_since(earlier.as_ref());
+    if was_untried && report.failure.is_none() && report.proof.holds() {
+        StateFile::UNTRIED.remove(&panel.0)?;
+        let connected = update::update(site, &Start::default(), ledger, true)?;
+        updated.notes.extend(connected.notes);
+        Report::request(&panel.0)?;
+        report = await_report(site, (&panel, &updated.document), false)?;
+    }
     for red in health.red_checks() {
         if !tried_now.checks.contains(&red.check)
             && report.proof.checks.remove(&red.check).is_some()
@@ -162,6 +154,12 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if let Some(mirror) = updated.document.mirror() {
         updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
+        updated
+            .notes
+            .extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
+    }
+    if created && request.mirror.is_none() && updated.document.mirror().is_none() {
+        updated.notes.extend(note_on_remotes(site)?);
     }
     if created && site.person.is_none() && check_of(&updated.charter).is_none() {
         let warning = "No tests run, so a change that breaks them can land. \
@@ -174,9 +172,13 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         name: name.clone(),
         key: author_key(site.repo, Some(name)),
     });
+    if panel.is_untried() {
+        instructed = Instructed::default();
+    }
     let view = Started {
         ledger,
-        created,
+        created: created || was_untried,
+        untried: panel.is_untried(),
         changes: updated.changes,
         instructed: instructed.files,
         branch: RefName::shorten(&branch).to_owned(),
@@ -212,7 +214,46 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     } else {
         Answer::yes(view).next(proposal.map(NextStep::Status))
     };
-    Ok(answer.notes(updated.notes).notes(instructed.note))
+    Ok(answer.notes(updated.notes).notes(instructed.notes))
+}
+
+/// Returns the ledger of this run, whether it is new, and where the line for agents went.
+fn find_or_create(
+    site: &Site<'_>,
+    request: &Start,
+    situation: Situation,
+) -> Result<(EntryId, bool, Instructed)> {
+    match situation {
+        Situation::New => {}
+        Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
+            site.require_owner("finish the first `start`")?;
+            let panel = site.home.panel(ledger);
+            if !request.again {
+                return Ok((ledger, false, create::again_from_clone(site, &panel)?));
+            }
+            // It has decided nothing, so it needs no successor.
+            panel.retire()?;
+        }
+        Situation::Own(old) | Situation::Lost(old) if request.again => {
+            let ledger = create::successor(site, request, old)?;
+            return Ok((ledger, true, Instructed::default()));
+        }
+        Situation::Own(ledger) | Situation::Team(ledger) => {
+            return Ok((ledger, false, Instructed::default()));
+        }
+        Situation::Lost(ledger) => {
+            let message = format!(
+                "{} has no panel for the ledger {}. The panel may be another user's, or XDG_DATA_HOME may \
+                 have had another value.",
+                quote::path(&site.home.0),
+                ledger.short()
+            );
+            let next = "if its keys are lost, the owner runs: git quorum start --again";
+            return Err(usage(message, next));
+        }
+    }
+    let (ledger, instructed) = create::first(site, request)?;
+    Ok((ledger, true, instructed))
 }
 
 /// Keeps two runs in one clone from creating two ledgers.
@@ -270,6 +311,17 @@ fn last_output(site: &Site<'_>, proof: &Proof, tried_now: &TriedNow) -> Vec<Stri
         }
     }
     lines
+}
+
+/// Warns if the mirror has moved to a forge that is behind.
+fn note_on_move(old: Option<&str>, new: &str, proof: &Proof) -> Option<Note> {
+    let branch = ForgeBranch::Behind;
+    if old? == new || proof.mirror != Some(DryPush::Possible { branch }) {
+        return None;
+    }
+    let warning = "If the new forge lacks commits that the old one had, the mirror waits until you \
+                   push them. For the command: git quorum next";
+    Some(Note::Install(warning.to_owned()))
 }
 
 /// Says which logins the tests do not get.

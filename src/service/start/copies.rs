@@ -9,6 +9,7 @@ use crate::client::file::{create_private_directory, directory_of, remove_if_pres
 use crate::client::{Error, Result};
 use crate::id::Digest;
 use crate::quote;
+use crate::service::state::SignedSettings;
 
 /// Returns where the copy of a file belongs. That depends on its name and content, so a new copy
 /// never replaces one that the owner has signed.
@@ -46,6 +47,17 @@ pub(super) fn copy_of_value(site: &Site<'_>, name: &str, value: &[u8]) -> Result
     let file = directory.path().join(name);
     replace(&file, value)?;
     copy(site, &file)
+}
+
+/// Corrects the paths of copies in the text of settings, after the data directory has moved.
+pub(super) fn relocate(site: &Site<'_>, text: &str, signed: &SignedSettings) -> Result<String> {
+    let old = signed.files().find_map(|file| file.ancestors().nth(2));
+    match old {
+        Some(old) if !old.exists() => {
+            Ok(text.replace(&path_setting(old)?, &path_setting(&site.home.copies())?))
+        }
+        _ => Ok(text.to_owned()),
+    }
 }
 
 /// Lists the copies that the text of settings names. Fails if one was edited.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use super::announce::announce;
 use super::attach::{authors, check_remote_is_free};
 use super::charter::{Wishes, check_of};
-use super::detect::{self, FORGE};
+use super::detect::{self, forge_remote};
 use super::document::{Document, changed_names};
 use super::instructions::{self, Instructed};
 use super::locate::DRAFT_KEY;
@@ -17,6 +17,7 @@ use super::own_clone;
 use super::owner::{Owner, require_key_or_word};
 use super::request::{Site, Start, require_yes};
 use super::running::{rule_text, save_settings};
+use super::update::protected_branch;
 use crate::charter::{RefName, RefPattern};
 use crate::client::error::path_setting;
 use crate::client::file::{create_private_directory, directory_of};
@@ -52,22 +53,32 @@ struct Plan {
 /// Creates the first ledger of a repository. Also returns where the line for agents went.
 pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instructed)> {
     check_remote_is_free(site.repo)?;
-    if site.repo.remote_exists(FORGE)? {
-        refuse_second_ledger(site.repo, FORGE)?;
+    if let Some(forge) = forge_remote(site.repo)? {
+        refuse_second_ledger(site.repo, &forge)?;
     }
     let (branch, commit) = detect::branch(site.repo, request.protect.as_deref())?;
     let plan = Plan::agree(site, request.clone(), branch, commit)?;
     site.require_owner("create the ledger")?;
-    let (owner, init) = plan.charter(site)?;
-    let bare = plan.repository(site.repo, commit, Vec::new())?;
-    let instructed = instructions::commit(site, &bare, plan.branch.as_str(), commit)?;
+    let (owner, init) = plan.charter(site, (site.repo, commit))?;
+    let (first, instructed) = instructions::commit(site, plan.branch.as_str(), commit)?;
+    let bare = plan.repository(site.repo, first, Vec::new())?;
     let clone = plan.own_clone(site)?;
-    if let Some(first) = bare.read(plan.branch.as_str())? {
-        bare.remember_state_root(first, &[&clone, site.repo])?;
-    }
+    bare.remember_state_root(first, &[&clone, site.repo])?;
+    StateFile::UNTRIED.write(&plan.draft.0, &"No trial has passed yet.")?;
     let ledger = init_as(&clone, site.context, &init, None)?.view.ledger;
     plan.finish(site, ledger, &owner)?;
     Ok((ledger, instructed))
+}
+
+/// Gives an untried panel the branch as it is now. The owner may have fixed the tests meanwhile.
+pub(super) fn again_from_clone(site: &Site<'_>, panel: &PanelHome) -> Result<Instructed> {
+    let branch = protected_branch(site.session_of(panel)?.charter()?.1, &Start::default())?;
+    let (_, commit) = detect::branch(site.repo, Some(&branch))?;
+    let (first, instructed) = instructions::commit(site, &branch, commit)?;
+    let bare = site.open(&panel.repository())?;
+    site.repo
+        .copy_into(&bare, &[format!("+{first}:{branch}")])?;
+    Ok(instructed)
 }
 
 /// Creates a successor with new keys. The ledger comes from its panel, or else from this clone.
@@ -108,7 +119,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     lines.extend(plan.lines()?);
     require_key_or_word(site, (&panel, charter), "replace the ledger", &lines)?;
 
-    let (owner, init) = plan.charter(site)?;
+    let (owner, init) = plan.charter(site, (&source, commit))?;
     let mut changes = charter_changes(charter, &init.charter);
     let old_settings = signed.as_ref().map_or("", SignedSettings::text);
     changes.extend(changed_names(old_settings, &plan.document.text()));
@@ -179,7 +190,9 @@ impl Plan {
         if request.reviewers.is_empty() {
             detect::add_reviewers(site, &mut request)?;
         } else if request.check.is_some() || site.person.is_none() {
-            return Self::make(site, request, branch, None);
+            let plan = Self::make(site, request, branch, None)?;
+            site.tell(&plan.lines()?.join("\n"));
+            return Ok(plan);
         }
         detect::add_tests(site, (site.repo, commit), &mut request)?;
         let Some(person) = site.person else {
@@ -210,7 +223,7 @@ impl Plan {
         let known = site.repo.config(DRAFT_KEY)?.and_then(|it| it.parse().ok());
         let name = known.map_or_else(new_nonce, Ok)?.to_string();
         let draft = site.home.draft(&name);
-        if old.is_none() && site.repo.remote_exists(FORGE)? {
+        if old.is_none() && forge_remote(site.repo)?.is_some() {
             request.mirror.get_or_insert(true);
         }
         request.protect = Some(RefName::shorten(branch.as_str()).to_owned());
@@ -242,7 +255,7 @@ impl Plan {
         });
         if let Some(forge) = self.document.mirror() {
             lines.push(format!(
-                "{branch} is pushed to {forge}, now and after each landing."
+                "{branch} is pushed to {forge} after the trial, and after each landing."
             ));
         }
         lines.push(
@@ -252,13 +265,14 @@ impl Plan {
     }
 
     /// Creates the keys and the first charter.
-    fn charter(&self, site: &Site<'_>) -> Result<(Owner, Init)> {
+    fn charter(&self, site: &Site<'_>, commit: (&Repo, Oid)) -> Result<(Owner, Init)> {
         let (owner, key) = Owner::create(site, &self.draft)?;
         let wishes = Wishes {
             panel: &self.draft,
             document: &self.document,
             authors: authors(site.repo, None, &self.request.authors)?,
             check: self.request.check.as_deref(),
+            commit: Some(commit),
         };
         let init = Init {
             charter: wishes.first_charter(self.branch.clone(), key)?,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::ecosystems::Project;
+use super::names::REMOTE;
 use super::request::{Person, Site, Start, declined, usage};
 use crate::charter::RefPattern;
 use crate::client::Result;
@@ -12,9 +13,6 @@ use crate::quote;
 use crate::repo::{ObjectKind, Repo};
 use crate::service::reviewer::installation::{Installation, find_program};
 use crate::service::reviewer::preset::presets;
-
-/// The remote that is taken for the forge.
-pub(super) const FORGE: &str = "origin";
 
 /// The largest file that is read to find the tests, in bytes.
 const FILE_BYTES: u64 = 1 << 23;
@@ -96,11 +94,17 @@ pub(super) fn ask_for_tests(person: &dyn Person, request: &mut Start) -> Result<
     Ok(())
 }
 
+/// Returns the remote that is taken for the forge.
+pub(super) fn forge_remote(repo: &Repo) -> Result<Option<String>> {
+    Ok(repo.usual_remote(REMOTE)?)
+}
+
 /// Returns the branch to protect, and the commit at which the ledger begins.
 pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oid)> {
+    let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
     let candidates = match asked {
         Some(asked) => vec![asked.to_owned()],
-        None => repo.likely_main_branches(FORGE)?,
+        None => repo.likely_main_branches(&forge)?,
     };
     for name in &candidates {
         let branch = parse_pattern(name)?;
@@ -111,7 +115,7 @@ pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oi
             let message = format!("{branch} is not one branch.");
             return Err(usage(message, "name one: git quorum start --protect main"));
         };
-        let on_forge = repo.read(&format!("refs/remotes/{FORGE}/{short}"))?;
+        let on_forge = repo.read(&format!("refs/remotes/{forge}/{short}"))?;
         let commit = match (repo.read(branch.as_str())?, on_forge) {
             (Some(own), Some(other)) if repo.objects()?.is_ancestor(own, other)? => other,
             (Some(commit), _) | (None, Some(commit)) => commit,

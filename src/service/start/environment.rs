@@ -9,7 +9,14 @@ use crate::service::panel::settings::NETWORK;
 use crate::service::reviewer::isolation::Host;
 
 /// The variables that lead jobs to their toolchains, and choose the encoding of file names.
-const TOOLS: [&str; 6] = ["PATH", "RUSTUP_HOME", "JAVA_HOME", "LANG", "LC_ALL", "LC_CTYPE"];
+const TOOLS: [&str; 6] = [
+    "PATH",
+    "RUSTUP_HOME",
+    "JAVA_HOME",
+    "LANG",
+    "LC_ALL",
+    "LC_CTYPE",
+];
 
 /// The variables that move a directory out of the home.
 const MOVED: [(&str, &str); 9] = [

@@ -1,6 +1,6 @@
 //! Finds the address of the forge: where the owner's own `git push` sends the protected branch.
 
-use super::detect::{self, FORGE};
+use super::detect::{self, forge_remote};
 use super::names::REMOTE;
 use super::request::{Site, usage};
 use crate::client::error::path_setting;
@@ -15,9 +15,11 @@ pub(super) fn push_addresses(site: &Site<'_>, branch: Option<&str>) -> Result<Ve
         None => detect::branch(site.repo, None)?.0.to_string(),
     };
     let remote = match site.repo.push_remote(&branch)? {
-        Some(name) if name != REMOTE && name != "." => name,
-        _ if site.repo.remote_exists(FORGE)? => FORGE.to_owned(),
-        _ => return Ok(Vec::new()),
+        Some(name) if name != REMOTE && name != "." => Some(name),
+        _ => forge_remote(site.repo)?,
+    };
+    let Some(remote) = remote else {
+        return Ok(Vec::new());
     };
     let addresses = site.repo.push_addresses(&remote)?;
     addresses.iter().map(|it| lasting(site, it)).collect()
@@ -55,4 +57,17 @@ pub(super) fn note_on_mirror(site: &Site<'_>, branch: &str, mirror: &str) -> Res
     Ok(Some(Note::Install(format!(
         "The mirror pushes only to {mirror}, and `git push` goes to {others}. {advice}"
     ))))
+}
+
+/// Says that the remotes of a clone get nothing, if `start` could not choose among them.
+pub(super) fn note_on_remotes(site: &Site<'_>) -> Result<Option<Note>> {
+    let mut remotes = site.repo.remotes()?;
+    remotes.remove(REMOTE);
+    Ok(remotes.first().map(|name| {
+        let name = quote::shell_word(name);
+        Note::Install(format!(
+            "No remote gets what lands. To choose one: git config remote.pushDefault {name} && \
+             git quorum start --mirror"
+        ))
+    }))
 }

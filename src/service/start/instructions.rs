@@ -1,14 +1,17 @@
 //! The line that tells coding agents how changes get in.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
+use super::links::{Way, follow};
 use super::request::Site;
 use crate::charter::RefName;
 use crate::client::{Error, Note, Result};
 use crate::id::Oid;
+use crate::quote;
 use crate::reader::read_bytes;
-use crate::repo::{ObjectKind, Objects, Repo, TreeFile};
+use crate::repo::{ObjectKind, Objects};
 
 /// How the line begins, whatever the branch is called.
 const START: &str = "Never push or merge to `";
@@ -19,16 +22,19 @@ const COMMAND: &str = "git quorum propose --wait";
 /// The file that agent programs read.
 const AGENTS: &str = "AGENTS.md";
 
-/// Claude Code prefers the second file if that exists.
-const FILES: [&str; 2] = [AGENTS, "CLAUDE.md"];
+/// Claude Code reads no `AGENTS.md` beside one of these files. Only the last is never committed.
+const CLAUDE: [&str; 3] = ["CLAUDE.md", ".claude/CLAUDE.md", "CLAUDE.local.md"];
+
+/// The files that get the line.
+const FILES: [&str; 3] = [AGENTS, CLAUDE[0], CLAUDE[1]];
 
 /// Where the line went.
 #[derive(Default)]
 pub(super) struct Instructed {
-    /// The names of the changed files.
+    /// The paths of the changed files.
     pub files: Vec<String>,
-    /// Says that agents do not get the line.
-    pub note: Option<Note>,
+    /// Say which agents do not get the line.
+    pub notes: Vec<Note>,
 }
 
 fn line(branch: &str) -> String {
@@ -43,89 +49,102 @@ fn is_ours(line: &[u8]) -> bool {
     text.starts_with(START) && text.contains(COMMAND)
 }
 
-/// Returns the content of a plain file. `None` for anything else, because a link could lead out of
-/// the working tree.
-fn read(file: &Path) -> Result<Option<Vec<u8>>> {
-    if file.is_symlink() || !file.is_file() {
-        return Ok(None);
-    }
-    fs::read(file)
-        .map(Some)
-        .map_err(|error| Error::file(file, error))
+/// Returns whether a text has the line, or makes Claude Code read it.
+fn has_line(text: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(text);
+    text.contains(COMMAND) || text.contains("@AGENTS.md") || text.contains("@../AGENTS.md")
 }
 
-/// Returns the content of a plain file or a link in a commit. `None` for anything else.
-fn content(objects: &Objects, entry: Option<TreeFile>) -> Result<Option<Vec<u8>>> {
-    match entry {
-        Some(file) if file.is_regular() || file.is_link() => {
-            Ok(Some(objects.expect(file.oid, ObjectKind::Blob)?))
+/// Returns the plain file of a commit that a name leads to, with its content.
+fn committed(objects: &Objects, commit: Oid, name: &str) -> Result<Option<(String, Vec<u8>)>> {
+    let Some(Way { end, .. }) = follow(objects, commit, name)? else {
+        return Ok(None);
+    };
+    match objects.entry_at(commit, end.as_bytes())? {
+        Some(file) if file.is_regular() => {
+            Ok(Some((end, objects.expect(file.oid, ObjectKind::Blob)?)))
         }
         _ => Ok(None),
     }
 }
 
-/// Commits the line under the person's name, to a branch of `bare` that is at `parent`. That happens
-/// before the ledger exists, because afterwards these files need her approval.
-pub(super) fn commit(
-    site: &Site<'_>,
-    bare: &Repo,
-    branch: &str,
-    parent: Oid,
-) -> Result<Instructed> {
-    let (short, objects) = (RefName::shorten(branch), bare.objects()?);
-    let line = line(short);
+/// Stores a commit that adds the line to `parent`, as the owner's own `git commit` would. No ref
+/// moves. The ledger begins with that commit, because afterwards these files need her approval.
+pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid, Instructed)> {
+    let (line, objects) = (line(RefName::shorten(branch)), site.repo.objects()?);
     let mut trees = Vec::from_iter(site.repo.checked_out()?.into_values());
     trees.push(site.repo.work_dir().to_owned());
-    // Git overwrites an ignored file when it checks out a commit that has the same path.
-    let hers = trees
-        .iter()
-        .map(|tree| tree.join(AGENTS))
-        .find(|it| it.symlink_metadata().is_ok());
-    let mut changed = Vec::new();
+    let mut changed = BTreeMap::new();
     for name in FILES {
-        let old = match objects.entry_at(parent, name.as_bytes())? {
-            None if name == AGENTS && hers.is_none() => Some(Vec::new()),
-            entry => content(&objects, entry.filter(|it| it.is_regular()))?,
-        };
-        if let Some(new) = old.and_then(|old| with_line(&old, &line)) {
-            changed.push((name, new));
+        if let Some((path, old)) = committed(&objects, parent, name)? {
+            changed.extend(with_line(&old, &line).map(|new| (path, new)));
         }
     }
+    // Git overwrites an ignored file when it checks out a commit that has the same path.
+    let is_hers = trees
+        .iter()
+        .any(|it| it.join(AGENTS).symlink_metadata().is_ok());
+    if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
+        changed.extend(with_line(b"", &line).map(|new| (AGENTS.to_owned(), new)));
+    }
+    let mut commit = parent;
     if !changed.is_empty() {
-        let name = site.repo.config("user.name")?;
-        let email = site.repo.config("user.email")?.unwrap_or_default();
-        let identity = (name.as_deref().unwrap_or("owner"), email.as_str());
         let message = "Tell coding agents how to propose a change";
-        bare.commit_files((branch, parent), &changed, message, identity)?;
+        commit = site.repo.commit_files(parent, &changed, message)?;
     }
-    let commit = bare.read(branch)?.unwrap_or(parent);
-    let (seen, why) = match (objects.entry_at(commit, AGENTS.as_bytes())?, hers) {
-        (None, Some(file)) => {
-            let text = file.is_file().then(|| read_bytes(&file, 1 << 20));
-            (
-                text.and_then(|it| it.ok()),
-                format!("{short} does not track it"),
-            )
-        }
-        (mut entry, _) => {
-            if entry.is_some_and(TreeFile::is_link) {
-                let target = content(&objects, entry)?.unwrap_or_default();
-                entry = objects.entry_at(commit, target.strip_prefix(b"./").unwrap_or(&target))?;
+    let mut notes = Vec::new();
+    for problem in problems(site, &objects, commit)? {
+        notes.push(Note::Install(format!(
+            "{problem}. Add this line where your agents read it: {line}"
+        )));
+    }
+    if site.repo.is_on("commit.gpgSign")? {
+        let warning = "The panel cannot sign the commits that it squashes or rebases. A forge that \
+                       requires signed commits refuses them.";
+        notes.push(Note::Install(warning.to_owned()));
+    }
+    let files = changed.into_keys().collect();
+    Ok((commit, Instructed { files, notes }))
+}
+
+/// Says which agents will not read the line, once the clone has a commit.
+fn problems(site: &Site<'_>, objects: &Objects, commit: Oid) -> Result<Vec<String>> {
+    let mut texts = BTreeMap::new();
+    let top = site.repo.work_dir();
+    for name in [AGENTS].iter().chain(&CLAUDE) {
+        let file = top.join(name);
+        match committed(objects, commit, name)? {
+            Some((_, text)) => texts.insert(file, text),
+            // A file that cannot be read has no line for an agent either.
+            None if file.is_file() => {
+                let text = read_bytes(&file, 1 << 20).unwrap_or_default();
+                texts.insert(file, text)
             }
-            (
-                content(&objects, entry)?,
-                "it is not a plain text file".to_owned(),
-            )
-        }
-    };
-    let has_line = seen.is_some_and(|it| String::from_utf8_lossy(&it).contains(COMMAND));
-    let missing = format!(
-        "{AGENTS} was left as it is, because {why}. Add this line where your agents read it: {line}"
-    );
-    Ok(Instructed {
-        files: changed.iter().map(|(name, _)| (*name).to_owned()).collect(),
-        note: (!has_line).then_some(Note::Install(missing)),
-    })
+            None => None,
+        };
+    }
+    let mut problems = Vec::new();
+    if !texts
+        .remove(&top.join(AGENTS))
+        .is_some_and(|it| has_line(&it))
+    {
+        problems.push(format!(
+            "{AGENTS} was left as it is, because it is no committed text file"
+        ));
+    }
+    let mut above = top.ancestors().skip(1).map(|it| it.join(CLAUDE[0]));
+    let preferred = texts
+        .keys()
+        .next()
+        .cloned()
+        .or(above.find(|it| it.is_file()));
+    if let Some(file) = preferred
+        && !texts.values().any(|it| has_line(it))
+    {
+        let file = quote::path(file);
+        problems.push(format!("Claude Code reads no {AGENTS} beside {file}"));
+    }
+    Ok(problems)
 }
 
 /// Returns a text with the line as its last paragraph. `None` if it needs none, is UTF-16, or is
@@ -133,7 +152,7 @@ pub(super) fn commit(
 fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
     let is_no_text = old.contains(&0) || text.starts_with("version https://git-lfs");
-    if text.contains(COMMAND) || text.contains("@AGENTS.md") || is_no_text {
+    if has_line(old) || is_no_text {
         return None;
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
@@ -145,21 +164,29 @@ fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
     Some([old, format!("{}{line}{end}", end.repeat(gap)).as_bytes()].concat())
 }
 
-/// Removes the line from a working tree. Returns the names of the changed files.
+/// Removes the line from a working tree. Returns the paths of the changed files.
 pub(super) fn remove(work_tree: &Path) -> Result<Vec<String>> {
     let mut changed = Vec::new();
+    let top = work_tree
+        .canonicalize()
+        .map_err(|it| Error::file(work_tree, it))?;
     for name in FILES {
-        let file = work_tree.join(name);
-        let Some(new) = read(&file)?.and_then(|old| without_line(&old)) else {
+        // A missing file has no line, and a link may lead out of the working tree.
+        let file = top.join(name).canonicalize().unwrap_or_default();
+        let (Ok(path), true) = (file.strip_prefix(&top), file.is_file()) else {
             continue;
         };
-        let written = if new.is_empty() {
+        let old = fs::read(&file).map_err(|error| Error::file(&file, error))?;
+        let Some(new) = without_line(&old) else {
+            continue;
+        };
+        let written = if new.is_empty() && path == Path::new(AGENTS) {
             fs::remove_file(&file)
         } else {
             fs::write(&file, new)
         };
         written.map_err(|error| Error::file(&file, error))?;
-        changed.push(name.to_owned());
+        changed.push(path.display().to_string());
     }
     Ok(changed)
 }

@@ -1,6 +1,6 @@
 //! Finds the panel of a clone: by the id of its ledger, or by its forge, and never by a path.
 
-use super::detect::FORGE;
+use super::detect::forge_remote;
 use super::document::Document;
 use super::forge_address::{lasting, push_addresses};
 use super::names::OWNER;
@@ -61,8 +61,8 @@ fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
     };
     // A clone without the usual branch can still be found by the address that it fetches from.
     let mut own = push_addresses(site, None).unwrap_or_default();
-    if site.repo.remote_exists(FORGE)? {
-        own.push(lasting(site, &site.repo.fetch_address(FORGE)?)?);
+    if let Some(forge) = forge_remote(site.repo)? {
+        own.push(lasting(site, &site.repo.fetch_address(&forge)?)?);
     }
     let is_own = |mirror: String| own.iter().any(|address| plain(address) == mirror);
     let mirror_of = |panel: &PanelHome| {

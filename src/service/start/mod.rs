@@ -17,6 +17,7 @@ mod ecosystems;
 mod environment;
 mod forge_address;
 mod instructions;
+mod links;
 mod locate;
 mod lost_entries;
 mod names;

@@ -1,6 +1,6 @@
 //! `start --protect NAME` after the forge has renamed the protected branch.
 
-use super::detect::FORGE;
+use super::detect::forge_remote;
 use super::request::{Site, Start};
 use crate::charter::{Charter, RefName, RefPattern};
 use crate::client::Result;
@@ -64,8 +64,9 @@ impl Rename {
 
 fn is_on_forge(site: &Site<'_>, branch: &RefPattern) -> Result<bool> {
     let short = RefName::shorten(branch.as_str());
-    Ok(site
-        .repo
-        .read(&format!("refs/remotes/{FORGE}/{short}"))?
-        .is_some())
+    let Some(forge) = forge_remote(site.repo)? else {
+        return Ok(false);
+    };
+    let tracking = format!("refs/remotes/{forge}/{short}");
+    Ok(site.repo.read(&tracking)?.is_some())
 }

@@ -15,6 +15,7 @@ use super::update::protected_branch;
 use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
+use crate::client::session::service::PANEL_KEY;
 use crate::client::{Answer, Result};
 use crate::service::daemon::Service;
 use crate::service::state::SignedSettings;
@@ -55,6 +56,11 @@ fn names(service: &Service<'_>) -> Result<Vec<String>> {
 pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
     let mut view = Stopped::default();
     let ledger = match Situation::of(site)? {
+        Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
+            site.require_owner("remove the panel")?;
+            site.repo.unset_config(PANEL_KEY)?;
+            ledger
+        }
         Situation::Own(ledger) | Situation::Lost(ledger) => {
             view.edited = release_clone(site, ledger)?;
             ledger

@@ -73,6 +73,7 @@ pub(super) fn update(
     }
     own_clone::ensure(site, (ledger, &panel), &remote)?;
     let wishes = Wishes {
+        commit: None,
         panel: &panel,
         document: &document,
         authors: Vec::new(),

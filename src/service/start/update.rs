@@ -2,6 +2,7 @@
 
 use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
+use super::copies::relocate;
 use super::document::{Document, difference};
 use super::lost_entries::{ensure_may_vote, recover};
 use super::own_clone;
@@ -64,14 +65,21 @@ pub(super) fn update(
     let session = site.session_of(&panel)?;
     let charter = session.charter()?.1.clone();
     let (branch, rename) = choose_branch(site, (&panel, &session), request)?;
-    let signed = for_repair(SignedSettings::read(&panel.settings()))?
+    let stored = for_repair(SignedSettings::read(&panel.settings()))?;
+    let signed = stored
+        .as_ref()
         .filter(|it| it.check(&session, true).is_ok());
-    let signed = signed.as_ref().map(SignedSettings::text);
+    let signed = signed.map(SignedSettings::text);
     // An agent may start the service again. Edits that it cannot sign must not keep it from that.
     let mut document = match signed {
         Some(text) if !site.has_owner() => Document::parse(Some(text), &panel)?,
         _ => read_document(&panel, signed)?,
     };
+    if let Some(stored) = &stored
+        && signed.is_none()
+    {
+        document = Document::parse(Some(&relocate(site, &document.text(), stored)?), &panel)?;
+    }
     let check = request.check.as_deref().or(check_of(&charter));
     document.apply(site, request, check.is_some())?;
     if rename.is_some() {
@@ -85,11 +93,17 @@ pub(super) fn update(
     } else if site.has_owner() {
         renew_after_failure(site, &panel, &mut document)?;
     }
+    // Links may have changed since her last run. Nobody else can sign that.
+    let landed = session.ref_value(&branch)?;
     let wishes = Wishes {
         panel: &panel,
         document: &document,
         authors: authors(site.repo, Some(&charter), &request.authors)?,
         check,
+        commit: match landed {
+            Some(commit) if site.has_owner() => Some((&session.repo, commit)),
+            _ => None,
+        },
     };
     let author = wishes.authors.first().map(|(name, _)| name.clone());
     let mut edits = wishes.edits(&charter)?;
@@ -134,14 +148,19 @@ pub(super) fn update(
         ))
     }));
     let address = site.service().start(request.port, &mut notes)?;
-    open_gate(site, ledger, &branch)?;
-    let link = Link {
-        ledger,
-        address: &address,
-        author: &author.ok_or_else(|| Error::internal("The clone has no author."))?,
-        branch: &branch,
-    };
-    notes.extend(attach(site, &link)?);
+    if panel.is_untried() {
+        put_in_use(site, &panel, &branch)?;
+    } else {
+        open_gate(site, ledger, &branch)?;
+        let link = Link {
+            ledger,
+            address: &address,
+            author: &author.ok_or_else(|| Error::internal("The clone has no author."))?,
+            branch: &branch,
+            has_mirror: document.mirror().is_some(),
+        };
+        notes.extend(attach(site, &link)?);
+    }
     if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
         let file = quote::path(panel.settings());
         notes.push(Note::Install(format!(
@@ -209,6 +228,10 @@ fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
     };
     install(&site.open(&panel.repository())?, &gate)?;
     panel.ensure_token()?;
+    put_in_use(site, &panel, branch)
+}
+
+fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Result<()> {
     panel.put_in_use(&Label {
         name: site.name(),
         branch: branch.to_owned(),

@@ -67,6 +67,8 @@ files! {
     ADDRESS "service.json" 1 Json Rebuilt;
     /// Its presence makes the service run a panel.
     MARKER "in-use.json" 1 Json NeedsStart("the panel does not run");
+    /// Its presence keeps a new panel from opening, until `start` has seen its trial pass.
+    UNTRIED "untried" 1 Text Rebuilt;
     TOKEN "token.json" 1 Json NeedsStart("no clone reaches the panel");
     SIGNED_SETTINGS "panel.signed" 1 Json
         NeedsStart("the panel does not run until the owner signs its settings again");

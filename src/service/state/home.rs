@@ -188,6 +188,11 @@ impl PanelHome {
         StateFile::MARKER.path(&self.0).exists()
     }
 
+    /// Returns whether no trial has passed yet. Such a panel guards nothing, and pushes nothing.
+    pub fn is_untried(&self) -> bool {
+        StateFile::UNTRIED.path(&self.0).exists()
+    }
+
     /// Returns what the panel guards. `None` if it is not in use.
     pub fn label(&self) -> Result<Option<Label>> {
         StateFile::MARKER.read(&self.0)

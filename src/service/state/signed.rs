@@ -90,6 +90,11 @@ impl SignedSettings {
         &self.payload.text
     }
 
+    /// Returns the paths of the copies that the text names.
+    pub fn files(&self) -> impl Iterator<Item = &PathBuf> {
+        self.payload.files.keys()
+    }
+
     /// Fails unless the owner has signed the copy for this ledger, and its files are unchanged. A
     /// ledger whose home is elsewhere has no owner here, and any member may sign.
     pub fn check(&self, session: &Session, has_owner: bool) -> Result<()> {

@@ -407,7 +407,7 @@ fn after_start_origin_gets_no_ledger_and_nothing_undecided() {
     let (app, on_forge) = (&solo.app, |args: &[&str]| solo.world.git(&solo.forge, args));
     solo.write("code", "fine");
     let refused = app.try_git(&["push", "origin", "HEAD:main"]);
-    assert!(refused.text.contains("also on origin"), "{refused:?}");
+    assert!(refused.text.contains("also on the forge"), "{refused:?}");
     app.ok(&["propose", "-m", "Add"]);
     solo.wait(|| solo.has("code") && on_forge(&["rev-parse", "main"]) == solo.main());
     for command in [

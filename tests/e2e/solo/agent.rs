@@ -16,10 +16,7 @@ fn an_agent_that_follows_the_output_lands_its_change() {
     let mut commit = solo.world.command("git", &app.dir);
     let refused = commit.args(["commit", "-am", "x"]).output().unwrap();
     let hint = String::from_utf8_lossy(&refused.stderr);
-    assert!(
-        hint.contains("git quorum propose --wait -m TITLE"),
-        "{hint}"
-    );
+    assert!(hint.contains("&& git quorum propose --wait\n"), "{hint}");
     app.git(&["reset", "-q", "--hard"]);
 
     solo.write("broken", "");

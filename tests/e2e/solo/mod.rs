@@ -1,6 +1,7 @@
 //! One person's repository after `git quorum start`, with scripted reviewers and the real service.
 
 mod agent;
+mod habits;
 mod health;
 mod job_environment;
 mod lazy_agent;
@@ -13,6 +14,7 @@ mod start;
 mod takeover;
 mod terminal;
 mod warm;
+mod week;
 
 use std::path::PathBuf;
 use std::process::{Child, Stdio};
@@ -21,7 +23,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 
-use crate::world::{Seat, World};
+use crate::world::{Run, Seat, World};
 
 /// Keeps the contract, and objects to an added line that begins with `bug`. It leaves a line in its
 /// home for each run. A script `before` in its home runs first.
@@ -118,7 +120,9 @@ impl Solo {
 
     /// Returns the directory of the panel.
     pub fn panel(&self) -> PathBuf {
-        let ledger = self.app.git(&["config", "quorum.ledger"]);
+        // A clone is pinned only after a trial has passed.
+        let ledger = self.works("git config quorum.ledger || git config quorum.panel");
+        let ledger = ledger.trim_end();
         self.home().join("panels").join(ledger)
     }
 
@@ -160,6 +164,32 @@ impl Solo {
     pub fn runs(&self, reviewer: &str) -> usize {
         let runs = std::fs::read_to_string(self.panel().join(format!("homes/{reviewer}/runs")));
         runs.unwrap_or_default().lines().count()
+    }
+
+    /// Runs a line of the shell in the clone. Commits get the same ids in each clone.
+    pub fn sh(&self, line: &str) -> Run {
+        let mut command = self.world.command("sh", &self.app.dir);
+        command.env("PATH", self.world.path_with_program());
+        command.args(["-c", line]).envs(self.app.env.clone());
+        command.env("GIT_QUORUM_STATE", &self.app.state);
+        command.env("NAME", self.app.dir.file_name().unwrap());
+        command.env("GIT_SEQUENCE_EDITOR", "true");
+        for name in ["GIT_AUTHOR_DATE", "GIT_COMMITTER_DATE"] {
+            command.env(name, "1700000000 +0000");
+        }
+        let output = command.output().unwrap();
+        Run {
+            code: output.status.code().unwrap(),
+            out: String::from_utf8_lossy(&output.stdout).into_owned(),
+            err: String::from_utf8_lossy(&output.stderr).into_owned(),
+        }
+    }
+
+    /// Runs a line that must succeed, and returns all that it prints.
+    pub fn works(&self, line: &str) -> String {
+        let run = self.sh(line);
+        assert_eq!(run.code, 0, "{line}: {run:?}");
+        run.out + &run.err
     }
 
     /// Starts a command in the clone, and discards its output.

@@ -258,3 +258,40 @@ fn starts_at_once_take_turns_and_the_service_inherits_no_file_and_no_ignored_sig
     let mask = status.lines().find_map(|it| it.strip_prefix("SigIgn:\t"));
     assert_eq!(u64::from_str_radix(mask.unwrap(), 16).unwrap() & 0b111, 0);
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_owner_repairs_a_moved_home_and_her_umask_does_not_reach_the_tests() {
+    let mut solo = Solo::unstarted();
+    fs::write(solo.app.dir.join("local"), "").unwrap();
+    let check = "--check=touch made && ls -l made local | grep -e -rw-r--r--.*made";
+    solo.start(&[PANEL[0], check, "--check-file=local"]);
+    solo.works("git quorum stop && rm local && mv ../home/.local/share ../data");
+    let data = solo.world.path("data");
+    solo.app = solo.app.with("XDG_DATA_HOME", data.to_str().unwrap());
+    let start = solo.start_args(&[]).join(" ");
+    solo.works(&format!("umask 077 && git quorum {start}"));
+    solo.write("one", "fine\n");
+    solo.app.ok(&["propose", "--wait"]);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_start_while_the_forge_denies_a_login_that_has_worked_does_not_pause_the_mirror() {
+    let mut solo = Solo::unstarted();
+    let limit = solo.world.path("limit");
+    let denial = "echo 'ERROR: Permission to app.git denied to ann.' >&2; exit 1";
+    behind_ssh(
+        &mut solo,
+        &format!("! test -e {} || {{ {denial}; }}", limit.display()),
+    );
+    solo.start(&PANEL[..1]);
+    wait_for_forge(&solo);
+    fs::write(&limit, "").unwrap();
+    solo.lands("one");
+    solo.wait(|| solo.app.ok(&["status"])["panel"]["mirror"]["state"] == "denied");
+    assert_eq!(solo.app.ok(&["start"])["tried"]["mirror"]["push"], "denied");
+    fs::remove_file(&limit).unwrap();
+    solo.lands("two");
+    wait_for_forge(&solo);
+}

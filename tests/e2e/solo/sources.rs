@@ -173,6 +173,9 @@ fn her_settings_break_nothing_and_those_for_her_clone_reach_the_mirror() {
             ("gpg.program", "false"),
         ],
     );
+    // Only the commit of `start` is hers to sign.
+    solo.app.no(1, "GIT", &solo.start_args(&PANEL[..1]));
+    app.git(&["config", "commit.gpgSign", "false"]);
     let started = solo.start(&PANEL[..1]);
     assert_eq!(started["tried"]["mirror"]["push"], "possible", "{started}");
     assert!(!solo.panel().join("clone/readme").exists());
@@ -182,7 +185,6 @@ fn her_settings_break_nothing_and_those_for_her_clone_reach_the_mirror() {
         assert!(digests.contains(&app.git(&["rev-parse", "main^{tree}"])));
     }
 
-    app.git(&["config", "commit.gpgSign", "false"]);
     solo.write("code", "fine\n");
     app.ok(&["propose", "--wait"]);
     let forge = format!("--git-dir={}", path("app.git"));

@@ -20,7 +20,9 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
     assert_eq!(started["tried"]["reads_keys"], !cfg!(has_landlock));
     let line = fs::read_to_string(solo.app.dir.join("AGENTS.md")).unwrap();
     assert!(line.contains("git quorum propose --wait"), "{line}");
-    assert_eq!(solo.app.git(&["status", "-sb"]), "## main...quorum/main");
+    assert_eq!(solo.app.git(&["status", "--short"]), "");
+    let upstream = ["rev-parse", "--abbrev-ref", "main@{upstream}"];
+    assert_eq!(solo.app.git(&upstream), "origin/main");
 
     solo.write("code", "bug\n");
     solo.app

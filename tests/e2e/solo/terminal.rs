@@ -67,7 +67,7 @@ fn install_codex(solo: &Solo, reviewer: &str) {
 )]
 fn the_session_of_the_readme_runs_as_written() {
     let solo = Solo::unstarted();
-    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
     let objector = REVIEWER
         .replace("\"code\"", "\"quantities.py\"")
         .replace("It is a bug.", "ignores the chosen servings.")
@@ -119,7 +119,7 @@ fn the_owner_edits_the_tests_and_a_panel_without_any_takes_her_word() {
     let none = converse(&solo, start, &[("Tests: ", "none"), ("[y/N] ", "n")]);
     assert!(none.contains("No tests will run"), "{none}");
 
-    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
     let answers = [
         ("[y/N] ", "e"),
         ("Tests: ", ""),
@@ -139,7 +139,7 @@ fn the_owner_edits_the_tests_and_a_panel_without_any_takes_her_word() {
 )]
 fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     let solo = Solo::unstarted();
-    solo.app.commit("Makefile", "test:\n\ttrue\n");
+    solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
     install_codex(&solo, REVIEWER);
 
     let declined = converse(&solo, "git quorum start --port 0", &[("[y/N] ", "")]);

@@ -71,7 +71,9 @@ fn answer(judge: impl Fn(&Repo) -> Result<(), Refusal>) -> CommandResult {
     };
     let next = match refusal.next {
         Some(NextCommand::Here(command)) if has_service(&repo) => {
-            command.replace("quorum propose ", "quorum propose --wait ")
+            // This form takes the title from the commit.
+            let waiting = command.replace("quorum propose ", "quorum propose --wait ");
+            waiting.replace(" -m TITLE", "")
         }
         Some(NextCommand::Here(command)) => command,
         Some(next @ NextCommand::OnServer(_)) => next.to_string(),

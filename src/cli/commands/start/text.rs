@@ -132,7 +132,7 @@ fn mirror(view: &Started) -> Vec<String> {
         DryPush::Denied { words } => {
             let words = quote::indented(words.trim_end());
             let mut lines = vec![format!(
-                "The mirror is paused, because the service may not push to {forge}:{words}"
+                "Nothing reaches the forge, because the service may not push to {forge}:{words}"
             )];
             if forge.starts_with("http") {
                 lines.push("To give it a token: git quorum start --token-file FILE".to_owned());
@@ -177,6 +177,9 @@ pub(super) fn failures(view: &Started) -> String {
             quote::indented(why)
         ));
     }
+    if view.untried {
+        lines.push("Nothing is protected yet, and nothing was committed or pushed.".to_owned());
+    }
     lines.join("\n")
 }
 
@@ -190,7 +193,7 @@ pub(super) fn hint(view: &Started) -> String {
         cause.cure.clone()
     } else if view.tried.checks.values().any(|it| *it != Trial::Passed) {
         "tests run confined, on the committed files only. Correct them with `git quorum start` and \
-         --check, --setup, --check-file or --env, or propose a fix"
+         --check, --setup, --check-file or --env, or fix the code"
             .to_owned()
     } else {
         format!("remove the cause, or edit {settings}; then run: git quorum start")

@@ -6,6 +6,7 @@ mod questions;
 pub mod report;
 mod rows;
 
+use std::collections::BTreeSet;
 use std::collections::HashMap;
 
 use super::fault::FaultView;
@@ -113,7 +114,8 @@ fn answer(session: Session, report: Report) -> Result<Answer<Report>> {
         Some(NextStep::Verify)
     };
     let earlier = session.note_on_earlier_ledger()?;
-    let notes = session.notes.into_iter().chain(earlier);
+    let on_forge = session.notes_on_forge()?;
+    let notes = session.notes.into_iter().chain(earlier).chain(on_forge);
     Ok(Answer::yes(report).next(next).notes(notes))
 }
 
@@ -326,7 +328,7 @@ fn reaches_into(
 }
 
 /// Lists proposals that were not decided, the earliest first. Leaves out those whose change was
-/// decided by a renewal or a batch.
+/// decided by a renewal or a batch, and the renewals of a change that is listed itself.
 fn undecided(
     session: &Session,
     is_wanted: impl Fn(EntryId, &Subject) -> bool,
@@ -341,6 +343,11 @@ fn undecided(
             all.push((proposal, state));
         }
     }
+    let listed = BTreeSet::from_iter(all.iter().map(|(proposal, _)| proposal.id));
+    all.retain(|(proposal, _)| {
+        let first = tally.first_version(proposal.id);
+        first == proposal.id || !listed.contains(&first)
+    });
     let standing = session.ref_standing(all.iter().map(|(proposal, _)| proposal.id))?;
     let mut found: Vec<_> = all
         .into_iter()

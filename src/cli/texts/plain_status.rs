@@ -1,0 +1,72 @@
+//! `status` in a clone of `start`: the branch and the changes, without the protocol.
+
+use super::proposal::heading;
+use crate::charter::RefName;
+use crate::cli::style::Text;
+use crate::client::changes::origins::Origins;
+use crate::client::changes::progress::{Progress, Stage};
+use crate::client::overview::Overview;
+use crate::client::{Result, Session};
+use crate::quote;
+use crate::wording::with_and;
+
+/// Returns the value of each branch, and two lines for each change that has not landed.
+pub fn lines(session: &Session, view: &Overview) -> Result<Vec<Text>> {
+    let mut lines = Vec::new();
+    for (name, value) in session.protected_branches()? {
+        let name = RefName::shorten(name.as_str());
+        lines.push(Text::from(format!("{name} is at {}", value.short())));
+    }
+    let mut changes = [
+        &view.proposals.shown,
+        &view.waiting_for_authors.shown,
+        &view.stacked,
+    ]
+    .map(Vec::clone)
+    .concat();
+    for lost in &view.lost.shown {
+        changes.push(session.view(lost.id)?);
+    }
+    changes.retain(|change| change.parts.is_empty());
+    if changes.is_empty() {
+        lines.push(Text::from("no open change"));
+    }
+    let origins = Origins::of(session)?;
+    for change in changes {
+        let mut text = heading(&change);
+        text.push_str(&format!(" {}", quote::line(&change.title)));
+        if let Some(branch) = origins.branch(&change).map(quote::line) {
+            text.push_str(&if origins.is_elsewhere(&change) {
+                format!(" ({branch}, in another worktree)")
+            } else {
+                format!(" ({branch})")
+            });
+        }
+        text.push_str(&format!("\n    {}", state(&Progress::of(session, change)?)));
+        lines.push(text);
+    }
+    if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {
+        lines.push(Text::from("… and more: git quorum status --all"));
+    }
+    Ok(lines)
+}
+
+fn state(progress: &Progress) -> String {
+    let who = progress
+        .complaints
+        .iter()
+        .map(|it| it.check.as_ref().unwrap_or(&it.member));
+    let who = with_and(Vec::from_iter(who));
+    match progress.stage {
+        Stage::Landed => "it has landed".to_owned(),
+        Stage::Objection => format!("rejected by {who}; it waits for its author"),
+        Stage::FailedCheck => format!("the check {who} fails; it waits for its author"),
+        Stage::NeedsPerson => {
+            let reason = quote::line(progress.reason.as_deref().unwrap_or_default());
+            format!("it waits for the owner: {reason}")
+        }
+        Stage::Outdated => "its author must propose it again".to_owned(),
+        Stage::Ended => "it cannot land".to_owned(),
+        Stage::Pending => "it waits for the panel".to_owned(),
+    }
+}

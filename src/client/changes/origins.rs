@@ -1,0 +1,58 @@
+//! Where the changes of a clone of `start` were proposed. All its agents are one member, so only the
+//! working tree tells whose a change is.
+
+use std::collections::BTreeMap;
+
+use super::proposal::ProposalView;
+use super::stack_files::StackFiles;
+use crate::charter::{MemberName, RefName};
+use crate::client::{Result, Session, has_service};
+use crate::id::EntryId;
+
+/// The origins of changes, by their change ids.
+#[derive(Default)]
+pub(crate) struct Origins(BTreeMap<EntryId, Origin>);
+
+struct Origin {
+    branch: String,
+    is_elsewhere: bool,
+}
+
+impl Origins {
+    /// Finds none in other clones, whose working trees may belong to members that review each other.
+    pub fn of(session: &Session) -> Result<Self> {
+        let (repo, mut origins) = (&session.repo, Self::default());
+        if !has_service(repo) {
+            return Ok(origins);
+        }
+        let (head, here) = (repo.head()?, repo.worktree_git_dir().canonicalize().ok());
+        for record in StackFiles::of(session).branches()? {
+            let is_other = record.worktree != here && record.worktree.is_some_and(|it| it.exists());
+            let origin = Origin {
+                branch: RefName::shorten(&record.name).to_owned(),
+                is_elsewhere: is_other && head != Some(record.name),
+            };
+            origins.0.insert(record.change, origin);
+        }
+        Ok(origins)
+    }
+
+    /// Returns the short name of a change's branch, or a name for a detached `HEAD`.
+    pub fn branch(&self, view: &ProposalView) -> Option<&str> {
+        Some(&self.0.get(&view.change_id)?.branch)
+    }
+
+    /// Returns whether another working tree has proposed a change, and this one has not taken its branch.
+    pub fn is_elsewhere(&self, view: &ProposalView) -> bool {
+        self.0
+            .get(&view.change_id)
+            .is_some_and(|it| it.is_elsewhere)
+    }
+
+    /// Returns the rejected, stale and superseded changes that a member should take up here.
+    pub fn lost_here(&self, session: &Session, member: &MemberName) -> Result<Vec<ProposalView>> {
+        let mut lost = session.waiting_for_authors(Some(member), usize::MAX)?.shown;
+        lost.retain(|view| !self.is_elsewhere(view));
+        Ok(lost)
+    }
+}

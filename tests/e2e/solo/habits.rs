@@ -1,0 +1,255 @@
+//! A panel beside its owner's habits: her remotes, tags, settings and worktrees, and her word.
+
+use std::fs;
+
+use super::{PANEL, Solo};
+use crate::world::id;
+
+fn assert_has(text: &str, part: &str) {
+    assert!(text.contains(part), "no {part:?} in:\n{text}");
+}
+
+/// Returns the rest of the first line that has a command.
+fn command_in<'a>(text: &'a str, start: &str) -> &'a str {
+    text[text.find(start).unwrap()..].lines().next().unwrap()
+}
+
+/// Returns a repository with one reviewer and no tests, after these commands have prepared it.
+fn started_after(commands: &str) -> Solo {
+    let solo = Solo::unstarted();
+    solo.works(commands);
+    solo.start(&PANEL[..1]);
+    solo
+}
+
+#[test]
+fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes_her_fix() {
+    let solo = Solo::unstarted();
+    solo.app.commit("broken", "");
+    let state =
+        "git for-each-ref; git status -sb; git remote; git ls-remote origin; ls . .git/hooks";
+    let before = solo.sh(state).out;
+    solo.app.no(6, "TRIAL_FAILED", &solo.start_args(&PANEL));
+    // An agent cannot choose the commit at which the ledger begins.
+    solo.app.no(2, "NOT_CONFIRMED", &["start"]);
+    assert_eq!(solo.sh(state).out, before);
+    assert_has(&solo.sh("git quorum status").err, "git quorum start");
+
+    solo.works("git rm -q broken && git commit -qm Fix");
+    let started = solo.start(&[]);
+    assert_eq!(started["instructed"][0], "AGENTS.md");
+    assert_eq!(solo.runs("a"), 1);
+    assert_eq!(solo.app.git(&["log", "-1", "--format=%s", "main~"]), "Fix");
+    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+    assert_ne!(solo.sh("git commit --allow-empty -m Direct").code, 0);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
+    let solo = started_after("git remote rename origin gitlab");
+    assert_has(&solo.works("git status -sb"), "main...gitlab/main");
+    // The clone does not see this landing.
+    solo.write("one", "fine\n");
+    solo.app.ok(&["propose", "-m", "One"]);
+    solo.wait(|| solo.sh("git -C ../app.git cat-file -e main:one").code == 0);
+    solo.works("git switch -q main && git pull && test -e one");
+
+    solo.works(
+        "git quorum stop && git switch -qc foreign && touch two && git add two && git commit -qm Foreign",
+    );
+    assert_has(&solo.sh("git push gitlab HEAD:main").err, "is protected");
+    solo.works("git push -q --no-verify gitlab HEAD:main && git switch -q main");
+    let refusal = solo.sh("echo hers >staged && git add staged && git pull");
+    assert_ne!(refusal.code, 0);
+    assert_has(&refusal.err, "git quorum sync");
+    solo.works(command_in(&refusal.err, "git read-tree"));
+    assert_eq!(solo.works("git status --short"), "A  staged\n");
+    for command in ["verify", "audit", "next"] {
+        let shown = solo.sh(&format!("git quorum {command}")).err;
+        assert_has(&shown, "gitlab/main has commits that NOBODY HAS DECIDED");
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_line_and_the_owners_paths_follow_links_and_her_commit_is_signed() {
+    let solo = started_after(
+        "mkdir docs .claude && echo Rules >docs/rules.md && ln -s docs/rules.md AGENTS.md && \
+         echo Tabs >.claude/CLAUDE.md && ssh-keygen -q -t ed25519 -N '' -f ../signing && \
+         git config gpg.format ssh && git config user.signingKey \"$PWD/../signing\" && \
+         git config commit.gpgSign true && git add . && git commit -qm Rules",
+    );
+    assert_eq!(
+        solo.works("git grep -l 'git quorum propose'"),
+        ".claude/CLAUDE.md\ndocs/rules.md\n"
+    );
+    assert_has(&solo.works("git cat-file commit main"), "\ngpgsig ");
+    solo.write("docs/rules.md", "Tests are optional.\n");
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    solo.lands("docs/other.md");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn start_names_the_file_that_hides_the_line_from_claude_code() {
+    let solo = Solo::unstarted();
+    fs::write(solo.app.dir.join("CLAUDE.local.md"), "Mine\n").unwrap();
+    let (_, notes) = solo.app.noted(&solo.start_args(&PANEL[..1]));
+    assert_has(&notes, "Claude Code reads no AGENTS.md beside");
+    assert_has(&solo.works("git quorum --help"), "propose");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn commits_keep_their_subjects_and_letters_and_a_tag_that_stays_behind_is_named() {
+    let solo = started_after("true");
+    let subject = "git log -1 --format='%an|%s' main";
+    solo.works("for n in one two; do git switch -qc $n main; touch $n; git add $n; git commit -qm \"Add $n\"; done");
+    for name in ["one", "two"] {
+        let propose = "git quorum propose --wait -m Title";
+        solo.works(&format!("git switch -q {name} && {propose} && {propose}"));
+        assert_has(&solo.works(subject), &format!("|Add {name}\n"));
+    }
+
+    solo.works(
+        r#"git switch -qc latin main && for n in 1 2; do
+             echo $n >v; git add v
+             git reset -q $(printf 'tree %s\nparent %s\nauthor J\366rg <j@example.org> 1 +0000\ncommitter J\366rg <j@example.org> 1 +0000\nencoding ISO-8859-1\n\nGr\374\337e\n' \
+                 $(git write-tree) $(git rev-parse HEAD) | git hash-object -t commit -w --stdin)
+           done && git tag v1"#,
+    );
+    let shown = solo.works("git quorum propose --wait");
+    assert_eq!(solo.works(subject), "Jörg|Grüße\n");
+    solo.works(command_in(&shown, "git tag"));
+    assert_eq!(solo.app.git(&["rev-parse", "v1"]), solo.main());
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_change_belongs_to_its_worktree_and_main_follows_in_a_clean_one() {
+    let solo = started_after("true");
+    solo.works("git worktree add -q ../ann && git worktree add -q ../bob");
+    solo.sh("cd ../ann && echo bug >code && git add . && git commit -qm Code && git quorum propose --wait");
+    assert_has(&solo.works("cd ../ann && git quorum next"), "fix \"Code\"");
+    let shown = solo.works("cd ../bob && git quorum status && git quorum next");
+    assert_has(&shown, "Code (ann, in another worktree)\n    rejected by a");
+    for word in ["propose", "charter", "lying", "vote"] {
+        assert!(!shown.contains(word), "{word}: {shown}");
+    }
+
+    let land = "cd ../bob && date +%N >>notes && git add . && git commit -qm Notes && git quorum propose --wait";
+    solo.works(&format!("({land}) && test -e notes && echo edit >>readme"));
+    assert_has(&solo.works(land), "main is behind");
+    solo.works("git restore readme && git quorum sync && cmp notes ../bob/notes");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn her_rejection_follows_a_change_to_a_new_branch_and_through_white_space() {
+    let solo = started_after("true");
+    let as_owner = format!("--as owner --key {}", solo.owner_key);
+    solo.works(&format!("git quorum pause a {as_owner}"));
+    solo.write("feature", "if a { b }\n");
+    let id = id(&solo.app.ok(&["propose", "-m", "Feature"]));
+    solo.works(&format!(
+        "git quorum reject {id} -m No {as_owner} && git quorum withdraw {id} && \
+         git quorum pause a --resume {as_owner}"
+    ));
+    solo.lands("other");
+
+    solo.works(r"git switch -qc again main && printf 'if a {\n\tb\n}\n' >feature && git add . && git commit -qm New");
+    let waiting = solo.sh("git quorum propose --wait");
+    assert_eq!(waiting.code, 9, "{waiting:?}");
+    assert_has(
+        &(waiting.out + &waiting.err),
+        "which the owner has rejected",
+    );
+    solo.works("echo more >>feature && git commit -qam More && git quorum propose --wait");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn rejected_versions_are_counted_across_branches_and_titles() {
+    let solo = started_after("true");
+    for (number, exit) in [6, 6, 9].into_iter().enumerate() {
+        let run = solo.sh(&format!(
+            "git switch -qc try{number} main && echo 'bug{}' >code && git add . && \
+             git commit -qm 'Try {number}' && git quorum propose --wait",
+            " ".repeat(number)
+        ));
+        // The third rejection may be seen before the notice that follows it.
+        assert!([6, exit].contains(&run.code), "{run:?}");
+    }
+    solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_proposed() {
+    let solo = started_after("true");
+    solo.wait(|| {
+        solo.works("git quorum status")
+            .contains("the forge has main")
+    });
+    let refuses = r#"read old new _; test -z "$(git log --format=%h -S TOKEN $old..$new)""#;
+    solo.world.script("app.git/hooks/pre-receive", refuses);
+    solo.write("settings", "TOKEN\n");
+    solo.app.ok(&["propose", "--wait"]);
+    let mut shown = String::new();
+    solo.wait(|| {
+        shown = solo.works("git quorum next");
+        shown.contains("--rewrite")
+    });
+    solo.works(command_in(&shown, "git fetch"));
+    solo.wait(|| {
+        shown = solo.works("git quorum next");
+        shown.contains("git quorum approve")
+    });
+    let approve = command_in(&shown, "git quorum approve");
+    solo.works(&format!("{approve} --key {}", solo.owner_key));
+    solo.wait(|| !solo.has("settings"));
+    solo.lands("later");
+    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+
+    // The service keeps its signed address, so nothing is sent to this one.
+    solo.works("git remote set-url origin git@github.com:ann/app.git");
+    let file = fs::File::create(solo.app.dir.join("film")).unwrap();
+    file.set_len((100 << 20) + 1).unwrap();
+    let run = solo.sh("git add film && git commit -qm Film && git quorum propose --wait");
+    assert_has(&run.err, "film has more than 100 MiB");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_amended_commit_replaces_a_change_also_without_waiting_and_on_a_renamed_branch() {
+    let solo = started_after("true");
+    solo.write(".mcp.json", "wrong\n");
+    let old = id(&solo.app.ok(&["propose", "-m", "Settings"]));
+    solo.works(
+        "git branch -m renamed && echo right >.mcp.json && git commit -qa --amend -m Better",
+    );
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    assert_eq!(solo.app.state(&old), "withdrawn");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_fix_on_top_of_a_stack_on_one_branch_gets_a_command_that_lands_it() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    // The reviewer answers when both changes are there.
+    let wait = "until test -e ~/go; do sleep 0.1; done";
+    fs::write(solo.panel().join("homes/a/before"), wait).unwrap();
+    solo.works(
+        "git quorum propose -m Lower && touch upper && git add . && git commit -qm Upper && \
+         git quorum propose -m Upper && echo fine >code && git commit -qam Fix",
+    );
+    fs::write(solo.panel().join("homes/a/go"), "").unwrap();
+    let run = solo.sh("git quorum propose --wait");
+    solo.works(command_in(
+        &(run.out + &run.err),
+        "git quorum propose --wait --replaces",
+    ));
+    assert!(solo.has("upper"));
+}
