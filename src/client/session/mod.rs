@@ -588,7 +588,7 @@ fn not_here(pin: EntryId) -> Error {
 fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
     let here = find_ledgers(repo)?;
     match (here.as_slice(), asked) {
-        ([], _) if service::has_service(repo) => {
+        ([], _) if repo.config(crate::gate::clone::PANEL_KEY)?.is_some() => {
             let message =
                 "Nothing is protected here, because `git quorum start` has not succeeded yet.";
             Err(Error::new(Code::NoLedger, message)
