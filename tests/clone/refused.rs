@@ -44,7 +44,7 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     let none = &[
         "NO_PROPOSAL",
         "refs/heads/main: the ref is protected",
-        " NAME ",
+        "git switch -c",
         "git quorum propose",
     ][..];
     let reset = &["reset", "-q", "--hard"][..];
@@ -75,7 +75,13 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
     desk.refused(&["pull", ".", "topic"], none, undo);
     desk.refused(&["pull", "--rebase", ".", "topic"], none, undo);
     desk.refused(&["rebase", "side"], none, &["rebase", "--abort"]);
-    desk.refused(&["cherry-pick", "side"], none, reset);
+    let picking = &[
+        none[0],
+        none[1],
+        "git checkout -b NAME && git reset -q ",
+        none[3],
+    ];
+    desk.refused(&["cherry-pick", "side"], picking, reset);
     desk.refused(&["revert", "--no-edit", "HEAD"], none, reset);
     desk.refused(&["checkout", "-B", "main", "topic"], none, reset);
     desk.refused(&["switch", "-C", "main", "topic"], none, reset);

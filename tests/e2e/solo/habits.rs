@@ -40,7 +40,7 @@ fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes
     assert_eq!(started["instructed"][0], "AGENTS.md");
     assert_eq!(solo.runs("a"), 1);
     assert_eq!(solo.app.git(&["log", "-1", "--format=%s", "main~"]), "Fix");
-    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+    solo.wait_for_forge();
     assert_ne!(solo.sh("git commit --allow-empty -m Direct").code, 0);
 }
 
@@ -210,7 +210,7 @@ fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_propose
     solo.works(&format!("{approve} --key {}", solo.owner_key));
     solo.wait(|| !solo.has("settings"));
     solo.lands("later");
-    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
+    solo.wait_for_forge();
 
     // The service keeps its signed address, so nothing is sent to this one.
     solo.works("git remote set-url origin git@github.com:ann/app.git");

@@ -209,6 +209,11 @@ impl Solo {
         self.app.ok(&["faults"]);
     }
 
+    /// Waits until the forge has what has landed.
+    pub fn wait_for_forge(&self) {
+        self.wait(|| self.world.git(&self.forge, &["rev-parse", "main"]) == self.main());
+    }
+
     /// Waits for a condition. Shows the panel's events if it never holds.
     pub fn wait(&self, mut is_done: impl FnMut() -> bool) {
         let start = Instant::now();

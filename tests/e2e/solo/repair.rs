@@ -122,10 +122,6 @@ fn behind_ssh(solo: &mut Solo, condition: &str) {
     solo.app.git(&["remote", "set-url", "origin", &url]);
 }
 
-fn wait_for_forge(solo: &Solo) {
-    solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
-}
-
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn anybody_replaces_a_dead_ssh_agent_and_nobody_a_living_one() {
@@ -147,7 +143,7 @@ fn anybody_replaces_a_dead_ssh_agent_and_nobody_a_living_one() {
     fs::rename(old.with_extension("keys"), new.with_extension("keys")).unwrap();
     solo.lands("one");
     solo.app.ok(&["start"]);
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
 }
 
 #[test]
@@ -165,7 +161,7 @@ fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
     solo.app.ok(&["stop"]);
     solo.app.ok(&["start"]);
     solo.lands("one");
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
 
     fs::write(&network, " office.pem").unwrap();
     solo.lands("two");
@@ -174,7 +170,7 @@ fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
             .to_string()
             .contains("- environment.https_proxy")
     });
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
 }
 
 #[test]
@@ -182,7 +178,7 @@ fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
 fn the_panel_follows_a_branch_that_the_forge_has_renamed() {
     let solo = Solo::new();
     solo.lands("one");
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
     let rename = solo.start_args(&["--protect=trunk"]);
     solo.world
         .git(&solo.forge, &["branch", "-m", "main", "trunk"]);
@@ -286,12 +282,12 @@ fn a_start_while_the_forge_denies_a_login_that_has_worked_does_not_pause_the_mir
         &format!("! test -e {} || {{ {denial}; }}", limit.display()),
     );
     solo.start(&PANEL[..1]);
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
     fs::write(&limit, "").unwrap();
     solo.lands("one");
     solo.wait(|| solo.app.ok(&["status"])["panel"]["mirror"]["state"] == "denied");
     assert_eq!(solo.app.ok(&["start"])["tried"]["mirror"]["push"], "denied");
     fs::remove_file(&limit).unwrap();
     solo.lands("two");
-    wait_for_forge(&solo);
+    solo.wait_for_forge();
 }

@@ -21,6 +21,7 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
     let line = fs::read_to_string(solo.app.dir.join("AGENTS.md")).unwrap();
     assert!(line.contains("git quorum propose --wait"), "{line}");
     assert_eq!(solo.app.git(&["status", "--short"]), "");
+    assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
     let upstream = ["rev-parse", "--abbrev-ref", "main@{upstream}"];
     assert_eq!(solo.app.git(&upstream), "origin/main");
 
