@@ -128,10 +128,13 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         created || was_untried || !updated.changes.is_empty() || !request.logins.is_empty();
     let mut report = await_report(site, (&panel, &updated.document), has_changed)?;
     let tried_now = report.tried_since(earlier.as_ref());
+    let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if was_untried && report.failure.is_none() && report.proof.holds() {
         StateFile::UNTRIED.remove(&panel.0)?;
-        let connected = update::update(site, &Start::default(), ledger, true)?;
-        updated.notes.extend(connected.notes);
+        let address = site.service().start(None, &mut updated.notes)?;
+        let signed = (&updated.charter, &updated.document);
+        let notes = update::connect(site, ledger, &address, &branch, signed)?;
+        updated.notes.extend(notes);
         Report::request(&panel.0)?;
         report = await_report(site, (&panel, &updated.document), false)?;
     }
@@ -151,7 +154,6 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             .notes
             .extend(note_on_logins(site, &updated.document)?);
     }
-    let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if let Some(mirror) = updated.document.mirror() {
         updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
         updated

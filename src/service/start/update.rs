@@ -27,7 +27,7 @@ use crate::quote;
 use crate::reader::read_text;
 use crate::service::panel::context_of_panel;
 use crate::service::restore::Gap;
-use crate::service::state::{Label, PanelHome};
+use crate::service::state::{Address, Label, PanelHome};
 use crate::service::state::{SignedSettings, for_repair};
 
 /// How many times each voter syncs at most, until a charter is decided.
@@ -94,18 +94,18 @@ pub(super) fn update(
         renew_after_failure(site, &panel, &mut document)?;
     }
     // Links may have changed since her last run. Nobody else can sign that.
-    let landed = session.ref_value(&branch)?;
+    let landed = if site.has_owner() && !is_new {
+        session.ref_value(&branch)?
+    } else {
+        None
+    };
     let wishes = Wishes {
         panel: &panel,
         document: &document,
         authors: authors(site.repo, Some(&charter), &request.authors)?,
         check,
-        commit: match landed {
-            Some(commit) if site.has_owner() => Some((&session.repo, commit)),
-            _ => None,
-        },
+        commit: landed.map(|commit| (&session.repo, commit)),
     };
-    let author = wishes.authors.first().map(|(name, _)| name.clone());
     let mut edits = wishes.edits(&charter)?;
     edits.extend(rename.iter().flat_map(|it| it.edits(&charter)));
     let next = next_charter(edits);
@@ -148,18 +148,17 @@ pub(super) fn update(
         ))
     }));
     let address = site.service().start(request.port, &mut notes)?;
+    let charter = site.session_of(&panel)?.charter()?.1.clone();
     if panel.is_untried() {
         put_in_use(site, &panel, &branch)?;
     } else {
-        open_gate(site, ledger, &branch)?;
-        let link = Link {
+        notes.extend(connect(
+            site,
             ledger,
-            address: &address,
-            author: &author.ok_or_else(|| Error::internal("The clone has no author."))?,
-            branch: &branch,
-            has_mirror: document.mirror().is_some(),
-        };
-        notes.extend(attach(site, &link)?);
+            &address,
+            &branch,
+            (&charter, &document),
+        )?);
     }
     if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
         let file = quote::path(panel.settings());
@@ -168,7 +167,7 @@ pub(super) fn update(
         )));
     }
     Ok(Updated {
-        charter: site.session_of(&panel)?.charter()?.1.clone(),
+        charter,
         document,
         changes,
         notes,
@@ -218,8 +217,14 @@ pub(super) fn protected_branch(charter: &Charter, request: &Start) -> Result<Str
     }
 }
 
-/// Installs the gate. Only then does the repository get a token, and the panel its place in the service.
-fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
+/// Installs the gate, and attaches the clone. Only behind its gate does the repository get a token.
+pub(super) fn connect(
+    site: &Site<'_>,
+    ledger: EntryId,
+    address: &Address,
+    branch: &str,
+    (charter, document): (&Charter, &Document),
+) -> Result<Vec<Note>> {
     let panel = site.home.panel(ledger);
     let gate = Install::Server {
         program: site.home.program(),
@@ -228,7 +233,17 @@ fn open_gate(site: &Site<'_>, ledger: EntryId, branch: &str) -> Result<()> {
     };
     install(&site.open(&panel.repository())?, &gate)?;
     panel.ensure_token()?;
-    put_in_use(site, &panel, branch)
+    put_in_use(site, &panel, branch)?;
+    let author = authors(site.repo, Some(charter), &[])?.into_iter().next();
+    let (author, _) = author.ok_or_else(|| Error::internal("The clone has no author."))?;
+    let link = Link {
+        ledger,
+        address,
+        author: &author,
+        branch,
+        has_mirror: document.mirror().is_some(),
+    };
+    attach(site, &link)
 }
 
 fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Result<()> {
