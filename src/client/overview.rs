@@ -157,7 +157,9 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let proposals = if mine {
         let own = own_name(session)?;
         let mut all = session.open_proposals(usize::MAX)?.shown;
-        all.retain(|proposal| proposal.proposer == own && !origins.is_elsewhere(proposal));
+        all.retain(|proposal| {
+            proposal.proposer == own && !origins.is_elsewhere(proposal.change_id)
+        });
         Bounded::first(all, limit)
     } else {
         session.open_proposals(limit)?
@@ -165,13 +167,15 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
     let member = configured_member(&session.repo)?;
     let author = member.as_ref().and_then(|name| name.parse().ok());
     let lost = match &author {
-        Some(author) => session.lost_proposals(author, limit)?,
+        Some(author) => session.explain_lost(origins.lost_here(session, author, limit)?),
         None => Bounded::default(),
     };
     let mut others = Vec::new();
     if !mine {
         others = session.waiting_for_authors(None, usize::MAX)?.shown;
-        others.retain(|it| Some(&it.proposer) != author.as_ref() || origins.is_elsewhere(it));
+        others.retain(|it| {
+            Some(&it.proposer) != author.as_ref() || origins.is_elsewhere(it.change_id)
+        });
     }
     let stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
     let can_land = proposals

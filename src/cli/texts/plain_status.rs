@@ -35,8 +35,8 @@ pub fn lines(session: &Session, view: &Overview) -> Result<Vec<Text>> {
     for change in changes {
         let mut text = heading(&change);
         text.push_str(&format!(" {}", quote::line(&change.title)));
-        if let Some(branch) = origins.branch(&change).map(quote::line) {
-            text.push_str(&if origins.is_elsewhere(&change) {
+        if let Some(branch) = origins.branch(change.change_id).map(quote::line) {
+            text.push_str(&if origins.is_elsewhere(change.change_id) {
                 format!(" ({branch}, in another worktree)")
             } else {
                 format!(" ({branch})")

@@ -141,12 +141,17 @@ impl Session {
         author: &MemberName,
         limit: usize,
     ) -> Result<Bounded<LostProposal>> {
-        let Bounded { shown, more } =
-            Bounded::first(Origins::of(self)?.lost_here(self, author)?, limit);
+        let views = Origins::of(self)?.lost_here(self, author, limit)?;
+        Ok(self.explain_lost(views))
+    }
+
+    /// Explains each of these changes, and tries the merges of the first few.
+    pub(crate) fn explain_lost(&self, views: Bounded<ProposalView>) -> Bounded<LostProposal> {
+        let Bounded { shown, more } = views;
         let numbered = shown.iter().enumerate();
         let lost = numbered.map(|(index, view)| self.lost_proposal(view, index < MERGES_TRIED));
         let shown = lost.collect();
-        Ok(Bounded { shown, more })
+        Bounded { shown, more }
     }
 
     /// Explains a change that waits for its author. `tries_merge` looks for conflicts in the merge

@@ -131,7 +131,7 @@ impl Session {
     ) -> Result<Agenda> {
         let mut tasks = self.answer_tasks(member);
         let origins = Origins::of(self)?;
-        let lost = origins.lost_here(self, member)?;
+        let lost = origins.lost_here(self, member, usize::MAX)?.shown;
         for (index, proposal) in lost.iter().enumerate() {
             tasks.push(self.lost_task(proposal, index < MERGES_TRIED));
         }
@@ -140,7 +140,7 @@ impl Session {
         let (mut to_review, mut to_vote, mut to_land) = (Vec::new(), Vec::new(), Vec::new());
         let mut waiting = 0;
         for proposal in open {
-            if origins.is_elsewhere(proposal) {
+            if origins.is_elsewhere(proposal.change_id) {
                 waiting += 1;
                 continue;
             }

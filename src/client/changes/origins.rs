@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use super::proposal::ProposalView;
 use super::stack_files::StackFiles;
 use crate::charter::{MemberName, RefName};
-use crate::client::{Result, Session, has_service};
+use crate::client::{Bounded, Result, Session, has_service};
 use crate::id::EntryId;
 
 /// The origins of changes, by their change ids.
@@ -38,21 +38,24 @@ impl Origins {
     }
 
     /// Returns the short name of a change's branch, or a name for a detached `HEAD`.
-    pub fn branch(&self, view: &ProposalView) -> Option<&str> {
-        Some(&self.0.get(&view.change_id)?.branch)
+    pub fn branch(&self, change: EntryId) -> Option<&str> {
+        Some(&self.0.get(&change)?.branch)
     }
 
     /// Returns whether another working tree has proposed a change, and this one has not taken its branch.
-    pub fn is_elsewhere(&self, view: &ProposalView) -> bool {
-        self.0
-            .get(&view.change_id)
-            .is_some_and(|it| it.is_elsewhere)
+    pub fn is_elsewhere(&self, change: EntryId) -> bool {
+        self.0.get(&change).is_some_and(|it| it.is_elsewhere)
     }
 
     /// Returns the rejected, stale and superseded changes that a member should take up here.
-    pub fn lost_here(&self, session: &Session, member: &MemberName) -> Result<Vec<ProposalView>> {
-        let mut lost = session.waiting_for_authors(Some(member), usize::MAX)?.shown;
-        lost.retain(|view| !self.is_elsewhere(view));
-        Ok(lost)
+    pub fn lost_here(
+        &self,
+        session: &Session,
+        member: &MemberName,
+        limit: usize,
+    ) -> Result<Bounded<ProposalView>> {
+        session.lost_changes(limit, |it| {
+            it.author == *member && !self.is_elsewhere(session.change_id(it.id))
+        })
     }
 }

@@ -15,7 +15,7 @@ use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::Session;
-use crate::consensus::{ConditionKind, ConditionReport, ProposalReport, State, Subject};
+use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 
@@ -235,12 +235,21 @@ impl Session {
         author: Option<&MemberName>,
         limit: usize,
     ) -> Result<Bounded<ProposalView>> {
+        self.lost_changes(limit, |it| author.is_none_or(|author| *author == it.author))
+    }
+
+    /// The same for the proposals that are wanted.
+    pub(super) fn lost_changes(
+        &self,
+        limit: usize,
+        is_wanted: impl Fn(&Proposal) -> bool,
+    ) -> Result<Bounded<ProposalView>> {
         let tally = &self.loaded.tally;
         let standing = self.standing_of(tally.proposed_refs())?;
         let mut lost = Vec::new();
         for proposal in tally.unsettled() {
             let id = proposal.id;
-            if author.is_none_or(|author| *author == proposal.author)
+            if is_wanted(proposal)
                 && self.loaded.current_version(id) == id
                 && tally.parts(id).is_empty()
             {

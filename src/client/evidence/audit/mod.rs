@@ -6,8 +6,7 @@ mod questions;
 pub mod report;
 mod rows;
 
-use std::collections::BTreeSet;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use super::fault::FaultView;
 use super::unexplained::unexplained_moves;
