@@ -35,7 +35,7 @@ pub(super) fn fingerprint(session: &Session, change: EntryId) -> Result<Option<D
             }
         }
         bytes.extend(Digest::of(&file.path).bytes());
-        bytes.extend(counts.iter().flat_map(|count| count.to_le_bytes()));
+        bytes.extend(Digest::of(counts.map(i64::to_le_bytes).as_flattened()).bytes());
     }
     Ok((!bytes.is_empty()).then(|| Digest::of(&bytes)))
 }

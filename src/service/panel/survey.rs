@@ -107,17 +107,7 @@ impl Survey {
             }
         }
         let fingerprint = self.fingerprint(session, id)?;
-        let mut repeats = None;
-        for &old in unwanted {
-            // The commits of an old change may be gone. Then nothing can be compared.
-            if fingerprint.is_some()
-                && self
-                    .fingerprint(session, old)
-                    .is_ok_and(|it| it == fingerprint)
-            {
-                repeats = Some(old);
-            }
-        }
+        let repeats = fingerprint.and_then(|it| self.last_with(it, session, unwanted));
         Ok(OpenChange {
             fingerprint,
             repeats,
@@ -140,6 +130,20 @@ impl Survey {
         let found = repetition::fingerprint(session, id)?;
         self.fingerprints.insert(id, found);
         Ok(found)
+    }
+
+    /// Returns the last of some changes that has a fingerprint.
+    fn last_with(
+        &mut self,
+        wanted: Digest,
+        session: &Session,
+        changes: &BTreeSet<EntryId>,
+    ) -> Option<EntryId> {
+        // The commits of an old change may be gone. Then nothing can be compared.
+        changes.iter().copied().rfind(|id| {
+            self.fingerprint(session, *id)
+                .is_ok_and(|it| it == Some(wanted))
+        })
     }
 
     fn find_safe_to_check(&mut self, session: &Session, errors: &mut Vec<Error>) {
