@@ -383,7 +383,44 @@ pub enum NextStep {
     },
     /// Log this reviewer in again.
     LogIn(MemberName),
-    /// What the doctor, the installer or a hook says must be done.
+    /// End the user's service.
+    StopService,
+    /// End the user's service, and start it again.
+    RestartService,
+    /// The owner runs `start`, which needs her key.
+    OwnerStarts,
+    /// The owner replaces a ledger that somebody else has put in place of hers.
+    TakeLedgerBack,
+    /// Ask the owner to judge a change that no program takes further.
+    AskOwner(EntryId),
+    /// Read a patch of which only a part was shown.
+    ReadWholePatch {
+        /// The proposal.
+        proposal: EntryId,
+        /// The earlier version to compare it with.
+        since: Option<EntryId>,
+    },
+    /// Look at the commit of a proposal that conflicts with its branch.
+    CheckOutUnmerged(EntryId),
+    /// Repeat a question of `why` for another protected branch.
+    WhyOnRef {
+        /// What was asked.
+        asked: String,
+        /// The branch.
+        name: String,
+    },
+    /// Make a key that belongs to no member.
+    MakeAuditorKey,
+    /// Set the share and the seed of spot checks.
+    SetSpotChecks,
+    /// Correct a setting of Git.
+    Configure {
+        /// The name of the setting.
+        key: &'static str,
+        /// A value that works.
+        value: String,
+    },
+    /// Advice in words. It needs a choice or an edit, so it has no command to run as it is.
     Do(String),
 }
 

@@ -61,13 +61,12 @@ fn needs_of_panel(
 }
 
 fn red_main(check: &MainCheck) -> Need {
-    let fix = "commit a fix, and propose it: git quorum propose -m TITLE";
     let text = format!("{check}\n{}", check.text);
     Need::of(
         NeedKind::RedMain,
         &check.branch,
         &text,
-        vec![NextStep::Do(fix.to_owned())],
+        vec![NextStep::FixAndPropose],
     )
 }
 

@@ -52,12 +52,11 @@ fn notice_at(text: &str, created: u64, now: i64) -> Option<Need> {
     if is_over || !text.starts_with(HEADLINE) {
         return None;
     }
-    let step = "if that was not you, take it back on your terminal: git quorum start --again";
     Some(Need::of(
         NeedKind::Takeover,
         "The ledger was replaced",
         &format!("at {}, {text}", rfc3339(created)),
-        vec![NextStep::Do(step.to_owned())],
+        vec![NextStep::TakeLedgerBack],
     ))
 }
 

@@ -7,7 +7,7 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::{CommandResult, shell};
-use crate::client::changes::diff::{ProposalDiff, diff_with, read_all};
+use crate::client::changes::diff::{ProposalDiff, diff_with};
 use crate::client::{Code, Error, NextStep};
 use crate::repo::objects::patch::{Patch, Pathspecs, TextOptions, visible};
 
@@ -92,7 +92,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
         return Ok(reply.with_document(document).with_notes(notes));
     }
     if args.stat && patch.is_some() {
-        answer.next = Some(read_all(view.change_id, view.since));
+        answer.next = Some(view.read_whole());
     } else {
         notes.extend(patch::warnings(&view.stat));
     }

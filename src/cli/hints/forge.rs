@@ -56,7 +56,7 @@ pub(super) fn forge(step: &ForgeStep) -> Hint {
             merge(&format!("-s ours {commit}"), "Undo commits of the forge"),
         ),
     };
-    Hint::both(format!("{words}: {command}"), command)
+    Hint::after(words, command)
 }
 
 fn propose(title: &str) -> String {

@@ -34,6 +34,12 @@ impl Hint {
         }
     }
 
+    /// Words that lead to a command.
+    pub(super) fn after(words: &str, command: impl Into<String>) -> Self {
+        let command = command.into();
+        Self::both(format!("{words}: {command}"), command)
+    }
+
     /// Advice of the modules below, which know no hints. A command in it comes last, after a colon.
     pub(super) fn remedy(text: &str) -> Self {
         let programs = ["git ", "ssh-add ", "ssh-keygen ", "chmod "];

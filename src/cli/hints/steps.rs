@@ -11,6 +11,7 @@ const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
 
 /// A next step in words and as a command.
 pub fn step(next: &NextStep) -> Hint {
+    tracing::debug!(kind = %kind(next), "next step");
     match next {
         NextStep::Sync => Hint::command("git quorum sync"),
         NextStep::SyncWithAnother => Hint::both(
@@ -18,21 +19,13 @@ pub fn step(next: &NextStep) -> Hint {
              lost it, another member that has it runs `git quorum sync` first",
             "git quorum sync --remote NAME",
         ),
-        NextStep::SyncAndFetch => {
-            Hint::both("git quorum sync; git fetch", "git quorum sync; git fetch")
-        }
-        NextStep::FetchFrom(remote) => {
-            let command = format!("git quorum faults --remote {}", shell_word(remote));
-            Hint::both(
-                format!("to get the entries of that copy: {command}"),
-                command,
-            )
-        }
-        NextStep::ProposeAndWait => Hint::command(PROPOSE_AND_WAIT),
-        NextStep::FixAndPropose => Hint::both(
-            format!("fix it, commit, and run: {PROPOSE_AND_WAIT}"),
-            PROPOSE_AND_WAIT,
+        NextStep::SyncAndFetch => Hint::command("git quorum sync; git fetch"),
+        NextStep::FetchFrom(remote) => Hint::after(
+            "to get the entries of that copy",
+            format!("git quorum faults --remote {}", shell_word(remote)),
         ),
+        NextStep::ProposeAndWait => Hint::command(PROPOSE_AND_WAIT),
+        NextStep::FixAndPropose => Hint::after("fix it, commit, and run", PROPOSE_AND_WAIT),
         NextStep::CatchUp { onto, after } => {
             let (command, end) = match after {
                 Some(after) => (
@@ -48,17 +41,27 @@ pub fn step(next: &NextStep) -> Hint {
             "`git quorum start` starts it; then run the same command again",
             "git quorum start",
         ),
+        NextStep::StopService => Hint::after("end it first", "git quorum stop"),
+        NextStep::RestartService => {
+            Hint::after("restart it", "git quorum stop && git quorum start")
+        }
+        NextStep::OwnerStarts => Hint::after("the owner runs on her terminal", "git quorum start"),
+        NextStep::TakeLedgerBack => Hint::after(
+            "if that was not you, take it back on your terminal",
+            "git quorum start --again",
+        ),
+        NextStep::AskOwner(id) => Hint::words(format!(
+            "ask the owner to judge it: git quorum show {}",
+            id.short()
+        )),
         NextStep::Fetch => Hint::command("git fetch"),
         NextStep::Unshallow => Hint::command("git fetch --unshallow"),
         NextStep::CloneAgain => Hint::words("clone it again, without --filter"),
         // Git 2.39 clones an empty repository in the default format, hence the variable.
-        NextStep::CloneInFormat(format) => {
-            let command = format!("GIT_DEFAULT_HASH={} git clone URL", format.name());
-            Hint::both(
-                format!("a ledger has one object format; to work with this remote: {command}"),
-                command,
-            )
-        }
+        NextStep::CloneInFormat(format) => Hint::after(
+            "a ledger has one object format; to work with this remote",
+            format!("GIT_DEFAULT_HASH={} git clone URL", format.name()),
+        ),
         NextStep::Fsck => Hint::both(
             "git fsck shows what else is missing; clone again, or fetch it from where it still is",
             "git fsck",
@@ -75,18 +78,18 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::Review(id) => Hint::command(format!("git quorum show {}", id.short())),
         // Whole ids: Git would take a short one for a tag of that name, which anyone can push.
         NextStep::ReadChange { from, to } => Hint::command(format!("git diff {from} {to}")),
-        NextStep::Approve(id) => {
-            let command = format!("git quorum approve {} -m TEXT", id.short());
-            Hint::both(format!("if you agree with it: {command}"), command)
-        }
-        NextStep::ApproveCharter { proposal, seen } => {
-            let command = format!(
+        NextStep::Approve(id) => Hint::after(
+            "if you agree with it",
+            format!("git quorum approve {} -m TEXT", id.short()),
+        ),
+        NextStep::ApproveCharter { proposal, seen } => Hint::after(
+            "if you agree with all of it",
+            format!(
                 "git quorum approve {} --seen {} -m TEXT",
                 proposal.short(),
                 seen.short()
-            );
-            Hint::both(format!("if you agree with all of it: {command}"), command)
-        }
+            ),
+        ),
         NextStep::Check { proposal, name } => Hint::command(format!(
             "git quorum check {} --name {name} -- COMMAND",
             proposal.short()
@@ -99,6 +102,32 @@ pub fn step(next: &NextStep) -> Hint {
             Hint::command(format!("git quorum answer {} ANSWER -m WHY", id.short()))
         }
         NextStep::ReadPatch(id) => Hint::command(format!("git quorum diff {}", id.short())),
+        NextStep::ReadWholePatch { proposal, since } => {
+            let mut command = format!("git quorum diff {} --full", proposal.short());
+            if let Some(since) = since {
+                command += &format!(" --since {}", since.short());
+            }
+            Hint::after("read all of it", command)
+        }
+        NextStep::CheckOutUnmerged(id) => Hint::after(
+            "its author resolves that; to see it unmerged",
+            format!("git quorum checkout {}", id.short()),
+        ),
+        NextStep::WhyOnRef { asked, name } => Hint::after(
+            "for another protected branch",
+            format!(
+                "git quorum why {} --ref {}",
+                shell_word(asked),
+                shell_word(name)
+            ),
+        ),
+        NextStep::MakeAuditorKey => {
+            Hint::after("make a key for the auditor", "git quorum keygen auditor")
+        }
+        NextStep::SetSpotChecks => Hint::after("set both", "git quorum spot-checks 10"),
+        NextStep::Configure { key, value } => {
+            Hint::command(format!("git config {key} {}", shell_word(value)))
+        }
         NextStep::ProposeUpgrade => Hint::command("git quorum charter upgrade"),
         NextStep::ShowQuestion(id) => Hint::command(format!("git quorum questions {}", id.short())),
         NextStep::ReviewSince { proposal, since } => Hint::command(format!(
@@ -129,10 +158,7 @@ pub fn step(next: &NextStep) -> Hint {
             ),
             wait_for(id),
         ),
-        NextStep::OthersCheck(id) => {
-            let command = wait_for(id);
-            Hint::both(format!("to wait for its checks: {command}"), command)
-        }
+        NextStep::OthersCheck(id) => Hint::after("to wait for its checks", wait_for(id)),
         NextStep::AuthorRevises { proposal, author } => {
             let command = wait_for(proposal);
             Hint::both(
@@ -236,8 +262,8 @@ pub fn step(next: &NextStep) -> Hint {
             shell_path(file)
         )),
         NextStep::Verify => Hint::command("git quorum verify"),
-        NextStep::VerifyGenesis(ledger) => Hint::both(
-            format!("ask its creator for the id, then: git quorum verify --genesis {ledger}"),
+        NextStep::VerifyGenesis(ledger) => Hint::after(
+            "ask its creator for the id, then",
             format!("git quorum verify --genesis {ledger}"),
         ),
         NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
@@ -285,13 +311,10 @@ pub fn step(next: &NextStep) -> Hint {
             ),
             format!("{}; git quorum team remove {member}", wait_for(proposal)),
         ),
-        NextStep::SaveWork(folder) => {
-            let command = format!("git -C {} status --ignored", shell_path(folder));
-            Hint::both(
-                format!("commit, move or delete them, and run it again; to see them: {command}"),
-                command,
-            )
-        }
+        NextStep::SaveWork(folder) => Hint::after(
+            "commit, move or delete them, and run it again; to see them",
+            format!("git -C {} status --ignored", shell_path(folder)),
+        ),
         NextStep::JoinOrInit => Hint::both(
             "`git quorum join --as NAME --key FILE` joins the remote's ledger; `git quorum init -h` says how to create one",
             "git quorum join --as NAME --key FILE",
@@ -381,13 +404,10 @@ pub fn step(next: &NextStep) -> Hint {
                 "remove the one that is not needed, and run it again: rm {original} or mv {original} {hook}"
             ))
         }
-        NextStep::MoveHook { from, to } => {
-            let command = format!("mv {} {}", shell_path(from), shell_path(to));
-            Hint::both(
-                format!("move it where it belongs, and run it again: {command}"),
-                command,
-            )
-        }
+        NextStep::MoveHook { from, to } => Hint::after(
+            "move it where it belongs, and run it again",
+            format!("mv {} {}", shell_path(from), shell_path(to)),
+        ),
         NextStep::ListRemotes => {
             Hint::both("git remote -v lists those that exist", "git remote -v")
         }
@@ -403,11 +423,8 @@ pub fn step(next: &NextStep) -> Hint {
             "`--key FILE` uses the key that exists; `ssh-keygen -y -f FILE > FILE.pub` makes a public key that is missing",
         ),
         NextStep::ListFaults => Hint::command("git quorum faults"),
-        NextStep::Prove(id) => Hint::both(
-            format!(
-                "to make a proof for others: git quorum faults --prove {} -o FILE",
-                id.short()
-            ),
+        NextStep::Prove(id) => Hint::after(
+            "to make a proof for others",
             format!("git quorum faults --prove {} -o FILE", id.short()),
         ),
         NextStep::CheckProof {
@@ -421,32 +438,22 @@ pub fn step(next: &NextStep) -> Hint {
             "get the id from a member or a clone, then: git quorum check-proof FILE --ledger ID",
             format!("git quorum check-proof {} --ledger ID", shell_path(file)),
         ),
-        NextStep::AllowMoreMemory { file } => Hint::both(
-            format!(
-                "few ledgers have forks like that; to check it all the same: \
-                 git quorum check-proof {} --memory BYTES",
-                shell_path(file)
-            ),
+        NextStep::AllowMoreMemory { file } => Hint::after(
+            "few ledgers have forks like that; to check it all the same",
             format!("git quorum check-proof {} --memory BYTES", shell_path(file)),
         ),
-        NextStep::CheckCertificate { file } => Hint::both(
-            format!(
-                "ask somebody you trust for the digest that `git quorum certificate ID --output FILE` prints, and run: \
-                 git quorum check-certificate {} --charter DIGEST",
-                shell_path(file)
-            ),
+        NextStep::CheckCertificate { file } => Hint::after(
+            "ask somebody you trust for the digest that `git quorum certificate ID --output FILE` \
+             prints, and run",
             format!(
                 "git quorum check-certificate {} --charter DIGEST",
                 shell_path(file)
             ),
         ),
-        NextStep::CompareWith(file) => {
-            let command = format!("git quorum compare {}", shell_path(file));
-            Hint::both(
-                format!("at any later time, in any clone: {command}"),
-                command,
-            )
-        }
+        NextStep::CompareWith(file) => Hint::after(
+            "at any later time, in any clone",
+            format!("git quorum compare {}", shell_path(file)),
+        ),
         NextStep::CheckEvidence { folder, ledger } => {
             let script = shell_path(&folder.join("verify.sh"));
             Hint::command(format!("sh {script} {ledger}"))
@@ -478,6 +485,12 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::LogIn(reviewer) => Hint::command(format!("git quorum start --login {reviewer}")),
         NextStep::Do(text) => Hint::words(text),
     }
+}
+
+/// Returns the name of the variant. Its fields can hold addresses, which stay out of the log.
+fn kind(next: &NextStep) -> String {
+    let text = format!("{next:?}");
+    text.chars().take_while(char::is_ascii_alphabetic).collect()
 }
 
 /// The command works as it is, so it has a reason wherever the audit asks for one.

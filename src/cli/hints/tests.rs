@@ -230,7 +230,27 @@ fn steps() -> Vec<NextStep> {
             resumes: true,
         }),
         N::Pause { .. } => Some(N::LogIn("codex".parse().unwrap())),
-        N::LogIn(_) => None,
+        N::LogIn(_) => Some(N::StopService),
+        N::StopService => Some(N::RestartService),
+        N::RestartService => Some(N::OwnerStarts),
+        N::OwnerStarts => Some(N::TakeLedgerBack),
+        N::TakeLedgerBack => Some(N::AskOwner(id)),
+        N::AskOwner(_) => Some(N::ReadWholePatch {
+            proposal: id,
+            since: Some(id),
+        }),
+        N::ReadWholePatch { .. } => Some(N::CheckOutUnmerged(id)),
+        N::CheckOutUnmerged(_) => Some(N::WhyOnRef {
+            asked: "a b:1".to_owned(),
+            name: "main".to_owned(),
+        }),
+        N::WhyOnRef { .. } => Some(N::MakeAuditorKey),
+        N::MakeAuditorKey => Some(N::SetSpotChecks),
+        N::SetSpotChecks => Some(N::Configure {
+            key: "quorum.logLines",
+            value: "20".to_owned(),
+        }),
+        N::Configure { .. } => None,
     };
     std::iter::successors(Some(N::Sync), after).collect()
 }

@@ -94,7 +94,7 @@ pub(crate) fn diff_with(
         view.merged_with = built.merged_with;
     }
     let next = if view.is_cut || !pathspecs.patterns.is_empty() {
-        Some(read_all(view.change_id, view.since))
+        Some(view.read_whole())
     } else {
         step_after_look(session, id)?
     };
@@ -135,11 +135,12 @@ fn span(session: &Session, proposal: &ProposalView) -> Result<Span> {
     Ok(Span { from, to })
 }
 
-/// The step after a patch of which the member has seen only a part.
-pub(crate) fn read_all(change: EntryId, since: Option<EntryId>) -> NextStep {
-    let since = since.map_or(String::new(), |old| format!(" --since {}", old.short()));
-    let id = change.short();
-    NextStep::Do(format!("read all of it: git quorum diff {id} --full") + &since)
+impl ProposalDiff {
+    /// Returns the step after a patch of which the member has seen only a part.
+    pub(crate) fn read_whole(&self) -> NextStep {
+        let (proposal, since) = (self.change_id, self.since);
+        NextStep::ReadWholePatch { proposal, since }
+    }
 }
 
 /// Fails if this clone lacks a commit.

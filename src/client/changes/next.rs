@@ -7,7 +7,6 @@ use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
 use super::proposal::ProposalView;
-use super::proposal_step::ask_person;
 use super::status::{Blocker, Duty, ProposalState};
 use super::successor::{replaced_by, replaced_changes};
 use crate::charter::MemberName;
@@ -252,7 +251,8 @@ impl Session {
         {
             tasks.truncate(usize::from(proposal.rejections.is_empty()));
             for task in &mut tasks {
-                (task.reason, task.step) = (person_reason(why), ask_person(proposal.change_id));
+                (task.reason, task.step) =
+                    (person_reason(why), NextStep::AskOwner(proposal.change_id));
             }
         }
         tasks
@@ -335,7 +335,7 @@ impl Session {
 
     fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
         let (reason, step) = match &proposal.status.needs_person {
-            Some(why) => (person_reason(why), ask_person(proposal.change_id)),
+            Some(why) => (person_reason(why), NextStep::AskOwner(proposal.change_id)),
             None => (self.objection(proposal.id), step),
         };
         let mut findings = self.findings(proposal.id);

@@ -10,7 +10,6 @@ use super::findings::Finding;
 use super::notices::is_disputed;
 use super::objection::failures;
 use super::proposal::{ProposalState, ProposalView};
-use super::proposal_step::ask_person;
 use super::status::{Blocker, Duty};
 use crate::audit::cherry_picks::tool_commits;
 use crate::audit::provenance::Provenance;
@@ -146,7 +145,7 @@ impl Progress {
         match (self.stage, lower) {
             (Stage::Landed, _) => None,
             (Stage::Pending, _) => Some(NextStep::ProposeAndWait),
-            (Stage::NeedsPerson, _) => Some(ask_person(lower.unwrap_or(view.change_id))),
+            (Stage::NeedsPerson, _) => Some(NextStep::AskOwner(lower.unwrap_or(view.change_id))),
             (Stage::Objection | Stage::FailedCheck, None) => Some(NextStep::FixAndPropose),
             (_, Some(lower)) => Some(NextStep::Do(format!(
                 "fix {0} on its own branch and run `git quorum propose --wait` there; then do the same \

@@ -6,18 +6,9 @@ use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
 use crate::client::{NextStep, Repeat, Replacement, has_service};
-use crate::id::EntryId;
 
 /// The setting that says that a landing account moves protected refs.
 const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
-
-/// The step of an author whose change no program takes further.
-pub(super) fn ask_person(id: EntryId) -> NextStep {
-    let id = id.short();
-    NextStep::Do(format!(
-        "ask the person who runs the panel to judge it: git quorum show {id}"
-    ))
-}
 
 impl Session {
     /// Returns the next step for a proposal. `member` is who asks, or `None` for an observer.
@@ -55,7 +46,7 @@ impl Session {
             return Some(stack.step.clone());
         }
         if status.blocker == Some(Blocker::Person) && member == Some(&proposal.proposer) {
-            return Some(ask_person(id));
+            return Some(NextStep::AskOwner(id));
         }
         let has_open_reviews = status.due_from(&Duty::Review).next().is_some();
         if let Some(member) = member {
@@ -112,7 +103,7 @@ impl Session {
         // The charter's command runs on the latest version. A report by hand must name the version.
         let id = proposal.change_id;
         let step = match duty.clone() {
-            Duty::Revise if proposal.status.needs_person.is_some() => ask_person(id),
+            Duty::Revise if proposal.status.needs_person.is_some() => NextStep::AskOwner(id),
             Duty::Revise | Duty::ProposeAgain if proposal.state.is_lost() => {
                 self.lost_proposal(proposal, true).next()
             }

@@ -4,7 +4,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::background::Background;
-use super::diff::{patch_of, read_all, step_after_look};
+use super::diff::{patch_of, step_after_look};
+use crate::client::NextStep;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
@@ -84,7 +85,10 @@ pub fn since_up_to(
     let shown = patch.text(TextOptions::up_to(limit))?;
     let deletes = proposal.to.is_none() || session.view(old)?.to.is_none();
     let next = if shown.is_cut || deletes {
-        Some(read_all(proposal.change_id, Some(old)))
+        Some(NextStep::ReadWholePatch {
+            proposal: proposal.change_id,
+            since: Some(old),
+        })
     } else {
         step_after_look(session, session.latest_version(new))?
     };

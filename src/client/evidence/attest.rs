@@ -117,8 +117,7 @@ fn refuse_member(session: &Session, key: &AuditorKey, path: &Path) -> Result<()>
         path.display(),
         member.name
     );
-    let next = NextStep::Do("make a key for the auditor: git quorum keygen auditor".to_owned());
-    Err(Error::new(Code::Key, message).next(next))
+    Err(Error::new(Code::Key, message).next(NextStep::MakeAuditorKey))
 }
 
 /// Returns the present value of a ref: as the remote shows it, or as it is here without a remote.

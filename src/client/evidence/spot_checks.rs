@@ -113,6 +113,5 @@ impl Session {
 }
 
 fn bad_setting(message: String) -> Error {
-    let next = NextStep::Do("set both: git quorum spot-checks 10".to_owned());
-    Error::new(Code::BadConfig, message).next(next)
+    Error::new(Code::BadConfig, message).next(NextStep::SetSpotChecks)
 }

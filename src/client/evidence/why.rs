@@ -150,19 +150,17 @@ fn suggest_other_branch(
     if !session.protects_several_branches()? {
         return Ok(None);
     }
-    let mut other = "BRANCH".to_owned();
+    let mut name = "BRANCH".to_owned();
     if let Some(commit) = missing.commit {
-        for (name, value) in session.protected_branches()? {
+        for (branch, value) in session.protected_branches()? {
             if session.loaded.objects().is_ancestor(commit, value)? {
-                other = quote::shell_word(name.as_str());
+                name = branch.as_str().to_owned();
                 break;
             }
         }
     }
-    let asked = quote::shell_word(&request.asked);
-    Ok(Some(NextStep::Do(format!(
-        "for another protected branch: git quorum why {asked} --ref {other}"
-    ))))
+    let asked = request.asked.clone();
+    Ok(Some(NextStep::WhyOnRef { asked, name }))
 }
 
 /// Builds the response, with the decisions behind the origins.

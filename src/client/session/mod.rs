@@ -591,8 +591,7 @@ fn only_ledger(repo: &Repo, asked: Option<&str>) -> Result<EntryId> {
         ([], _) if repo.config(crate::gate::clone::PANEL_KEY)?.is_some() => {
             let message =
                 "Nothing is protected here, because `git quorum start` has not succeeded yet.";
-            Err(Error::new(Code::NoLedger, message)
-                .next(NextStep::Do("the owner runs: git quorum start".to_owned())))
+            Err(Error::new(Code::NoLedger, message).next(NextStep::OwnerStarts))
         }
         ([], _) => Err(LoadError::NoLedger.into()),
         ([one], _) => Ok(*one),

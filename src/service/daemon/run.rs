@@ -87,8 +87,7 @@ fn lock(home: &Home) -> Result<File> {
     if let Some(file) = acquire(&home.lock_file())? {
         return Ok(file);
     }
-    let next = NextStep::Do("end it first: git quorum stop".to_owned());
-    Err(Error::new(Code::Locked, "The service runs already.").next(next))
+    Err(Error::new(Code::Locked, "The service runs already.").next(NextStep::StopService))
 }
 
 /// Listens on the port of the last run if that is free, and records the address.

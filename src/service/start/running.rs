@@ -137,8 +137,7 @@ fn wait(
         if started.elapsed() >= limit {
             let seconds = limit.as_secs();
             let message = format!("The service has not tried the panel within {seconds} seconds.");
-            let next = "restart it: git quorum stop && git quorum start".to_owned();
-            return Err(Error::new(Code::ServiceDown, message).next(NextStep::Do(next)));
+            return Err(Error::new(Code::ServiceDown, message).next(NextStep::RestartService));
         }
         if probed.elapsed() >= PROBE_INTERVAL {
             if service.is_frozen() {

@@ -185,16 +185,13 @@ impl StateFile {
                 tracing::debug!("{found} It is written again.");
                 return None;
             }
-            Damage::NeedsStart(effect) => (
-                format!("{found} So {effect}."),
-                "in the clone, run: git quorum start",
-            ),
+            Damage::NeedsStart(effect) => (format!("{found} So {effect}."), NextStep::StartService),
             Damage::NeedsOwner(effect) => (
                 format!("{found} The owner can restore it, or remove it: then {effect}."),
-                "the owner restores or removes the file",
+                NextStep::Do("the owner restores or removes the file".to_owned()),
             ),
         };
-        Some(Error::new(Code::StateDamaged, message).next(NextStep::Do(next.to_owned())))
+        Some(Error::new(Code::StateDamaged, message).next(next))
     }
 
     fn replace(self, path: &Path, text: &str) -> io::Result<()> {

@@ -119,10 +119,9 @@ impl SignedSettings {
 }
 
 pub(crate) fn unsigned(why: &str) -> Error {
-    let next = "the owner runs on her terminal: git quorum start";
     Error::new(
         Code::BadConfig,
         format!("{why}, so the panel does not run."),
     )
-    .next(NextStep::Do(next.to_owned()))
+    .next(NextStep::OwnerStarts)
 }

@@ -163,8 +163,8 @@ impl RunLog {
             None => DEFAULT_LINES,
             Some(text) => text.trim().parse().map_err(|_| {
                 let message = format!("{LINES_SETTING} must be a number, and is {text:?}.");
-                let next = format!("git config {LINES_SETTING} {DEFAULT_LINES}");
-                Error::new(Code::BadInput, message).next(NextStep::Do(next))
+                let (key, value) = (LINES_SETTING, DEFAULT_LINES.to_string());
+                Error::new(Code::BadInput, message).next(NextStep::Configure { key, value })
             })?,
         };
         // A check runs without its file too. The report takes the end of the output from memory.

@@ -269,11 +269,8 @@ fn merge(session: &Session, id: EntryId, value: Oid, proposed: Oid) -> Result<Oi
                 "The proposal conflicts with its branch in {}, so nothing was run.",
                 quote::paths(paths.iter().take(SHOWN))
             );
-            let next = format!(
-                "its author resolves that; to see it unmerged: git quorum checkout {}",
-                session.change_id(id).short()
-            );
-            Err(Error::new(Code::MergeConflict, message).next(NextStep::Do(next)))
+            let next = NextStep::CheckOutUnmerged(session.change_id(id));
+            Err(Error::new(Code::MergeConflict, message).next(next))
         }
     }
 }
