@@ -190,10 +190,13 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
             .filter(|it| Some(&it.proposer) == author.as_ref());
         let mut stacks = own.filter_map(|it| it.status.stack.as_ref());
         let stuck = stacks.find(|it| it.obstacle.is_some() || it.step == NextStep::Sync);
-        lost.shown
-            .first()
-            .map(LostProposal::next)
-            .or(stuck.map(|it| it.step.clone()))
+        match lost.shown.first() {
+            Some(first) => {
+                let view = session.view(first.change_id)?;
+                Some(session.for_own_branch(first.next(), &view, author.as_ref()))
+            }
+            None => stuck.map(|it| it.step.clone()),
+        }
     };
     let warnings = charter_warnings(electorate);
     let domains = electorate.domains().into_iter();

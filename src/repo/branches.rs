@@ -101,6 +101,27 @@ impl Repo {
             .collect())
     }
 
+    /// Returns the subject of the latest commit in `from..to` that changes the first of these paths.
+    pub(crate) fn last_subject(
+        &self,
+        (from, to): (Oid, Oid),
+        paths: &[String],
+    ) -> Result<Option<String>, RepoError> {
+        let output = self
+            .git("log")
+            .args([
+                "-1",
+                "--no-show-signature",
+                "--format=%s",
+                "--encoding=UTF-8",
+            ])
+            .args([format!("{from}..{to}"), "--".to_owned()])
+            .args(paths.first().map(|it| format!(":(top,literal){it}")))
+            .run()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        Ok(text.lines().next().map(str::to_owned))
+    }
+
     /// Returns the full names that a branch had before `git branch -m`, the latest first.
     pub(crate) fn earlier_names(&self, branch: &str) -> Result<Vec<String>, RepoError> {
         let command = self

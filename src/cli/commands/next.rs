@@ -410,6 +410,7 @@ fn line(ListedTask { task, command }: &ListedTask, longest_reason: usize) -> Str
     };
     let advice = match &task.step {
         NextStep::Repeat(repeat) => hints::repeat_advice(*repeat),
+        NextStep::CatchUp { .. } => hints::step(&task.step).text,
         _ => command.clone(),
     };
     let findings: Vec<_> = task

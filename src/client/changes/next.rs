@@ -349,9 +349,10 @@ impl Session {
     fn lost_task(&self, proposal: &ProposalView, tries_merge: bool) -> Task {
         let lost = self.lost_proposal(proposal, tries_merge);
         let obstacle = lost.obstacle().unwrap_or_default();
+        let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
         let (kind, reason) = match &lost.winner {
             // An objection comes before a conflict: members would object to the same commit again.
-            _ if !lost.reason.is_empty() => return self.revise_task(proposal, lost.next()),
+            _ if !lost.reason.is_empty() => return self.revise_task(proposal, step),
             _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
             Some(winner) if lost.state != ProposalState::Stale => {
                 let (id, proposer) = (winner.change_id.short(), &winner.proposer);
@@ -365,7 +366,7 @@ impl Session {
                 format!("{} has moved on", lost.subject),
             ),
         };
-        Task::of(kind, proposal, reason, lost.next())
+        Task::of(kind, proposal, reason, step)
     }
 }
 

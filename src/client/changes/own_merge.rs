@@ -3,7 +3,7 @@
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, has_service};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
@@ -54,14 +54,26 @@ impl Merger<'_> {
     pub(super) fn conflict(&self, ours: Oid, theirs: Oid, paths: &[String]) -> Result<Error> {
         let session = self.writer.session();
         let (commit, onto) = (theirs, ours);
-        let next = if session.protects_several_branches()? {
+        let repo = &session.repo;
+        let is_checked_out = repo.resolve("HEAD")? == Some(commit);
+        let next = if is_checked_out && has_service(repo) {
+            NextStep::CatchUp { onto, after: None }
+        } else if session.protects_several_branches()? {
             let name = self.name.clone();
             NextStep::MergeByHandFor { commit, onto, name }
         } else {
             NextStep::MergeByHand { commit, onto }
         };
-        let listed = quote::paths(paths);
-        let message = format!("Merging {theirs} into {ours} conflicts in {listed}.");
+        let own = match repo.head()? {
+            Some(head) if is_checked_out => format!("The branch {}", RefName::shorten(&head)),
+            _ => format!("The commit {}", commit.short()),
+        };
+        let (listed, name) = (quote::paths(paths), RefName::shorten(self.name.as_str()));
+        let other = match repo.last_subject((commit, onto), paths)? {
+            Some(subject) => format!("\"{}\" on {name}", quote::line(&subject)),
+            None => name.to_owned(),
+        };
+        let message = format!("{own} conflicts in {listed} with {other}.");
         Ok(Error::new(Code::MergeConflict, message)
             .next(next)
             .details(serde_json::json!({"paths": paths})))

@@ -1,5 +1,6 @@
 //! The step that takes a proposal further, as its status shows it to one member.
 
+use super::origins::Origins;
 use super::proposal::ProposalView;
 use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
@@ -22,20 +23,34 @@ impl Session {
     }
 
     /// Leads the author in a clone of `start` to `propose --wait`, if the change is checked out.
-    fn for_own_branch(
+    /// After a conflict it first leads back to the change's branch.
+    pub(crate) fn for_own_branch(
         &self,
         step: NextStep,
         proposal: &ProposalView,
         member: Option<&MemberName>,
     ) -> NextStep {
-        if has_service(&self.repo)
-            && member == Some(&proposal.proposer)
-            && let Ok(Some(head)) = self.repo.resolve("HEAD")
+        if !has_service(&self.repo) || member != Some(&proposal.proposer) {
+            return step;
+        }
+        if let Ok(Some(head)) = self.repo.resolve("HEAD")
             && self
                 .commits_of(proposal.change_id)
                 .is_ok_and(|it| it.contains(&head))
         {
             return step.on_own_branch();
+        }
+        if matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. })
+            && let Ok(origins) = Origins::of(self)
+            && let Some(branch) = origins.branch(proposal.change_id)
+            && let Ok(Some(_)) = self.repo.read(&format!("refs/heads/{branch}"))
+            && self
+                .repo
+                .head()
+                .is_ok_and(|it| it != Some(format!("refs/heads/{branch}")))
+        {
+            let to = branch.to_owned();
+            return NextStep::SwitchBack { to, detach: false };
         }
         step
     }
