@@ -5,11 +5,12 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::output::note_if_possible;
 use super::style::Text;
 use super::{environment, shell, texts};
-use crate::client::{Answer, pinned_ledger};
+use crate::client::{Answer, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
-use crate::service::health::PanelHealth;
+use crate::service::health::{PanelHealth, PanelState};
 
 /// A view, and the health of the clone's panel.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -57,6 +58,20 @@ pub fn read(repo: &Repo) -> Option<PanelHealth> {
         tracing::info!(%error, "the health of the panel is not known");
         None
     })
+}
+
+/// Fetches from the panel. Nothing else keeps the owner's clone up to date, and the panel is on this
+/// machine.
+pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()> {
+    if panel.is_some_and(|it| it.state == PanelState::ServiceFrozen) {
+        return Ok(());
+    }
+    let polling = Session::open(session.repo.polling(), &shell::context())?;
+    match Participant::observe(polling, &WriteOptions::default()) {
+        Ok(observer) => *session = observer.into_session(),
+        Err(error) => note_if_possible(format!("This may be out of date. {error}")),
+    }
+    Ok(())
 }
 
 /// Returns the time by the clock that times a panel's jobs, in seconds since 1970.

@@ -59,7 +59,7 @@ impl Exit {
                 "verification failed, faults were found, or the ledger id is UNPINNED"
             }
             Exit::Pending => "`propose --wait`: the change is still pending, run it again",
-            Exit::NeedsPerson => "`propose --wait`: the change needs the person",
+            Exit::NeedsPerson => "`propose --wait`: the change needs the owner",
         }
     }
 }

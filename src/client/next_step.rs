@@ -383,6 +383,8 @@ pub enum NextStep {
     },
     /// Log this reviewer in again.
     LogIn(MemberName),
+    /// Hide the notices that need no decision.
+    Dismiss,
     /// End the user's service.
     StopService,
     /// End the user's service, and start it again.

@@ -8,9 +8,9 @@ use crate::client::changes::attention::{Need, NeedKind, needs_in_ledger, owner_o
 use crate::client::changes::proposal::ProposalView;
 use crate::client::session::Session;
 use crate::client::{NextStep, Result};
-use crate::service::health::PanelHealth;
+use crate::service::health::{Dismissed, PanelHealth};
 use crate::service::mirror::{MirrorCondition, MirrorState};
-use crate::service::state::{MainCheck, ReviewerHealth, ReviewerState};
+use crate::service::state::{Home, MainCheck, ReviewerHealth, ReviewerState, StateFile};
 
 /// Returns what needs the owner, the most urgent first. `open` has all open proposals. Without the
 /// panel's health, only the ledger is read.
@@ -23,9 +23,27 @@ pub(crate) fn attention(
     if let Some(health) = health {
         let (owner, paused) = (owner_of(session.charter()?.1), session.paused_reviewers());
         needs.extend(needs_of_panel(session, health, owner, &paused));
+        needs.retain(|need| !health.dismissed.contains(&need.subject()));
+        for notice in needs.iter_mut().filter(|need| need.is_notice()) {
+            notice.steps.push(NextStep::Dismiss);
+        }
     }
     needs.sort_by_key(|need| need.kind);
     Ok(needs)
+}
+
+/// Hides the present notices of a panel, also on its dashboard.
+pub(crate) fn dismiss(session: &Session, home: &Home, health: &mut PanelHealth) -> Result<()> {
+    // Only present notices are kept, so the file does not grow.
+    health.dismissed.clear();
+    let open = session.open_proposals(usize::MAX)?.shown;
+    let needs = attention(session, &open, Some(health))?;
+    let notices = needs.iter().filter(|need| need.is_notice());
+    health.dismissed = notices.map(Need::subject).collect();
+    let file = Dismissed {
+        notices: health.dismissed.clone(),
+    };
+    StateFile::DISMISSED.write(&home.panel(session.ledger()), &file)
 }
 
 /// Returns the needs of a panel. A `paused` reviewer has none.

@@ -9,11 +9,12 @@ use std::path::Path;
 use std::time::Duration;
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::client::changes::proposal::ProposalView;
 use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
 use crate::http;
+use crate::id::Digest;
 use crate::repo::Repo;
 use crate::service::mirror::MirrorState;
 use crate::service::panel::Report;
@@ -39,6 +40,15 @@ pub(crate) struct PanelHealth {
     /// Why all checks run cold, and what ends that. Absent while they may run warm.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub warm_off: Option<String>,
+    /// The subjects of the notices that the owner has dismissed.
+    #[serde(skip)]
+    pub dismissed: BTreeSet<Digest>,
+}
+
+/// The content of [`StateFile::DISMISSED`].
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Dismissed {
+    pub notices: BTreeSet<Digest>,
 }
 
 /// Whether a panel runs, and why not.
@@ -96,6 +106,8 @@ impl PanelHealth {
             },
         };
         let mut health = Self::idle(state);
+        let dismissed = health.or_failure(StateFile::DISMISSED.read::<Dismissed>(directory))?;
+        health.dismissed = dismissed.unwrap_or_default().notices;
         if health.state == PanelState::Running {
             let recorded = health.or_failure(StateFile::HEALTH.read::<Recorded>(directory))?;
             let recorded = recorded.unwrap_or_default();
@@ -114,6 +126,7 @@ impl PanelHealth {
             failures: BTreeSet::new(),
             mirror: None,
             warm_off: None,
+            dismissed: BTreeSet::new(),
         }
     }
 

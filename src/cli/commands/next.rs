@@ -6,13 +6,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::cli::output::{Printer, note_if_possible};
+use crate::cli::output::Printer;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
-use crate::cli::{CommandResult, Failure, hints, shell, texts};
+use crate::cli::{CommandResult, Failure, environment, hints, shell, texts};
 use crate::client::changes::attention::NeedKind;
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
@@ -21,7 +21,7 @@ use crate::client::{
 };
 use crate::id::EntryId;
 use crate::quote;
-use crate::service::attention::attention;
+use crate::service::attention::{attention, dismiss};
 use crate::service::health::{PanelHealth, PanelState};
 
 /// How many characters the lines of the tasks may have. With the other lines, the whole output has
@@ -57,6 +57,9 @@ pub struct NextArgs {
     /// List everything, not only the first few.
     #[arg(long)]
     all: bool,
+    /// Hide the owner's notices that need no decision, also on the dashboard.
+    #[arg(long, conflicts_with = "wait")]
+    dismiss: bool,
     /// Do what needs no judgement, and return when something needs yours.
     #[arg(long)]
     wait: bool,
@@ -186,15 +189,14 @@ pub fn run(args: NextArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read(&context)?;
     let owner = configured_owner(&session.repo)?;
-    let panel = panel_health::read(&session.repo);
-    let is_frozen = panel.as_ref().map(|it| &it.state) == Some(&PanelState::ServiceFrozen);
-    if owner.is_some() && !is_frozen {
-        // Nothing else keeps her clone up to date, and the panel is on this machine.
-        let polling = Session::open(session.repo.polling(), &context)?;
-        match Participant::observe(polling, &WriteOptions::default()) {
-            Ok(observer) => *session = observer.into_session(),
-            Err(error) => note_if_possible(format!("This may be out of date. {error}")),
-        }
+    let mut panel = panel_health::read(&session.repo);
+    if owner.is_some() {
+        panel_health::catch_up(&mut session, panel.as_ref())?;
+    }
+    if args.dismiss
+        && let Some(health) = &mut panel
+    {
+        dismiss(&session, &environment::home()?, health)?;
     }
     let (limit, room) = if args.all {
         (usize::MAX, usize::MAX)
@@ -242,12 +244,12 @@ fn text_with_needs(listed: &Listed, room: usize) -> Text {
     if !listed.tasks.shown.is_empty() || !listed.stacked.is_empty() {
         lines.push(text(listed, room));
     }
+    if lines.is_empty() && needs.shown.iter().all(ListedNeed::is_notice) {
+        let others = waiting_text(listed.waiting).map_or(String::new(), |it| format!("; {it}"));
+        lines.push(Text::from(format!("nothing needs you{others}")));
+    }
     if !needs.shown.is_empty() {
         lines.push(needs::lines(needs));
-    }
-    if lines.is_empty() {
-        let others = waiting_text(listed.waiting).map_or(String::new(), |it| format!("; {it}"));
-        return Text::from(format!("nothing needs you{others}"));
     }
     Text::lines(lines)
 }

@@ -42,7 +42,7 @@ const FILES_NAMED: usize = 3;
 /// overtaken. One entry withdraws the old proposal and makes the new one.
 ///
 /// With --wait, the command returns when the change has landed (exit status 0), when a member objects
-/// or a check fails (6), when the time is over (8), or when the change needs the person (9). Run again,
+/// or a check fails (6), when the time is over (8), or when the change needs the owner (9). Run again,
 /// it waits for the same change, or replaces it if the branch has new commits. After the landing, a
 /// clean branch moves to the landed commit.
 #[derive(Debug, clap::Args)]

@@ -1,4 +1,4 @@
-//! `git quorum status`: the state of the ledger here, or of one proposal. Fetches nothing.
+//! `git quorum status`: the state of the ledger here, or of one proposal.
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -13,6 +13,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
+use crate::service::health::{PanelHealth, PanelState};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -24,8 +25,8 @@ use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 /// change stays listed until it lands, or its author replaces or withdraws it.
 ///
 /// The last lines say what is pending from each member, and since when this clone has seen that.
-/// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, each
-/// change has its branch and one line instead.
+/// If you run a panel for the clone, its health follows. In a clone of `git quorum start`, the
+/// command fetches from the panel first, and each change has its branch and one line.
 #[derive(Debug, clap::Args)]
 pub struct StatusArgs {
     /// A proposal's id; the first digits are enough.
@@ -68,12 +69,19 @@ pub const DATA: Data =
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
-    let session = shell::open_session_to_read(&context)?;
+    let mut session = shell::open_session_to_read(&context)?;
+    let panel = panel_health::read(&session.repo);
+    let is_running = panel
+        .as_ref()
+        .is_some_and(|it| it.state == PanelState::Running);
+    if is_running && has_service(&session.repo) {
+        panel_health::catch_up(&mut session, panel.as_ref())?;
+    }
     if let Some(typed) = args.id {
         let answer = change_status(&session, &typed)?;
         let owed = record_owed(&session, &*context.clock, [&answer.view.proposal]);
         let lines = with_pending(proposal_status_text(&answer.view), &owed);
-        return reply_with_panel(&session, answer, owed, lines);
+        return reply_with_panel(&session, panel, answer, owed, lines);
     }
     let limit = if args.all { usize::MAX } else { SHOWN };
     let mut answer = overview(&session, limit, args.mine)?;
@@ -91,7 +99,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     } else {
         with_pending(overview_text(&answer.view), &owed)
     };
-    reply_with_panel(&session, answer, owed, lines)
+    reply_with_panel(&session, panel, answer, owed, lines)
 }
 
 /// Returns whether the ledger has something that only the words of the protocol can say.
@@ -114,6 +122,7 @@ fn with_pending(text: Text, owed: &Bounded<Owed>) -> Vec<Text> {
 
 fn reply_with_panel<V: Serialize>(
     session: &Session,
+    panel: Option<PanelHealth>,
     found: Answer<V>,
     owed: Bounded<Owed>,
     text: Vec<Text>,
@@ -126,7 +135,6 @@ fn reply_with_panel<V: Serialize>(
         owed,
         takeover,
     });
-    let panel = panel_health::read(&session.repo);
     reply(
         WithPanel::answer(answer.next(found.next).notes(found.notes), panel),
         |it| it.text_after(Text::lines(lines)),

@@ -107,7 +107,7 @@ fn not_decided(waited: &Waited) -> String {
         );
     }
     if proposal.status.needs_person.is_some() {
-        return format!("Proposal {id} needs the person{objection}.");
+        return format!("Proposal {id} needs the owner{objection}.");
     }
     if !proposal.state.is_open() {
         return format!("Proposal {id} is {}{objection}.", proposal.state);

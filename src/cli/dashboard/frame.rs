@@ -22,7 +22,7 @@ pub const ASSETS: [(&str, &str, &str); 4] = [
 /// The part of a page that is its own.
 pub struct Document {
     pub title: String,
-    /// How many things need the person. The tab shows that.
+    /// How many things need the owner. The tab shows that.
     pub needs: usize,
     pub main: Markup,
 }

@@ -41,6 +41,7 @@ pub fn step(next: &NextStep) -> Hint {
             "`git quorum start` starts it; then run the same command again",
             "git quorum start",
         ),
+        NextStep::Dismiss => Hint::command("git quorum next --dismiss"),
         NextStep::StopService => Hint::after("end it first", "git quorum stop"),
         NextStep::RestartService => {
             Hint::after("restart it", "git quorum stop && git quorum start")

@@ -250,7 +250,8 @@ fn steps() -> Vec<NextStep> {
             key: "quorum.logLines",
             value: "20".to_owned(),
         }),
-        N::Configure { .. } => None,
+        N::Configure { .. } => Some(N::Dismiss),
+        N::Dismiss => None,
     };
     std::iter::successors(Some(N::Sync), after).collect()
 }

@@ -62,7 +62,7 @@ pub fn event_text(event: &Event) -> String {
         EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
         EventKind::Unreviewed => format!("no review{by}: {title}: {}", quote::continued(reason)),
         EventKind::NeedsPerson => format!(
-            "needs the person: {title} ({}); `git quorum next` says what to do",
+            "needs the owner: {title} ({}); `git quorum next` says what to do",
             quote::line(reason)
         ),
         EventKind::Red | EventKind::Green | EventKind::Replacing | EventKind::Removing => {

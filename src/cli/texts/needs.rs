@@ -31,6 +31,12 @@ impl From<Need> for ListedNeed {
     }
 }
 
+impl ListedNeed {
+    pub fn is_notice(&self) -> bool {
+        self.need.is_notice()
+    }
+}
+
 /// Returns the notice that `start --again` has replaced the ledger of this clone within a week.
 pub fn takeover(session: &Session) -> Result<Option<Need>> {
     // Without a data directory, this user has no panels.
@@ -39,10 +45,11 @@ pub fn takeover(session: &Session) -> Result<Option<Need>> {
 }
 
 pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
-    let mut lines = vec![Text::of(
-        Role::Pending,
-        "for the owner, in her own terminal:",
-    )];
+    let mut lines = vec![if needs.shown.iter().all(ListedNeed::is_notice) {
+        Text::from("notices for the owner:")
+    } else {
+        Text::of(Role::Pending, "for the owner, in her own terminal:")
+    }];
     lines.extend(needs.shown.iter().map(need_lines));
     if needs.more > 0 {
         let more = format!("… and {} more: git quorum next --all", needs.more);

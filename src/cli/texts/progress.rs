@@ -68,7 +68,7 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
         }
         Stage::NeedsPerson => {
             let why = quote::line(progress.reason.as_deref().unwrap_or_default());
-            lines.push(format!("{id} needs the person: {why}"));
+            lines.push(format!("{id} needs the owner: {why}"));
         }
         Stage::Objection | Stage::FailedCheck if !progress.complaints.is_empty() => {}
         _ => {

@@ -145,7 +145,7 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
         return Some(format!("replaced by {}", new.short()));
     }
     if let Some(why) = &status.needs_person {
-        return Some(format!("needs the person ({})", quote::line(why)));
+        return Some(format!("needs the owner ({})", quote::line(why)));
     }
     if status.waits_for_author() {
         let why = match status.blocker? {

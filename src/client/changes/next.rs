@@ -398,7 +398,7 @@ fn stacked_task(change: &ProposalView) -> Option<Task> {
 }
 
 fn person_reason(why: &str) -> String {
-    format!("needs the person; {why}")
+    format!("needs the owner; {why}")
 }
 
 /// One task for several proposals, because one command serves all of them. `None` if there are

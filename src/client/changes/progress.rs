@@ -73,7 +73,7 @@ pub(crate) struct Progress {
     pub not_read_by: BTreeSet<String>,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
-    /// Why it needs the person. Absent in other stages.
+    /// Why it needs the owner. Absent in other stages.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }

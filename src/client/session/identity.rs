@@ -221,7 +221,7 @@ pub(crate) fn owner_signer(path: &Path, context: &Context) -> Result<Signer> {
         Err(SignerError::NoPassphrase { .. }) => {
             let message = "Only the owner can do this. Her passphrase comes from her terminal, and \
                            there is none here, so nothing was signed.";
-            let next = "the person must run this command herself, in a terminal".to_owned();
+            let next = "the owner must run this command herself, in a terminal".to_owned();
             Err(Error::new(Code::Passphrase, message).next(NextStep::Do(next)))
         }
         result => Ok(result?),

@@ -87,6 +87,7 @@ files! {
     WARM "warm.json" 1 Json Rebuilt;
     /// Its presence makes all checks of a panel run cold. It says why.
     WARM_OFF "warm-off" 1 Text Rebuilt;
+    DISMISSED "dismissed.json" 1 Json Rebuilt;
     RUNS "runs.json" 1 Json NeedsOwner("the count of today's reviews starts again");
     REJECTIONS "rejections.json" 1 Json NeedsOwner("the count of rejected versions starts again");
     /// It is in the directory of one reviewer's run on one change.

@@ -35,7 +35,7 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
 
     play.step(
         "owner",
-        "Some files need the person, such as the instructions for reviewers.",
+        "Some files need the owner, such as the instructions for reviewers.",
     )?;
     play.run(&Cue::git(AGENT, &["switch", "--quiet", "-c", "relax"]))?;
     let directory = play.stage.directory().join(AGENT).join(".quorum");
@@ -49,7 +49,7 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
         title,
     )?;
     let propose = Cue::quorum(AGENT, &["propose", "--wait", "-m", title]);
-    play.show(&propose.fails(9).prints(&["needs the person"]))?;
+    play.show(&propose.fails(9).prints(&["needs the owner"]))?;
 
     let url = play.ask(PERSON, &["dashboard"], "/url")?;
     Ok(url.as_str().unwrap_or_default().to_owned())

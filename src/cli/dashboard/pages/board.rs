@@ -1,9 +1,9 @@
-//! The first page of a ledger: what needs the person, what is on its way, and what has landed.
+//! The first page of a ledger: what needs the owner, what is on its way, and what has landed.
 
 use maud::{Markup, html};
 
 use super::history::landed_list;
-use super::needs::cards;
+use super::needs::{cards, count};
 use super::sidebar::sidebar;
 use super::status::{label, location, steps};
 use crate::cli::dashboard::frame::{Document, Place};
@@ -28,7 +28,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (changes, cards) = (&board.changes, cards(&board));
     let main = html! {
         header.heading {
-            h1 { (headline(cards.len())) }
+            h1 { (headline(count(&board))) }
         }
         // Without an owner, a red branch is nobody's need.
         @if board.needs.iter().all(|need| need.kind != NeedKind::RedMain) {
@@ -75,12 +75,12 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
         }
     };
     Ok(Document {
-        needs: cards.len(),
+        needs: count(&board),
         ..Document::new(place.name, main)
     })
 }
 
-/// Says how many things need the person.
+/// Says how many things need the owner.
 pub fn headline(needs: usize) -> String {
     match needs {
         0 => "Nothing needs you".to_owned(),

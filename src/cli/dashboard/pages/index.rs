@@ -3,7 +3,7 @@
 use maud::html;
 
 use super::board::headline;
-use super::needs::cards;
+use super::needs::count;
 use crate::cli::dashboard::frame::Document;
 use crate::cli::dashboard::parts::{Tone, counted, line};
 use crate::cli::dashboard::route::Links;
@@ -14,7 +14,7 @@ pub fn index(base: &str, sources: &[Source]) -> Document {
     for source in sources {
         let (tone, words) = match source.read(|reader| reader.board()) {
             Ok(board) => {
-                let (own, changes) = (cards(&board).len(), &board.changes);
+                let (own, changes) = (count(&board), &board.changes);
                 needs += own;
                 let open = counted(changes.shown.len() + changes.more, "change");
                 let tone = if own == 0 {

@@ -1,4 +1,4 @@
-//! What needs the person: one card each, with the command that settles it.
+//! What needs the owner: one card each, with the command that settles it.
 
 use maud::{Markup, html};
 
@@ -30,6 +30,11 @@ pub fn cards(board: &Board) -> Vec<Card<'_>> {
     cards
 }
 
+/// Returns how many things need the owner. A notice needs nobody.
+pub fn count(board: &Board) -> usize {
+    board.needs.iter().filter(|it| !it.is_notice()).count() + board.turns.len()
+}
+
 impl<'a> Card<'a> {
     pub fn of_need(need: &'a Need) -> Self {
         let (tone, label) = match need.kind {
@@ -40,7 +45,7 @@ impl<'a> Card<'a> {
             NeedKind::Approve => (Tone::Attention, "Your approval"),
             NeedKind::Override => (Tone::Attention, "Your decision"),
             NeedKind::Waive => (Tone::Attention, "Stuck check"),
-            NeedKind::Merge => (Tone::Attention, "From the forge"),
+            NeedKind::Merge => (Tone::Quiet, "From the forge"),
             NeedKind::Unavailable => (Tone::Attention, "Unavailable"),
             NeedKind::Stopped => (Tone::Bad, "Nothing lands"),
             NeedKind::Failure => (Tone::Bad, "Failure"),

@@ -23,7 +23,7 @@ pub fn content(change: &Change) -> Markup {
                 },
                 Content::Words(changes) if changes.is_empty() => {},
                 Content::Words(changes) => {
-                    h2 { "Changes of the charter" }
+                    h2 { "Changes of the rules" }
                     ul.card.padded { @for words in changes { li { (line(words)) } } }
                 },
                 Content::Unreadable(error) => {

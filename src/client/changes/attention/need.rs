@@ -4,7 +4,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::NextStep;
-use crate::id::EntryId;
+use crate::id::{Digest, EntryId};
 
 /// Something that the owner has to do or to know.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -58,6 +58,16 @@ pub(crate) enum NeedKind {
 }
 
 impl Need {
+    /// Returns whether it needs no decision. Such a notice can be dismissed.
+    pub(crate) fn is_notice(&self) -> bool {
+        matches!(self.kind, NeedKind::Merge | NeedKind::Paused)
+    }
+
+    /// Returns a digest of what it is about.
+    pub(crate) fn subject(&self) -> Digest {
+        Digest::of(format!("{:?} {} {:?}", self.kind, self.title, self.change_id).as_bytes())
+    }
+
     /// Returns a need that is about no change. Further lines of `text` are its details.
     pub(crate) fn of(kind: NeedKind, title: &str, text: &str, steps: Vec<NextStep>) -> Self {
         let mut lines = text.lines().map(str::to_owned);
