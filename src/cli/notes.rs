@@ -27,8 +27,12 @@ fn sentences(note: &Note) -> String {
             "{branch} is behind what has landed, because it has other commits, or uncommitted work is \
              in the way. Save that, and run: git quorum sync"
         ),
+        Note::HeldByRemovedTree(branch) => format!(
+            "{branch} is behind what has landed, because a worktree that was deleted still has it. \
+             Run: git worktree prune && git quorum sync"
+        ),
         Note::TagLeft { tag, is_annotated, landed } => {
-            let (tag, option) = (shell_word(tag), if *is_annotated { "-fa" } else { "-f" });
+            let (tag, option) = (shell_word(tag), if *is_annotated { "-fa --cleanup=whitespace" } else { "-f" });
             format!(
                 "The tag {tag} names a commit that has landed as another one. To move it: \
                  git tag {option} {tag} {}",

@@ -35,6 +35,8 @@ pub enum Note {
     ForOwner(NextStep),
     /// This branch of the clone lacks commits that have landed. Holds its short name.
     Behind(String),
+    /// Like [`Note::Behind`], because Git keeps the branch for a working tree that was deleted.
+    HeldByRemovedTree(String),
     /// A tag names a commit that has landed as another one.
     TagLeft {
         /// Its short name.

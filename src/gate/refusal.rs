@@ -118,6 +118,15 @@ impl Refusal {
         }
     }
 
+    /// Replaces the help, and drops the next command.
+    pub(super) fn with_help(self, help: &str) -> Self {
+        Self {
+            help: help.to_owned(),
+            next: None,
+            ..self
+        }
+    }
+
     /// Adds the next command.
     pub fn then(self, command: impl Into<String>) -> Self {
         Self {

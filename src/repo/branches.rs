@@ -49,7 +49,13 @@ impl Repo {
                 .git("merge")
                 .args(["--quiet", "--ff-only"])
                 .args(careful);
-            return Ok(merge.arg(to.to_string()).output()?.status.success());
+            let has_moved = merge.arg(to.to_string()).output()?.status.success();
+            if has_moved && self.is_on("submodule.recurse")? {
+                // As after `git pull`. If this fails, `git status` shows the submodule.
+                let update = ["update", "--quiet", "--recursive", "--checkout"];
+                self.git("submodule").args(update).output()?;
+            }
+            return Ok(has_moved);
         }
         if let Some(old) = old
             && (self.checked_out()?.contains_key(branch)
@@ -75,11 +81,18 @@ impl Repo {
             return self.fast_forward(branch, to);
         };
         match self.working_tree_at(&top)? {
-            Some(tree) if !tree.is_merging() && tree.uncommitted()?.changed.is_empty() => {
-                tree.fast_forward(branch, to)
-            }
+            Some(tree) if !tree.is_merging() && !tree.has_edits()? => tree.fast_forward(branch, to),
             _ => Ok(false),
         }
+    }
+
+    /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
+    /// each landing that moves it.
+    fn has_edits(&self) -> Result<bool, RepoError> {
+        let changed = self.uncommitted()?.changed;
+        Ok(changed
+            .iter()
+            .any(|it| !self.work_dir().join(it).join(".git").exists()))
     }
 
     /// Returns the short names of the tags that `tip` contains and `other` does not, and whether

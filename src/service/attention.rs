@@ -43,7 +43,7 @@ pub(crate) fn dismiss(session: &Session, home: &Home, health: &mut PanelHealth) 
     let file = Dismissed {
         notices: health.dismissed.clone(),
     };
-    StateFile::DISMISSED.write(&home.panel(session.ledger()), &file)
+    StateFile::DISMISSED.write(&home.panel(session.ledger()).0, &file)
 }
 
 /// Returns the needs of a panel. A `paused` reviewer has none.

@@ -7,11 +7,13 @@ use crate::cli::reply::reply;
 use crate::cli::style::{Role as Colour, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell, texts};
+use crate::client::has_service;
 use crate::client::setup::doctor::doctor;
 use crate::client::{Code, Error, Session};
 use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 use crate::service::health::PanelState;
+use crate::service::start::note_on_mirror;
 
 /// Test that this repository's gate refuses what it should.
 ///
@@ -51,6 +53,11 @@ pub fn run(_: DoctorArgs) -> CommandResult {
     // The library cannot try this: the helper is this program.
     if answer.view.kind == RepositoryKind::Clone {
         answer.view.findings.push(confining::finding(&repo)?);
+    }
+    if has_service(&repo)
+        && let Some(mirror) = panel.as_ref().and_then(|it| it.mirror.as_ref())
+    {
+        answer = answer.notes(note_on_mirror(&repo, mirror.branch.as_str(), &mirror.url)?);
     }
     if panel.is_some()
         && let Ok(session) = Session::open(repo, &shell::context())

@@ -16,9 +16,7 @@ use crate::cli::{CommandResult, Failure, environment, hints, shell, texts};
 use crate::client::changes::attention::NeedKind;
 use crate::client::changes::next::{Agenda, TASKS_SHOWN, Task, TaskKind, next, start_of};
 use crate::client::runtime::inbox::{AwaitTasks, InboxState, Outage, await_tasks};
-use crate::client::{
-    Answer, Bounded, NextStep, Participant, Session, WriteOptions, configured_owner,
-};
+use crate::client::{Answer, Bounded, NextStep, Session, WriteOptions, configured_owner};
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::attention::{attention, dismiss};

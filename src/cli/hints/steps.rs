@@ -364,14 +364,12 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::NameRemote => Hint::words("git remote add, or git config quorum.remote NAME"),
         NextStep::PushWhereFetched(remote) => {
             let key = shell_word(&format!("remote.{remote}.pushurl"));
-            let command = format!("git config --unset-all {key}");
-            Hint::both(
-                format!(
-                    "if the second is a copy of the first, run `git quorum sync` later; else push \
-                     where you fetch: {command}\n`git config --get-regexp pushinsteadof` shows \
-                     rules that also change where git pushes"
-                ),
-                command,
+            // Git applies no `pushInsteadOf` to this setting.
+            let url = format!("\"$(git remote get-url {})\"", shell_word(remote));
+            Hint::after(
+                "if the second is a copy of the first, run `git quorum sync` later; else push where \
+                 you fetch",
+                format!("git config --replace-all {key} {url}"),
             )
         }
         NextStep::ChooseRemote(name) => {

@@ -134,7 +134,7 @@ impl Order<'_> {
             && !session.loaded.objects().contains(from)?
         {
             let message = format!("The value of {name}, {from}, is not in this repository.");
-            return Err(Error::new(Code::NotFetched, message).next(NextStep::Fetch));
+            return Err(Error::new(Code::NotFetched, message).next(NextStep::SyncAndFetch));
         }
         Ok(Some(commit))
     }

@@ -23,13 +23,25 @@ pub(super) struct Squash<'a> {
     commits: Vec<CommitText>,
 }
 
+/// The body of an `amend!` commit replaces the message that it names, as in `git rebase --autosquash`.
+fn add_or_reword(commits: &mut Vec<CommitText>, next: CommitText) {
+    if let Some(rest) = next.message.strip_prefix("amend! ")
+        && let Some((subject, body)) = rest.split_once("\n\n")
+        && let Some(old) = commits.iter_mut().find(|it| title_of(it) == subject)
+    {
+        body.clone_into(&mut old.message);
+    } else {
+        commits.push(next);
+    }
+}
+
 impl<'a> Squash<'a> {
     pub fn of(session: &'a Session, branch: &'a Branch, from: Oid) -> Result<Self> {
         let objects = session.loaded.objects();
         let mut commits = Vec::new();
         for &commit in branch.commits.iter().rev() {
             if objects.parents(commit)?.len() < 2 {
-                commits.push(CommitText::read(objects, commit)?);
+                add_or_reword(&mut commits, CommitText::read(objects, commit)?);
             }
         }
         if commits.is_empty() {

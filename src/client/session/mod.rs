@@ -67,7 +67,7 @@ pub fn pinned_ledger(repo: &Repo) -> Result<Option<EntryId>> {
     };
     let parsed = text.parse().map_err(|_: IdError| {
         let message = format!("quorum.ledger is {text:?}, which is not a ledger id.");
-        Error::new(Code::BadConfig, message).next(NextStep::JoinGenesis(None))
+        Error::new(Code::BadConfig, message).next(NextStep::Unpin)
     });
     parsed.map(Some)
 }

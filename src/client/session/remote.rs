@@ -249,7 +249,8 @@ pub(super) fn with_withdrawal(mut error: Error, proposal: EntryId) -> Error {
         proposal.short()
     ));
     let advice = "fix what the hook refuses, in every commit of the change (git commit --amend, or \
-                  git rebase -i), then propose the change again";
+                  git rebase -i), then propose the change again\nif it refuses all of \
+                  refs/quorum/, change the hook to let those refs pass";
     error.next(NextStep::Do(advice.to_owned()))
 }
 

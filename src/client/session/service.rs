@@ -36,9 +36,14 @@ impl Session {
         }
         for (branch, landed) in self.protected_branches()? {
             // The landing has happened, whatever stops Git here. `git pull` names the cause.
-            if !self.repo.catch_up(branch.as_str(), landed).unwrap_or(false) {
-                notes.push(Note::Behind(RefName::shorten(branch.as_str()).to_owned()));
+            if self.repo.catch_up(branch.as_str(), landed).unwrap_or(false) {
+                continue;
             }
+            let short = RefName::shorten(branch.as_str()).to_owned();
+            notes.push(match self.repo.checked_out()?.get(branch.as_str()) {
+                Some(top) if !top.exists() => Note::HeldByRemovedTree(short),
+                _ => Note::Behind(short),
+            });
         }
         Ok(notes)
     }

@@ -200,6 +200,10 @@ impl From<InstallError> for Error {
                     Some(NextStep::KeepOneHook { hook, original }),
                 )
             }
+            InstallError::InOurFolder { to, .. } if to.symlink_metadata().is_ok() => {
+                let advice = "a hook is there already: merge it into that one, and run it again";
+                (Code::ForeignHook, Some(NextStep::Do(advice.to_owned())))
+            }
             InstallError::InOurFolder { from, to } => {
                 let (from, to) = (from.clone(), to.clone());
                 (Code::ForeignHook, Some(NextStep::MoveHook { from, to }))

@@ -18,6 +18,9 @@ use crate::repo::Repo;
 /// The setting that marks a clone whose ledger a panel of the user holds.
 pub(crate) const PANEL_KEY: &str = "quorum.panel";
 
+/// The header of HTTP with which a clone asks its panel to poll the forge.
+pub(crate) const POLL_HEADER: &str = "quorum-poll-forge";
+
 pub(super) fn has_panel(repo: &Repo) -> Result<bool, Refusal> {
     Ok(repo.config(PANEL_KEY).map_err(unreadable)?.is_some())
 }
@@ -28,6 +31,20 @@ pub(super) fn remote(repo: &Repo) -> Result<Option<String>, Refusal> {
         return Ok(None);
     }
     repo.usual_remote(&ledger_remote(repo)?).map_err(unreadable)
+}
+
+/// Whoever resets or deletes the branch in the clone of a panel wants a clean copy of it. So no hint
+/// there proposes to drop what has landed.
+pub(super) fn for_owner(
+    repo: &Repo,
+    refusal: Refusal,
+    moved: &PushedRef,
+) -> Result<Refusal, Refusal> {
+    let drops_landings = refusal.code == RefusalCode::WentBack || moved.new.is_none();
+    if drops_landings && has_panel(repo)? {
+        return Ok(refusal.with_help("the branch holds only what has landed, so it needs no reset"));
+    }
+    Ok(refusal)
 }
 
 /// Returns whether a ref is to get the value that the forge was seen to hold.
@@ -58,8 +75,11 @@ pub(super) fn judge_pull(
     match judge(&read_and_update_list(repo)?) {
         Err(refusal) if refusal.code != RefusalCode::WentBack => {
             let reason = format!("{name} on the forge has commits that did not land");
-            let help =
-                "the panel proposes their merge within five minutes; pull when that has landed";
+            // The panel also polls, so a request that fails only delays the merge.
+            let help = match repo.list_with_header(&panel, &format!("{POLL_HEADER}: now")) {
+                Ok(()) => "the panel proposes their merge now; pull when that has landed",
+                Err(_) => "the panel proposes their merge soon; pull when that has landed",
+            };
             Err(Refusal::new(refusal.code, reason, help))
         }
         judged => judged,

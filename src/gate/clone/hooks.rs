@@ -77,7 +77,8 @@ pub fn judge_transaction(
                 judge_update(repo, state, update, &remote, &values)
             });
         }
-        judged.map_err(|refusal| with_undo_hint(refusal, update.new, reflog_action))?;
+        let action = reflog_action.unwrap_or_default();
+        judged.map_err(|refusal| with_undo_hint(repo, refusal, update, action))?;
     }
     Ok(())
 }
@@ -159,14 +160,16 @@ fn judge_move(
         );
         let help = "to return to that value, propose it again";
         let propose = scene.propose_command(name, &proposed_again(*new));
-        return Err(Refusal::new(RefusalCode::WentBack, reason, help).then(propose));
+        let refusal = Refusal::new(RefusalCode::WentBack, reason, help).then(propose);
+        return Err(forge::for_owner(repo, refusal, moved)?);
     }
     let ref_move = RefMove {
         from: *old,
         to: *new,
     };
     let refusal = not_backed(scene, parsed, &ref_chain, ref_move);
-    Err(for_a_clone(repo, scene, refusal, moved)?)
+    let refusal = for_a_clone(repo, scene, refusal, moved)?;
+    Err(forge::for_owner(repo, refusal, moved)?)
 }
 
 /// Replaces help that is meant for somebody who pushes with help for somebody who works here.
@@ -177,15 +180,15 @@ fn for_a_clone(
     PushedRef { name, new, .. }: &PushedRef,
 ) -> Result<Refusal, Refusal> {
     let refusal = match (refusal.code, new) {
-        (RefusalCode::NoProposal, None) => {
-            with_help(refusal, "propose the deletion").then(scene.propose_command(name, "--delete"))
-        }
+        (RefusalCode::NoProposal, None) => refusal
+            .with_help("propose the deletion")
+            .then(scene.propose_command(name, "--delete")),
         (RefusalCode::NoProposal, Some(commit)) => {
             let propose = scene.propose_command(name, "");
             let help =
                 "keep the commit on a branch and propose it; if it is decided, run git quorum sync";
             let keep = keeping_command(repo, name, *commit)?;
-            with_help(refusal, help).then(format!("{keep} && {propose}"))
+            refusal.with_help(help).then(format!("{keep} && {propose}"))
         }
         _ => refusal,
     };
@@ -214,29 +217,31 @@ fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refus
     Ok(format!("git {create} NAME && git reset -q {commit}"))
 }
 
-fn with_help(refusal: Refusal, help: &str) -> Refusal {
-    Refusal {
-        help: help.to_owned(),
-        next: None,
-        ..refusal
-    }
-}
-
-/// Adds how to put the files back, if Git has changed them already: a fast-forward changes the
-/// files before it asks the hook.
-fn with_undo_hint(refusal: Refusal, new: NewValue, reflog_action: Option<&str>) -> Refusal {
-    let action = reflog_action.unwrap_or_default();
-    let NewValue::Object(commit) = new else {
+/// Adds how to put the files back, if Git may have changed them already: a fast-forward and a hard
+/// reset change the files before they ask the hook.
+fn with_undo_hint(repo: &Repo, refusal: Refusal, update: &Update, action: &str) -> Refusal {
+    let NewValue::Object(commit) = update.new else {
         return refusal;
     };
-    if !action.starts_with("merge") && !action.starts_with("pull") {
+    let is_checked_out = repo
+        .head()
+        .is_ok_and(|it| it.as_ref() == Some(&update.name));
+    let when = if action.starts_with("merge") || action.starts_with("pull") {
+        ""
+    } else if refusal.code == RefusalCode::WentBack && is_checked_out {
+        "after git reset --hard, "
+    } else {
         return refusal;
-    }
+    };
     // `git reset --merge` would also throw away what is staged.
-    let undo = format!(
-        "to put the files back: git read-tree -mu {} HEAD",
+    let mut undo = format!(
+        "{when}to put the files back: git read-tree -mu {} HEAD",
         commit.short()
     );
+    if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
+        // Her edits are in no list, and the next pull would overwrite them.
+        undo += " && git merge --quit && git stash pop";
+    }
     let help = if refusal.help.is_empty() {
         undo
     } else {
@@ -345,7 +350,9 @@ fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Ref
     };
     if refusal.code == RefusalCode::NoProposal {
         let help = "others may have proposed it: git quorum sync; if not, propose it";
-        return with_help(refusal, help).then(scene.propose_command(name, &proposed(moved.new)));
+        return refusal
+            .with_help(help)
+            .then(scene.propose_command(name, &proposed(moved.new)));
     }
     Refusal {
         help: format!("{}\nothers may know more: git quorum sync", refusal.help),

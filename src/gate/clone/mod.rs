@@ -15,7 +15,7 @@ mod rule;
 mod state;
 mod transaction;
 
-pub(crate) use forge::PANEL_KEY;
+pub(crate) use forge::{PANEL_KEY, POLL_HEADER};
 pub(super) use hooks::leaves_as_is;
 pub use hooks::{PushTarget, judge_merge, judge_push, judge_transaction};
 pub use protected_list::lines_of;

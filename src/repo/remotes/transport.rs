@@ -103,6 +103,19 @@ impl Repo {
         }
     }
 
+    /// Lists `HEAD` of a remote, only to send it a header of HTTP.
+    pub(crate) fn list_with_header(
+        &self,
+        remote: &str,
+        header: &str,
+    ) -> Result<(), TransportError> {
+        let key = format!("http.{}.extraHeader", self.fetch_address(remote)?);
+        let command = self.git("ls-remote").config(&key, header);
+        let limited = command.limited(self.time_limit(remote)?);
+        limited.args(["--", checked(remote)?, "HEAD"]).run()?;
+        Ok(())
+    }
+
     /// Pushes the given refspecs. Git can take another ref of the remote for a named one, so use
     /// [`Repo::push`].
     pub(super) fn push_refspecs(

@@ -4,6 +4,7 @@
 use std::fs::File;
 use std::io::{BufReader, Seek as _};
 
+use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
 use crate::http::{Request, Response};
 use crate::ledger::{LaneRef, LedgerRefs};
@@ -42,6 +43,9 @@ pub(super) fn respond(
     let Some(service) = GitService::named(service) else {
         return Err(Response::text(404, "Only Git's smart HTTP is served here."));
     };
+    if request.header(POLL_HEADER).is_some() {
+        wakers.send(&panel.settings(), Wake::ForgeMoved);
+    }
     let mut call = HttpCall {
         service,
         protocol: request.header("git-protocol").map(str::to_owned),

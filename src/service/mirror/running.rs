@@ -57,6 +57,13 @@ impl<'a> Mirror<'a> {
         tracker.step(session, alarm, publish)
     }
 
+    /// Brings the next poll forward.
+    pub fn poll_soon(&mut self) {
+        if let Some(tracker) = &mut self.tracker {
+            tracker.schedule.is_poll_wanted = true;
+        }
+    }
+
     /// Returns how long it takes until the next step is due. `None` if no timer leads to one.
     pub fn pause(&self) -> Option<Duration> {
         self.tracker.as_ref()?.pause()

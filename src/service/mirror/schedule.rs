@@ -14,6 +14,8 @@ pub(super) struct Schedule {
     push_interval: Duration,
     last_visit: Option<i64>,
     pub last_push: Option<i64>,
+    /// Whether a clone has asked for a poll. It then waits only as long as a push.
+    pub is_poll_wanted: bool,
     /// `None` while the forge responds.
     outage: Option<Backoff>,
     /// `None` while the forge accepts pushes.
@@ -27,6 +29,7 @@ impl Schedule {
             push_interval,
             last_visit: None,
             last_push,
+            is_poll_wanted: false,
             outage: None,
             refusal: None,
         }
@@ -40,7 +43,10 @@ impl Schedule {
                 interval.saturating_sub(time_between(it, now))
             })
         };
-        let poll = left(self.last_visit, self.poll_interval);
+        let mut poll = left(self.last_visit, self.poll_interval);
+        if self.is_poll_wanted {
+            poll = poll.min(left(self.last_visit, self.push_interval));
+        }
         let due = match (self.outage, self.refusal) {
             (Some(outage), _) => outage.left(now),
             (None, Some(refusal)) => refusal.left(now).min(poll),
@@ -68,6 +74,7 @@ impl Schedule {
     /// Records a visit that does not show whether the forge accepts pushes.
     pub fn look(&mut self, now: i64) {
         (self.last_visit, self.outage) = (Some(now), None);
+        self.is_poll_wanted = false;
     }
 
     /// Records a visit that did not reach the forge.

@@ -45,7 +45,7 @@ pub(super) struct Tracker<'a> {
     directory: PathBuf,
     forge: ForgeRemote,
     merger: ForgeMerger<'a>,
-    schedule: Schedule,
+    pub schedule: Schedule,
     landed: LandedBranch,
     /// How many entries the ledger had when `landed` was read.
     entries: usize,

@@ -213,7 +213,12 @@ impl<'a> Panel<'a> {
             let watched = is_watching.then_some(&stamps);
             match wait(link, pause, watched, polling) {
                 Some(Wake::Stop) => return Ok(()),
-                Some(Wake::Pushed) => {
+                Some(wake @ (Wake::Pushed | Wake::ForgeMoved)) => {
+                    if wake == Wake::ForgeMoved
+                        && let Some(mirror) = &mut self.mirror
+                    {
+                        mirror.poll_soon();
+                    }
                     ticker.wake();
                     next_sync = Duration::ZERO;
                 }

@@ -14,6 +14,8 @@ pub(crate) enum Wake {
     JobEnded,
     /// A clone has pushed to the panel's repository.
     Pushed,
+    /// A clone has seen commits on the forge that did not land.
+    ForgeMoved,
     /// The panel ends. After new settings, another one takes its place.
     Stop,
 }

@@ -281,8 +281,10 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         repo.set_config(VIEWER.0, VIEWER.1)?;
     }
     // Git LFS downloads from the remote that a branch tracks.
-    if let Some(forge) = push_addresses(site, Some(link.branch))?.first() {
+    if let Some(forge) = push_addresses(site.repo, Some(link.branch))?.first() {
         repo.set_config(&format!("remote.{REMOTE}.lfsurl"), &lfs_address(forge))?;
+        // No setting keeps `git fetch --all --prune --prune-tags` from deleting her tags.
+        repo.set_config(&format!("remote.{REMOTE}.skipFetchAll"), "true")?;
     }
     Ok(())
 }

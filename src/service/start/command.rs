@@ -155,13 +155,15 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             .extend(note_on_logins(site, &updated.document)?);
     }
     if let Some(mirror) = updated.document.mirror() {
-        updated.notes.extend(note_on_mirror(site, &branch, mirror)?);
+        updated
+            .notes
+            .extend(note_on_mirror(site.repo, &branch, mirror)?);
         updated
             .notes
             .extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
     }
     if created && request.mirror.is_none() && updated.document.mirror().is_none() {
-        updated.notes.extend(note_on_remotes(site)?);
+        updated.notes.extend(note_on_remotes(site.repo)?);
     }
     if created && site.person.is_none() && check_of(&updated.charter).is_none() {
         let warning = "No tests run, so a change that breaks them can land. \

@@ -220,7 +220,7 @@ impl Document {
         if request.mirror == Some(false) {
             self.0.remove("mirror");
         } else if request.mirror == Some(true) {
-            let url = forge_address(site, request.protect.as_deref())?;
+            let url = forge_address(site.repo, request.protect.as_deref())?;
             let table = self.table(&["mirror"])?;
             table.insert("url", value(url));
             if let Some(branch) = &request.protect {

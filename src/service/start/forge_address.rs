@@ -2,39 +2,39 @@
 
 use super::detect::{self, forge_remote};
 use super::names::REMOTE;
-use super::request::{Site, usage};
+use super::request::usage;
 use crate::client::error::path_setting;
 use crate::client::{Note, Result};
 use crate::quote;
-use crate::repo::public_address;
+use crate::repo::{Repo, public_address};
 
 /// Returns the addresses to which `git push` sends a branch. `None` means the usual branch.
-pub(super) fn push_addresses(site: &Site<'_>, branch: Option<&str>) -> Result<Vec<String>> {
+pub(super) fn push_addresses(repo: &Repo, branch: Option<&str>) -> Result<Vec<String>> {
     let branch = match branch {
         Some(name) => name.to_owned(),
-        None => detect::branch(site.repo, None)?.0.to_string(),
+        None => detect::branch(repo, None)?.0.to_string(),
     };
-    let remote = match site.repo.push_remote(&branch)? {
+    let remote = match repo.push_remote(&branch)? {
         Some(name) if name != REMOTE && name != "." => Some(name),
-        _ => forge_remote(site.repo)?,
+        _ => forge_remote(repo)?,
     };
     let Some(remote) = remote else {
         return Ok(Vec::new());
     };
-    let addresses = site.repo.push_addresses(&remote)?;
-    addresses.iter().map(|it| lasting(site, it)).collect()
+    let addresses = repo.push_addresses(&remote)?;
+    addresses.iter().map(|it| lasting(repo, it)).collect()
 }
 
 /// Returns the address for a mirror. Of several addresses it is the first, as for Git.
-pub(super) fn forge_address(site: &Site<'_>, branch: Option<&str>) -> Result<String> {
-    let first = push_addresses(site, branch)?.into_iter().next();
+pub(super) fn forge_address(repo: &Repo, branch: Option<&str>) -> Result<String> {
+    let first = push_addresses(repo, branch)?.into_iter().next();
     let next = "add it first: git remote add origin URL";
     first.ok_or_else(|| usage("This clone has no remote origin.", next))
 }
 
 /// Returns an address without a password, as any directory would find it.
-pub(super) fn lasting(site: &Site<'_>, address: &str) -> Result<String> {
-    match site.repo.work_dir().join(address).canonicalize() {
+pub(super) fn lasting(repo: &Repo, address: &str) -> Result<String> {
+    match repo.work_dir().join(address).canonicalize() {
         Ok(path) => path_setting(&path),
         Err(_) if address.starts_with("http") => Ok(public_address(address)),
         Err(_) => Ok(address.to_owned()),
@@ -42,8 +42,8 @@ pub(super) fn lasting(site: &Site<'_>, address: &str) -> Result<String> {
 }
 
 /// Names the addresses that `git push` reaches and the mirror does not.
-pub(super) fn note_on_mirror(site: &Site<'_>, branch: &str, mirror: &str) -> Result<Option<Note>> {
-    let mut others = push_addresses(site, Some(branch))?;
+pub(crate) fn note_on_mirror(repo: &Repo, branch: &str, mirror: &str) -> Result<Option<Note>> {
+    let mut others = push_addresses(repo, Some(branch))?;
     let advice = if others.iter().any(|it| it == mirror) {
         "Update those with `git push`."
     } else {
@@ -60,8 +60,8 @@ pub(super) fn note_on_mirror(site: &Site<'_>, branch: &str, mirror: &str) -> Res
 }
 
 /// Says that the remotes of a clone get nothing, if `start` could not choose among them.
-pub(super) fn note_on_remotes(site: &Site<'_>) -> Result<Option<Note>> {
-    let mut remotes = site.repo.remotes()?;
+pub(super) fn note_on_remotes(repo: &Repo) -> Result<Option<Note>> {
+    let mut remotes = repo.remotes()?;
     remotes.remove(REMOTE);
     Ok(remotes.first().map(|name| {
         let name = quote::shell_word(name);

@@ -60,9 +60,9 @@ fn with_same_forge(site: &Site<'_>) -> Result<Option<EntryId>> {
             .to_owned()
     };
     // A clone without the usual branch can still be found by the address that it fetches from.
-    let mut own = push_addresses(site, None).unwrap_or_default();
+    let mut own = push_addresses(site.repo, None).unwrap_or_default();
     if let Some(forge) = forge_remote(site.repo)? {
-        own.push(lasting(site, &site.repo.fetch_address(&forge)?)?);
+        own.push(lasting(site.repo, &site.repo.fetch_address(&forge)?)?);
     }
     let is_own = |mirror: String| own.iter().any(|address| plain(address) == mirror);
     let mirror_of = |panel: &PanelHome| {

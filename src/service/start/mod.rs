@@ -34,6 +34,7 @@ mod trial_log;
 mod update;
 
 pub(crate) use command::{Started, start};
+pub(crate) use forge_address::note_on_mirror;
 pub(crate) use locate::dashboard_of;
 pub(crate) use request::{Person, Site, Start};
 pub(crate) use running::rule_text;
