@@ -262,7 +262,7 @@ fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing()
         "shell scripts",
         "script-b objects",
         "landed as",
-        "needs the person",
+        "needs the owner",
     ] {
         assert!(text.contains(part), "{part}: {text}");
     }

@@ -58,6 +58,7 @@ mod sandboxes;
 pub mod solo;
 mod split;
 mod stacks;
+mod steps;
 mod story;
 mod successor;
 mod surroundings;

@@ -242,7 +242,7 @@ fn a_push_that_does_not_reach_the_fetched_remote_is_an_error() {
     let lost = bob.no(1, "PUSHED_ELSEWHERE", &["review", &proposal, "--approve"]);
     let hint = lost["hint"].as_str().unwrap();
     assert!(
-        hint.contains("git config --unset-all remote.origin.pushurl"),
+        hint.contains("git config --replace-all remote.origin.pushurl"),
         "{lost}"
     );
     bob.no(1, "PUSHED_ELSEWHERE", &["sync"]);

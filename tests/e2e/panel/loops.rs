@@ -70,7 +70,7 @@ fn a_disputed_finding_waits_for_the_person_who_can_sign_in_its_reviewers_place()
     panel.ann.ok(&["comment", &change, "-m", "It is meant so."]);
     assert!(panel.needs_person(&change).contains("disputes"));
     let next = panel.ann.run(&["next"]).out;
-    assert!(next.contains("ask the person"), "{next}");
+    assert!(next.contains("ask the owner"), "{next}");
     panel.wait(|| panel.events("needs-person").len() == 1);
 
     panel
@@ -100,7 +100,7 @@ fn charters_huge_patches_and_a_runaway_author_go_to_the_person_and_stop_nothing_
     assert!(panel.needs_person(&huge).contains("too large"));
     let next = panel.ann.run(&["next"]).out;
     assert!(
-        next.contains("needs the person") && next.contains("ask the person"),
+        next.contains("needs the owner") && next.contains("ask the owner"),
         "{next}"
     );
     assert_eq!(panel.runs(), [0, 0, 0]);

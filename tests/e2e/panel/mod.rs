@@ -160,7 +160,7 @@ impl Panel {
         self.until(change, |proposal| proposal["rejections"][0].is_string())
     }
 
-    /// Returns why a change needs the person, as soon as it does.
+    /// Returns why a change needs the owner, as soon as it does.
     fn needs_person(&self, change: &str) -> String {
         let proposal = self.until(change, |proposal| proposal["blocker"] == "person");
         assert_eq!(proposal["approvals"][0], Value::Null, "{proposal}");

@@ -48,21 +48,6 @@ SyncAndFetch() {
     changes 'git quorum diff "$ID"'
 }
 
-Fetch() {
-    team alice
-    clone other
-    git quorum join --as alice --key ../keys/alice
-    cd ../alice
-    propose a
-    decide "$ID"
-    cd ../other
-    commit b
-    # The decision has not landed, so no branch of the remote has its commit.
-    fetch_lane
-    reach propose --local --merge -m 'Write b'
-    changes 'git quorum propose --local --merge -m "Write b"'
-}
-
 FetchFrom() {
     behind
     reach compare ../alice

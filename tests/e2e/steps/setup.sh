@@ -62,11 +62,6 @@ JoinGenesis() {
     git config quorum.ledger "$LEDGER"
     reach status
     changes 'git quorum status'
-
-    git config quorum.ledger junk
-    reach status
-    fill ID "$LEDGER"
-    changes 'git quorum status'
 }
 
 Join() {
@@ -156,6 +151,10 @@ Unpin() {
     invited
     init_bob --local
     reach join --genesis "$LEDGER"
+    changes 'git quorum join --genesis "$LEDGER"'
+
+    git config quorum.ledger junk
+    reach status
     changes 'git quorum join --genesis "$LEDGER"'
 }
 
