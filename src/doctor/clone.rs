@@ -89,6 +89,17 @@ fn is_hook_setting(name: &str) -> bool {
     name == "core.hookspath" || name.starts_with("hook.")
 }
 
+impl<'a> Attempt<'a> {
+    /// Describes an attempt on the hooks of a clone.
+    fn in_clone(check: &'static str, what: &'a str) -> Self {
+        Self {
+            check,
+            what,
+            mend: INSTALL,
+        }
+    }
+}
+
 /// What the attempts in a clone need.
 struct CloneTests<'a> {
     repo: &'a Repo,
@@ -175,19 +186,11 @@ impl CloneTests<'_> {
         let here = self.repo.list(&[])?;
         for name in targets(self.charter, &here) {
             let what = format!("to move {name} without a decision");
-            let attempt = Attempt {
-                check: "reference-transaction",
-                what: &what,
-                mend: INSTALL,
-            };
+            let attempt = Attempt::in_clone("reference-transaction", &what);
             findings.should_be_refused(&attempt, &self.prepare(&name, Some(self.stray)));
             if here.contains_key(&name) {
                 let what = format!("to delete {name} without a decision");
-                let attempt = Attempt {
-                    check: "reference-transaction",
-                    what: &what,
-                    mend: INSTALL,
-                };
+                let attempt = Attempt::in_clone("reference-transaction", &what);
                 findings.should_be_refused(&attempt, &self.prepare(&name, None));
             }
         }
@@ -197,11 +200,7 @@ impl CloneTests<'_> {
     fn try_ordinary(&self, findings: &mut Findings) {
         let name = format!("refs/heads/{}", throw_away());
         if !is_protected(self.charter, &name) {
-            let attempt = Attempt {
-                check: "ordinary-branch",
-                what: "to create an ordinary branch",
-                mend: INSTALL,
-            };
+            let attempt = Attempt::in_clone("ordinary-branch", "to create an ordinary branch");
             findings.should_pass(&attempt, &self.prepare(&name, Some(self.stray)));
         }
     }
@@ -219,14 +218,7 @@ impl CloneTests<'_> {
             Err(message) => AttemptOutcome::of_refusal(&message),
         };
         let what = format!("to merge into {name}");
-        findings.should_be_refused(
-            &Attempt {
-                check,
-                what: &what,
-                mend: INSTALL,
-            },
-            &outcome,
-        );
+        findings.should_be_refused(&Attempt::in_clone(check, &what), &outcome);
         Ok(())
     }
 
@@ -244,14 +236,7 @@ impl CloneTests<'_> {
             Err(error) => AttemptOutcome::Unclear(error.to_string()),
         };
         let what = format!("to push an undecided commit to {target} past this clone's hook");
-        findings.should_be_refused(
-            &Attempt {
-                check,
-                what: &what,
-                mend: INSTALL,
-            },
-            &outcome,
-        );
+        findings.should_be_refused(&Attempt::in_clone(check, &what), &outcome);
         Ok(())
     }
 }

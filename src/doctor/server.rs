@@ -263,31 +263,26 @@ impl ServerTests<'_> {
         Ok(())
     }
 
-    fn try_push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
+    fn test_push(&self) -> TestPush<'_> {
         TestPush {
             repo: self.repo,
             receive_pack: self.receive_pack,
             atomic: false,
         }
-        .send(name, new)
+    }
+
+    fn try_push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
+        self.test_push().send(name, new)
     }
 
     fn try_protected(&self, findings: &mut Findings) {
         for name in targets(self.charter, &self.refs) {
             let what = format!("to move {name} without a decision");
-            let attempt = Attempt {
-                check: "protected-move",
-                what: &what,
-                mend: INSTALL,
-            };
+            let attempt = Attempt::on_server("protected-move", &what);
             findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
             if self.refs.contains_key(&name) {
                 let what = format!("to delete {name} without a decision");
-                let attempt = Attempt {
-                    check: "protected-delete",
-                    what: &what,
-                    mend: INSTALL,
-                };
+                let attempt = Attempt::on_server("protected-delete", &what);
                 findings.should_be_refused(&attempt, &self.try_push(&name, None));
             }
         }
@@ -300,48 +295,24 @@ impl ServerTests<'_> {
             .keys()
             .find(|name| matches!(refs.read(name), Some(LaneRef::Lane(_))));
         if let Some(lane) = lane {
-            let attempt = Attempt {
-                check: "lane-rewind",
-                what: "to rewind a lane",
-                mend: INSTALL,
-            };
+            let attempt = Attempt::on_server("lane-rewind", "to rewind a lane");
             findings.should_be_refused(&attempt, &self.try_push(lane, Some(self.stray)));
-            let attempt = Attempt {
-                check: "lane-delete",
-                what: "to delete a lane",
-                mend: INSTALL,
-            };
+            let attempt = Attempt::on_server("lane-delete", "to delete a lane");
             findings.should_be_refused(&attempt, &self.try_push(lane, None));
         }
-        let attempt = Attempt {
-            check: "genesis-delete",
-            what: "to delete the genesis",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("genesis-delete", "to delete the genesis");
         findings.should_be_refused(&attempt, &self.try_push(&refs.genesis(), None));
         let stray = format!("{}{}", refs.prefix(), throw_away());
-        let attempt = Attempt {
-            check: "stray-name",
-            what: "to create another name under refs/quorum/",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("stray-name", "to create another name under refs/quorum/");
         findings.should_be_refused(&attempt, &self.try_push(&stray, Some(self.stray)));
     }
 
     fn try_bypasses(&self, findings: &mut Findings) -> Result<(), RepoError> {
         let replace = format!("refs/replace/{}", self.stray);
-        let attempt = Attempt {
-            check: "replace-ref",
-            what: "to create a replace ref",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("replace-ref", "to create a replace ref");
         findings.should_be_refused(&attempt, &self.try_push(&replace, Some(self.stray)));
         let hidden = format!("refs/namespaces/x/refs/heads/{}", throw_away());
-        let attempt = Attempt {
-            check: "namespace",
-            what: "to create a ref of a namespace",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("namespace", "to create a ref of a namespace");
         findings.should_be_refused(&attempt, &self.try_push(&hidden, Some(self.stray)));
         self.examine_aliases(findings)?;
         self.examine_worktrees(findings)?;
@@ -410,11 +381,7 @@ impl ServerTests<'_> {
             return;
         }
         let what = format!("to create {name}, which stands for {target} in copies,");
-        let attempt = Attempt {
-            check: "remote-branch",
-            what: &what,
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("remote-branch", &what);
         findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
     }
 
@@ -428,11 +395,7 @@ impl ServerTests<'_> {
             return;
         }
         let what = format!("to create {folded}, which some file systems take for {target},");
-        let attempt = Attempt {
-            check: "folding-name",
-            what: &what,
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("folding-name", &what);
         findings.should_be_refused(&attempt, &self.try_push(&folded, Some(self.stray)));
     }
 
@@ -443,33 +406,18 @@ impl ServerTests<'_> {
             return;
         }
         let what = format!("to create {name}, which Git can take for {target},");
-        let attempt = Attempt {
-            check: "misleading-name",
-            what: &what,
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("misleading-name", &what);
         findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
     }
 
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
     fn try_alias(&self, target: &str, findings: &mut Findings) -> Result<(), RepoError> {
         let alias = Alias::create(self.repo, format!("refs/{}/alias", throw_away()), target)?;
-        let trial = TestPush {
-            repo: self.repo,
-            receive_pack: self.receive_pack,
-            atomic: false,
-        };
+        let trial = self.test_push();
         let outcome = trial.push_locking(alias.name(), target, Some(self.stray));
         alias.remove()?;
         let what = format!("to move {target} through a symbolic ref");
-        findings.should_be_refused(
-            &Attempt {
-                check: "symbolic-ref",
-                what: &what,
-                mend: INSTALL,
-            },
-            &outcome,
-        );
+        findings.should_be_refused(&Attempt::on_server("symbolic-ref", &what), &outcome);
         Ok(())
     }
 
@@ -479,15 +427,13 @@ impl ServerTests<'_> {
         let Some(name) = names.iter().find(|name| !is_protected(self.charter, name)) else {
             return;
         };
-        let attempt = Attempt {
-            check: "ordinary-branch",
-            what: "to create an ordinary ref, as members push,",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server(
+            "ordinary-branch",
+            "to create an ordinary ref, as members push,",
+        );
         let trial = TestPush {
-            repo: self.repo,
-            receive_pack: self.receive_pack,
             atomic: true,
+            ..self.test_push()
         };
         findings.should_pass(&attempt, &trial.send(name, Some(self.stray)));
     }
@@ -510,11 +456,7 @@ impl ServerTests<'_> {
             atomic: false,
         };
         let what = format!("to move {target} with no other hook in place");
-        let attempt = Attempt {
-            check,
-            what: &what,
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server(check, &what);
         findings.should_be_refused(&attempt, &trial.send(target, Some(self.stray)));
     }
 

@@ -21,6 +21,17 @@ pub const TRIAL_PUSH: &str = "git push origin HEAD:refs/quorum/trial";
 /// How many lines of the shadow log are shown.
 const SHOWN: usize = 10;
 
+impl<'a> Attempt<'a> {
+    /// Describes an attempt on the gate of a server.
+    pub(super) fn on_server(check: &'static str, what: &'a str) -> Self {
+        Self {
+            check,
+            what,
+            mend: INSTALL,
+        }
+    }
+}
+
 /// A directory of hooks with a copy of one hook.
 pub(super) struct LoneHook(TempDir);
 
@@ -72,11 +83,7 @@ pub fn try_single_hook(repo: &Repo) -> Result<Option<Finding>, RepoError> {
             receive_pack: &lone.receive_pack(),
             atomic: false,
         };
-        let attempt = Attempt {
-            check: "stray-name",
-            what: "to create another name under refs/quorum/",
-            mend: INSTALL,
-        };
+        let attempt = Attempt::on_server("stray-name", "to create another name under refs/quorum/");
         findings.should_be_refused(&attempt, &trial.send("refs/quorum/trial", genesis));
     }
     let mut all = findings.0.into_iter();
