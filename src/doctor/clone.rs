@@ -4,7 +4,7 @@
 //! Anyone who works in a clone can get past its hooks. They help, and are no boundary.
 
 use super::attempt::{Attempt, AttemptOutcome};
-use super::findings::{Diagnosis, Findings, RepositoryKind, Status, Weight, Wording};
+use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::names::examine_clone_names;
 use super::settings::examine_repository;
 use super::sharing::examine_sharing;
@@ -63,7 +63,7 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
             "{name} is set by `git -c` or GIT_CONFIG_*, so your git may run other hooks or none"
         );
         let mend = "unset GIT_CONFIG_COUNT GIT_CONFIG_PARAMETERS";
-        findings.add(check, Weight::Needed, Status::Missing, found, mend);
+        findings.missing(check, &found, mend);
         return;
     }
     match is_installed(repo).and_then(|here| Ok((here, why_not_run(repo)?))) {
@@ -74,14 +74,8 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
             };
             findings.judge(check, Weight::Needed, here, wording, INSTALL);
         }
-        Ok((_, Some(why))) => findings.add(check, Weight::Needed, Status::Missing, why, INSTALL),
-        Err(error) => findings.add(
-            check,
-            Weight::Needed,
-            Status::NotTestable,
-            error.to_string(),
-            INSTALL,
-        ),
+        Ok((_, Some(why))) => findings.missing(check, &why, INSTALL),
+        Err(error) => findings.not_tested(check, &error.to_string(), INSTALL),
     }
 }
 
@@ -118,13 +112,7 @@ fn examine_ledger(
     let loaded = match load_with_incoming(repo, ledger) {
         Ok(loaded) => loaded,
         Err(error) => {
-            findings.add(
-                "ledger",
-                Weight::Needed,
-                Status::Missing,
-                error.to_string(),
-                "git quorum sync",
-            );
+            findings.missing("ledger", &error.to_string(), "git quorum sync");
             return Ok(());
         }
     };
@@ -256,13 +244,7 @@ fn report_unbacked(loaded: &Loaded, remote: &str, findings: &mut Findings) {
         if audit.is_some_and(|audit| audit.backing == Backing::NotBacked) {
             let found = format!("{remote} has let {name} move to a value that nobody decided");
             let mend = "git quorum verify";
-            findings.add(
-                "remote-backed",
-                Weight::Needed,
-                Status::Missing,
-                found,
-                mend,
-            );
+            findings.missing("remote-backed", &found, mend);
         }
     }
 }

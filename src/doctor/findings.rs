@@ -149,6 +149,11 @@ impl Findings {
         self.judge(check, weight, found.is_empty(), wording, mend);
     }
 
+    /// Adds a needed protection that is missing, why, and what restores it.
+    pub(super) fn missing(&mut self, check: &'static str, why: &str, mend: &str) {
+        self.add(check, Weight::Needed, Status::Missing, why.to_owned(), mend);
+    }
+
     /// Adds a needed protection that could not be tested, why, and what makes the test possible.
     pub(super) fn not_tested(&mut self, check: &'static str, why: &str, mend: &str) {
         let (weight, status) = (Weight::Needed, Status::NotTestable);

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::attempt::{Alias, Attempt, AttemptOutcome, RECEIVE_PACK, TestPush};
-use super::findings::{Diagnosis, Findings, RepositoryKind, Status, Weight, Wording};
+use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
 use super::names::{RefsOf, examine_names};
 use super::settings::{examine_permissions, examine_receiving, examine_repository};
@@ -172,13 +172,7 @@ fn examine_ledger(
         Ok(loaded) => loaded,
         Err(error) => {
             let mend = "push the genesis from the clone that created it: git quorum sync";
-            findings.add(
-                "ledger",
-                Weight::Needed,
-                Status::Missing,
-                error.to_string(),
-                mend,
-            );
+            findings.missing("ledger", &error.to_string(), mend);
             return Ok(());
         }
     };

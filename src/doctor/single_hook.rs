@@ -157,7 +157,7 @@ fn report_shadow(repo: &Repo, findings: &mut Findings) {
         "the gate is in shadow mode and refuses nothing; refusals recorded in {}: {count}",
         path.display()
     );
-    findings.add("shadow", Weight::Needed, Status::Missing, found, INSTALL);
+    findings.missing("shadow", &found, INSTALL);
     for line in log.lines().rev().take(SHOWN) {
         let found = format!("would have refused: {}", line.replace('\t', " "));
         findings.add(
