@@ -9,7 +9,7 @@ use crate::client::{
 use crate::quote::{shell_word, without_credentials};
 use crate::signer::state::Repair;
 use crate::store::{KeptRemote, Resettled, Untracked};
-use crate::wording::{kind_name, with_commas};
+use crate::wording::{and_more, kind_name, with_commas};
 
 /// A note in one or two sentences.
 pub fn describe(note: &Note) -> String {
@@ -425,11 +425,7 @@ pub fn describe_warning(warning: &CharterWarning) -> String {
                 .to_owned()
         }
         CharterWarning::Spellings { patterns, more } => {
-            let more = if *more > 0 {
-                format!(" and {more} more")
-            } else {
-                String::new()
-            };
+            let more = and_more(*more);
             format!(
                 "Some systems take names for the same that differ in case or Unicode form. These \
                  patterns cover one spelling only: {}{more}. Write * for each letter beyond a to z.",

@@ -5,6 +5,7 @@
 use super::commands::Push;
 use super::refusal::{Refusal, RefusalCode};
 use super::ruling::Ruling;
+use crate::wording::and_more;
 
 /// The most characters of a line: 80 columns without Git's `remote: `.
 const WIDTH: usize = 72;
@@ -80,10 +81,7 @@ fn explain(subject: &str, refusal: &Refusal) -> String {
 fn subject(names: &[&str]) -> String {
     let first = names.first().copied().unwrap_or_default();
     let shown: String = first.chars().take(MAX_NAME).collect();
-    match names.len() {
-        0 | 1 => shown,
-        count => format!("{shown} and {} more", count - 1),
-    }
+    shown + &and_more(names.len().saturating_sub(1))
 }
 
 fn not_explained(codes: &[RefusalCode]) -> String {

@@ -16,7 +16,7 @@ use crate::ledger::{EntryIndex, LedgerRefs, RefProposal};
 use crate::quote::shell_word;
 use crate::repo::CheckedOut;
 use crate::store::LaneProblem;
-use crate::wording::{approval_count, override_clause};
+use crate::wording::{and_more, approval_count, override_clause, with_commas};
 
 /// Everything that a push is judged by.
 pub struct Scene<'a> {
@@ -250,16 +250,8 @@ const MAX_TITLE: usize = 40;
 const MAX_MEMBERS: usize = 8;
 
 fn list(members: &BTreeSet<MemberName>) -> String {
-    let names: Vec<_> = members
-        .iter()
-        .take(MAX_MEMBERS)
-        .map(ToString::to_string)
-        .collect();
-    let shown = names.join(", ");
-    match members.len() - names.len() {
-        0 => shown,
-        more => format!("{shown} and {more} more"),
-    }
+    let shown = with_commas(members.iter().take(MAX_MEMBERS));
+    shown + &and_more(members.len().saturating_sub(MAX_MEMBERS))
 }
 
 /// Returns the argument of `git quorum propose` that moves a ref to this value.

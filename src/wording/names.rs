@@ -33,3 +33,11 @@ pub(crate) fn with_and(items: impl IntoIterator<Item = impl ToString>) -> String
         _ => texts.concat(),
     }
 }
+
+/// Returns the end of a list that leaves out `count` items. Empty if it leaves out none.
+pub(crate) fn and_more(count: usize) -> String {
+    match count {
+        0 => String::new(),
+        _ => format!(" and {count} more"),
+    }
+}

@@ -10,6 +10,7 @@ use crate::client::changes::queue::{Conflict, Queue, QueuedChange, queue};
 use crate::client::changes::status::Blocker;
 use crate::client::{Bounded, SHOWN};
 use crate::quote;
+use crate::wording::and_more;
 
 /// How many parts of a batch are named.
 const PARTS_SHOWN: usize = 8;
@@ -103,10 +104,7 @@ fn proposal_text(proposal: &ProposalView) -> Text {
 }
 
 fn conflict_text(conflict: &Conflict) -> String {
-    let more = match conflict.paths.more {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
+    let more = and_more(conflict.paths.more);
     format!(
         "\n    CONFLICTS with {} in {}{more}",
         conflict.change_id.short(),

@@ -14,6 +14,7 @@ use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 use crate::service::health::{PanelHealth, PanelState};
+use crate::wording::and_more;
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -157,10 +158,7 @@ fn pending_line(owed: &Owed) -> Text {
         120..2880 => format!("{} h", minutes / 60),
         _ => format!("{} days", minutes / 1440),
     };
-    let others = match owed.others {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
+    let others = and_more(owed.others);
     let (member, id) = (&owed.member, owed.change_id.short());
     Text::from(format!("{member}: {what} due for {time} ({id}{others})"))
 }

@@ -4,6 +4,7 @@ use crate::cli::style::{Role, Text};
 use crate::client::Bypass;
 use crate::client::evidence::unexplained::{MoveContent, UnexplainedMove};
 use crate::quote::{self, shell_word};
+use crate::wording::and_more;
 
 /// How many commits and files a text names.
 const NAMED: usize = 10;
@@ -74,10 +75,7 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
         lines.push(format!("… and {more_commits} more commits"));
     }
     if !files.shown.is_empty() {
-        let more = match files.shown.len().saturating_sub(NAMED) + files.more {
-            0 => String::new(),
-            more => format!(" and {more} more"),
-        };
+        let more = and_more(files.shown.len().saturating_sub(NAMED) + files.more);
         let paths = quote::paths(files.shown.iter().take(NAMED));
         lines.push(format!("differs from the decided value in {paths}{more}"));
     }

@@ -13,7 +13,7 @@ use crate::client::changes::status::Blocker;
 use crate::consensus::{ConditionKind, ConditionReport, RoundReport};
 use crate::id::{EntryId, Oid};
 use crate::quote;
-use crate::wording::{approval_count, with_commas};
+use crate::wording::{and_more, approval_count, with_commas};
 
 /// A proposal: id, state, subject and title; approvals and what is missing below; then its rivals.
 pub fn lines(proposal: &ProposalView) -> Text {
@@ -283,11 +283,7 @@ fn lost_line(lost: &LostProposal) -> Text {
 /// Short ids in a row, and how many more there are.
 pub fn ids(ids: &Bounded<EntryId>) -> String {
     let shown: Vec<_> = ids.shown.iter().map(EntryId::short).collect();
-    let more = match ids.more {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    shown.join(", ") + &more
+    shown.join(", ") + &and_more(ids.more)
 }
 
 /// Names in a row.

@@ -16,6 +16,7 @@ use crate::client::evidence::audit::report::{
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
+use crate::wording::and_more;
 
 /// How many ids a line names.
 const IDS_SHOWN: usize = 6;
@@ -162,10 +163,7 @@ fn exception(exception: &Exception) -> Text {
 
 fn ids(ids: &[EntryId]) -> String {
     let shown: Vec<_> = ids.iter().take(IDS_SHOWN).map(EntryId::short).collect();
-    let more = match ids.len().saturating_sub(IDS_SHOWN) {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
+    let more = and_more(ids.len().saturating_sub(IDS_SHOWN));
     shown.join(" ") + &more
 }
 
