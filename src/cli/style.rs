@@ -91,6 +91,11 @@ impl Text {
         Text(vec![(role, text.into())])
     }
 
+    /// The last line of a list that was cut, such as "… and 3 more faults". `None` if `count` is 0.
+    pub fn left_out(count: usize, what: &str) -> Option<Text> {
+        (count > 0).then(|| Text::of(Role::Faint, format!("… and {count} {what}")))
+    }
+
     /// The same text with one more piece at its end.
     pub fn with(mut self, role: Role, text: impl Into<String>) -> Text {
         self.0.push((role, text.into()));

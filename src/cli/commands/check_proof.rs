@@ -77,9 +77,6 @@ fn checked_text(checked: &CheckedProof) -> Text {
         lines.push(Text::from(format!("    charter {}", fault.fault.charter)));
         lines.extend(texts::fault::votes(fault));
     }
-    if checked.faults.more > 0 {
-        let more = format!("… and {} more faults", checked.faults.more);
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(checked.faults.more, "more faults"));
     Text::lines(lines)
 }

@@ -117,10 +117,8 @@ fn faults_text(found: &FaultsView) -> Text {
 
 /// If items were left out, adds a line that says how many, and how to see them.
 fn push_more<T>(lines: &mut Vec<Text>, list: &Bounded<T>, what: &str) {
-    if list.more > 0 {
-        let line = format!("… and {} more {what}: git quorum faults --all", list.more);
-        lines.push(Text::of(Role::Faint, line));
-    }
+    let rest = format!("more {what}: git quorum faults --all");
+    lines.extend(Text::left_out(list.more, &rest));
 }
 
 fn proved_text(proved: &Proved) -> Text {

@@ -9,7 +9,7 @@ use crate::charter::MemberName;
 use crate::cli::output::Printer;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
-use crate::cli::style::{Role, Text};
+use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::needs::{self, ListedNeed};
 use crate::cli::{CommandResult, Failure, environment, hints, shell, texts};
@@ -377,10 +377,7 @@ fn tasks_text(listed: &Listed, room: usize) -> Text {
         lines.push(Text::from(shown));
     }
     let more = tasks.shown.len() - lines.len() + tasks.more;
-    if more > 0 {
-        let more = format!("… and {more} more: git quorum next --all");
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(more, "more: git quorum next --all"));
     if let Some(waiting) = waiting {
         lines.push(Text::from(waiting));
     }

@@ -54,10 +54,10 @@ fn list_text(list: &QuestionList) -> Text {
         return Text::from("nobody has asked anything yet: git quorum ask SLUG -m QUESTION");
     }
     let mut lines: Vec<_> = questions.shown.iter().map(question_text).collect();
-    if questions.more > 0 {
-        let more = format!("… and {} more: git quorum questions --all", questions.more);
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(
+        questions.more,
+        "more: git quorum questions --all",
+    ));
     Text::lines(lines)
 }
 

@@ -2,7 +2,7 @@
 
 use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::{Role, Text};
+use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::proposal::ProposalView;
@@ -56,10 +56,7 @@ fn text(queue: &Queue) -> Text {
     }
     lines.extend(queue.waiting_for_authors.shown.iter().map(proposal_text));
     let more = queue.more + queue.waiting_for_authors.more;
-    if more > 0 {
-        let more = format!("… and {more} more: git quorum queue --all");
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(more, "more: git quorum queue --all"));
     Text::lines(lines)
 }
 

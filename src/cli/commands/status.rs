@@ -115,9 +115,7 @@ fn has_trouble(view: &Overview) -> bool {
 fn with_pending(text: Text, owed: &Bounded<Owed>) -> Vec<Text> {
     let mut lines = vec![text];
     lines.extend(owed.shown.iter().map(pending_line));
-    if owed.more > 0 {
-        lines.push(Text::of(Role::Faint, format!("… and {} more", owed.more)));
-    }
+    lines.extend(Text::left_out(owed.more, "more"));
     lines
 }
 
@@ -196,13 +194,10 @@ fn overview_text(view: &Overview) -> Text {
     ];
     let subjects = view.subjects.shown.iter();
     lines.extend(subjects.map(|subject| Text::from(subject_line(subject))));
-    if view.subjects.more > 0 {
-        let more = format!(
-            "… and {} more refs: git quorum status --all",
-            view.subjects.more
-        );
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(
+        view.subjects.more,
+        "more refs: git quorum status --all",
+    ));
     lines.push(proposals_text(view));
     match view.questions {
         0 => {}

@@ -110,10 +110,7 @@ fn why_text(found: &WhyView) -> Text {
         .iter()
         .flat_map(|origin| origin_lines(path, origin))
         .collect();
-    if found.origins.more > 0 {
-        let more = format!("… and {} more commits", found.origins.more);
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(found.origins.more, "more commits"));
     let decisions = &found.decisions.shown;
     lines.extend(
         decisions
@@ -125,10 +122,7 @@ fn why_text(found: &WhyView) -> Text {
         let rest = format!("  {:#}  {}", dossier.subject, dossier.title);
         Text::of(Role::Id, dossier.proposal.short()).with(Role::Plain, rest)
     }));
-    if found.decisions.more > 0 {
-        let more = format!("… and {} more decisions", found.decisions.more);
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(found.decisions.more, "more decisions"));
     Text::lines(lines)
 }
 

@@ -51,10 +51,7 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
         Text::of(Role::Pending, "for the owner, in her own terminal:")
     }];
     lines.extend(needs.shown.iter().map(need_lines));
-    if needs.more > 0 {
-        let more = format!("… and {} more: git quorum next --all", needs.more);
-        lines.push(Text::of(Role::Faint, more));
-    }
+    lines.extend(Text::left_out(needs.more, "more: git quorum next --all"));
     Text::lines(lines)
 }
 

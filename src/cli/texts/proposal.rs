@@ -232,23 +232,18 @@ pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
 /// Open proposals, and how to see those that are left out.
 pub fn open(proposals: &Bounded<ProposalView>) -> Vec<Text> {
     let mut texts: Vec<_> = proposals.shown.iter().map(lines).collect();
-    if proposals.more > 0 {
-        let more = format!("… and {} more: git quorum status --all", proposals.more);
-        texts.push(Text::of(Role::Faint, more));
-    }
+    texts.extend(Text::left_out(
+        proposals.more,
+        "more: git quorum status --all",
+    ));
     texts
 }
 
 /// The user's rejected, stale and superseded proposals, in a line each: which, why, and what to do.
 pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
     let mut texts: Vec<_> = lost.shown.iter().map(lost_line).collect();
-    if lost.more > 0 {
-        let more = format!(
-            "… and {} more that are rejected, stale or superseded: git quorum status --all",
-            lost.more
-        );
-        texts.push(Text::of(Role::Faint, more));
-    }
+    let what = "more that are rejected, stale or superseded: git quorum status --all";
+    texts.extend(Text::left_out(lost.more, what));
     texts
 }
 
