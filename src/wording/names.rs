@@ -41,3 +41,8 @@ pub(crate) fn and_more(count: usize) -> String {
         _ => format!(" and {count} more"),
     }
 }
+
+/// Returns a number with its noun, such as "1 file" or "2 files".
+pub(crate) fn counted(count: usize, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

@@ -14,6 +14,7 @@ use crate::doctor::{Diagnosis, Finding, RepositoryKind, Status, Weight};
 use crate::quote;
 use crate::service::health::PanelState;
 use crate::service::start::note_on_mirror;
+use crate::wording::counted;
 
 /// Test that this repository's gate refuses what it should.
 ///
@@ -97,10 +98,7 @@ fn refusal(diagnosis: &Diagnosis) -> String {
 }
 
 fn protections(count: usize) -> String {
-    match count {
-        1 => "1 required protection".to_owned(),
-        count => format!("{count} required protections"),
-    }
+    counted(count, "required protection")
 }
 
 fn is_or_are(count: usize) -> &'static str {

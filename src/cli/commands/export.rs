@@ -9,6 +9,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::export::{Export, Exported, export};
 use crate::quote;
+use crate::wording::counted;
 
 /// Export evidence for somebody who does not have git-quorum.
 ///
@@ -52,10 +53,7 @@ pub fn run(args: ExportArgs) -> CommandResult {
 }
 
 fn exported_text(exported: &Exported) -> Text {
-    let decisions = match exported.decisions {
-        1 => "1 decision".to_owned(),
-        count => format!("{count} decisions"),
-    };
+    let decisions = counted(exported.decisions, "decision");
     let mut lines = vec![Text::from(format!(
         "{}: {} files about {decisions}\nSHA-256 of manifest.json: {}",
         quote::path(&exported.folder),

@@ -4,6 +4,7 @@ use super::proposal::{names, ref_value};
 use crate::client::changes::background::{Background, ContainedChange};
 use crate::repo::objects::patch::{Coverage, FileStat, visible};
 use crate::store::NamedCommit;
+use crate::wording::counted;
 
 /// The mode of an ordinary file.
 const USUAL_MODE: &str = "100644";
@@ -39,7 +40,7 @@ pub fn stat_lines(stat: &[FileStat]) -> String {
         .map(|it| format!("\n    changes {}", file_line(it)));
     let added: usize = stat.iter().map(|file| file.added).sum();
     let removed: usize = stat.iter().map(|file| file.removed).sum();
-    let sum = format!("\n    {}, +{added} -{removed}", files(stat.len()));
+    let sum = format!("\n    {}, +{added} -{removed}", counted(stat.len(), "file"));
     lines.collect::<String>() + &sum
 }
 
@@ -48,14 +49,14 @@ pub fn warnings(stat: &[FileStat]) -> Vec<String> {
     let mut warnings = Vec::new();
     let cut = left_out(stat).count();
     if cut > 0 {
-        let count = files(cut);
+        let count = counted(cut, "file");
         warnings.push(format!(
             "The patch is cut: it lacks lines of {count}. Add --full, and read them before you judge."
         ));
     }
     let binary = stat.iter().filter(|file| file.is_binary).count();
     if binary > 0 {
-        let count = files(binary);
+        let count = counted(binary, "file");
         warnings.push(format!(
             "The patch has only size and digest for the binary content of {count}. \
              The option --text of diff shows the bytes."
@@ -138,12 +139,5 @@ fn kind(mode: &str) -> String {
         "120000" => "symbolic link".to_owned(),
         "160000" => "submodule".to_owned(),
         _ => format!("mode {mode}"),
-    }
-}
-
-fn files(count: usize) -> String {
-    match count {
-        1 => "1 file".to_owned(),
-        _ => format!("{count} files"),
     }
 }

@@ -16,7 +16,7 @@ use crate::client::evidence::audit::report::{
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
-use crate::wording::and_more;
+use crate::wording::{and_more, counted};
 
 /// How many ids a line names.
 const IDS_SHOWN: usize = 6;
@@ -136,13 +136,9 @@ pub fn count_words(population: &Population) -> String {
     } else {
         "  THE COUNTS DO NOT ADD UP"
     };
-    let decisions = if *decided == 1 {
-        "decision"
-    } else {
-        "decisions"
-    };
+    let decisions = counted(*decided, "decision");
     format!(
-        "{decided} {decisions} in the ledger = {listed} listed + {outside_period} outside of the \
+        "{decisions} in the ledger = {listed} listed + {outside_period} outside of the \
          period + {other_refs} about other refs{verdict}"
     )
 }
