@@ -299,12 +299,8 @@ pub fn delay_words(delays: &Delays) -> String {
 
 /// A number of seconds in the largest unit that fits.
 pub fn duration(seconds: i64) -> String {
-    match seconds.unsigned_abs() {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
+    let sign = if seconds < 0 { "-" } else { "" };
+    format!("{sign}{}", texts::health::duration(seconds.unsigned_abs()))
 }
 
 /// Returns how many decisions there are about each subject, and how many of them the report lists.
