@@ -5,7 +5,7 @@
 use super::commands::Push;
 use super::refusal::{Refusal, RefusalCode};
 use super::ruling::Ruling;
-use crate::wording::and_more;
+use crate::wording::{and_more, fill_lines};
 
 /// The most characters of a line: 80 columns without Git's `remote: `.
 const WIDTH: usize = 72;
@@ -102,18 +102,8 @@ pub(super) fn fitted(text: &str) -> String {
 ///
 /// Splits at ASCII white space only, because ref names can contain other kinds of spaces.
 fn wrapped(text: &str, indent: &str) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split_ascii_whitespace() {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= WIDTH => {
-                line.push(' ');
-                line.push_str(word);
-            }
-            Some(_) => lines.push(format!("{indent}{INDENT}{word}")),
-            None => lines.push(format!("{indent}{word}")),
-        }
-    }
-    lines
+    let deeper = format!("{indent}{INDENT}");
+    fill_lines(text.split_ascii_whitespace(), WIDTH, (indent, &deeper))
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ mod fault;
 mod names;
 mod policy;
 mod workflow;
+mod wrap;
 
 pub use approvals::approval_count;
 pub(crate) use approvals::{approved_by, override_clause};
@@ -19,3 +20,4 @@ pub(crate) use names::{and_more, counted, with_and};
 pub use names::{kind_name, with_commas};
 pub(crate) use policy::describe_policy;
 pub use workflow::describe_workflow;
+pub(crate) use wrap::fill_lines;

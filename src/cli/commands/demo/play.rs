@@ -11,6 +11,7 @@ use super::failure::failed;
 use super::stage::{Ran, SERVER, Stage};
 use crate::cli::output::Printer;
 use crate::cli::{Failure, progress};
+use crate::wording::fill_lines;
 
 /// The width of the printed text, in columns.
 const WIDTH: usize = 100;
@@ -217,21 +218,7 @@ fn unprefixed(line: &str) -> &str {
 }
 
 fn wrap(first: &str, rest: &str, text: &str) -> String {
-    let mut lines = vec![first.to_owned()];
-    let mut empty = true;
-    for word in text.split(' ') {
-        let Some(last) = lines.last_mut() else {
-            continue;
-        };
-        if !empty && last.chars().count() + 1 + word.chars().count() > WIDTH {
-            lines.push(format!("{rest}{word}"));
-        } else {
-            last.push_str(if empty { "" } else { " " });
-            last.push_str(word);
-        }
-        empty = false;
-    }
-    lines.join("\n")
+    fill_lines(text.split(' '), WIDTH, (first, rest)).join("\n")
 }
 
 #[cfg(test)]

@@ -11,6 +11,8 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::entry::EntryView;
 use crate::client::evidence::log::{Log, LogView, log};
+use crate::client::excerpt::start_of;
+use crate::wording::fill_lines;
 use graph::Node;
 
 /// The width of the graph and its texts, in columns.
@@ -152,35 +154,11 @@ fn nodes(entries: &[EntryView]) -> Vec<Node> {
 
 /// Splits a text into a few lines at spaces. Rare kinds of spaces stay, so that they are escaped.
 fn wrap(text: &str, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split_ascii_whitespace() {
-        let Some(last) = lines.last_mut() else {
-            continue;
-        };
-        let columns = last.chars().count();
-        if columns > 0
-            && columns
-                .saturating_add(1)
-                .saturating_add(word.chars().count())
-                > width
-        {
-            lines.push(word.to_owned());
-            continue;
-        }
-        if columns > 0 {
-            last.push(' ');
-        }
-        last.push_str(word);
+    let filled = fill_lines(text.split_ascii_whitespace(), width, ("", ""));
+    if filled.is_empty() {
+        return vec![String::new()];
     }
-    for line in &mut lines {
-        if line.chars().count() > width {
-            *line = line
-                .chars()
-                .take(width.saturating_sub(1))
-                .chain(['…'])
-                .collect();
-        }
-    }
+    let mut lines: Vec<_> = filled.iter().map(|line| start_of(line, width)).collect();
     if lines.len() > MAX_LINES {
         lines.truncate(MAX_LINES);
         if let Some(last) = lines.last_mut() {
