@@ -12,3 +12,16 @@ pub fn start_of(text: &str, limit: usize) -> String {
     let start = line.chars().take(limit.saturating_sub(1));
     start.chain(['…']).collect()
 }
+
+/// Returns a text of at most `bytes` bytes. A text that was cut ends with a mark, if that fits.
+pub(crate) fn clipped(mut text: String, bytes: usize) -> String {
+    if text.len() <= bytes {
+        return text;
+    }
+    while text.len() + '…'.len_utf8() > bytes {
+        if text.pop().is_none() {
+            return text;
+        }
+    }
+    text + "…"
+}

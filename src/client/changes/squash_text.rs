@@ -1,5 +1,6 @@
 //! The text of a proposal under linear history. It becomes the body of the commit that lands.
 
+use crate::client::excerpt::clipped;
 use crate::ledger::limits::TEXT_BYTES;
 
 /// The message of a commit, in its parts.
@@ -51,8 +52,7 @@ pub(super) fn compose(
     }
     let mut prose = described.to_owned();
     if prose.is_empty() {
-        prose = prose_of(title, messages);
-        cut(&mut prose, room);
+        prose = clipped(prose_of(title, messages), room);
     }
     paragraphs([prose.trim_end(), &trailers.join("\n")])
 }
@@ -78,19 +78,6 @@ fn prose_of(title: &str, messages: &[Message]) -> String {
 fn paragraphs<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
     let filled: Vec<_> = parts.into_iter().filter(|it| !it.is_empty()).collect();
     filled.join("\n\n")
-}
-
-fn cut(text: &mut String, most: usize) {
-    const MARK: char = '…';
-    if text.len() <= most {
-        return;
-    }
-    while text.len() + MARK.len_utf8() > most {
-        if text.pop().is_none() {
-            return;
-        }
-    }
-    text.push(MARK);
 }
 
 /// Splits off the last paragraph if it consists of trailers, or has a sign-off.

@@ -4,6 +4,7 @@ use serde::Deserialize;
 
 use super::no_result::NoResult;
 use crate::client::changes::findings::Finding;
+use crate::client::excerpt::clipped;
 use crate::quote;
 use crate::reader::to_text;
 
@@ -129,16 +130,6 @@ fn object_end(text: &str) -> Option<usize> {
 pub(super) fn one_line(text: &str) -> String {
     let words: Vec<_> = text.split_whitespace().collect();
     clipped(quote::line(&words.join(" ")), PART_BYTES)
-}
-
-/// Returns a text of at most `bytes` bytes.
-pub(super) fn clipped(mut text: String, bytes: usize) -> String {
-    if text.len() > bytes {
-        let mut ends = (0..=bytes - '…'.len_utf8()).rev();
-        text.truncate(ends.find(|end| text.is_char_boundary(*end)).unwrap_or(0));
-        text.push('…');
-    }
-    text
 }
 
 /// Returns the text of a review: the findings that fit, and the summary.

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::answer::{clipped, one_line};
+use super::answer::one_line;
 use crate::audit::provenance::{MODEL, NOT_READ, NOT_READ_BY, PROGRAM};
+use crate::client::excerpt::clipped;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Review, Verdict, limits};
 
