@@ -13,7 +13,7 @@ use super::process::environment::Environment;
 use super::process::git::{self, GitCommand};
 use super::settings::cache::SettingsCache;
 use super::settings::config::all_settings;
-use super::text::{clean_bytes, clean_text};
+use super::text::{clean_bytes, clean_text, os_string};
 use super::{Repo, RepoError};
 
 /// The variables with which git finds the repository.
@@ -99,7 +99,7 @@ impl Repo {
                 .iter()
                 .map(|(_, setting)| setting.quoted())
                 .collect();
-            env.set(PARAMETERS, text(words.join(&b' ')));
+            env.set(PARAMETERS, os_string(&words.join(&b' ')));
         }
         env.set_aside(set_aside.iter().map(|(_, setting)| setting.name()));
 
@@ -258,17 +258,6 @@ impl Setting {
 fn quoted(bytes: &[u8]) -> Vec<u8> {
     let parts: Vec<_> = bytes.split(|b| *b == b'\'').collect();
     [b"'", parts.join(&br"'\''"[..]).as_slice(), b"'"].concat()
-}
-
-#[cfg(unix)]
-fn text(bytes: Vec<u8>) -> OsString {
-    use std::os::unix::ffi::OsStringExt as _;
-    OsString::from_vec(bytes)
-}
-
-#[cfg(not(unix))]
-fn text(bytes: Vec<u8>) -> OsString {
-    String::from_utf8_lossy(&bytes).into_owned().into()
 }
 
 #[cfg(test)]

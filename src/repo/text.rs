@@ -1,4 +1,6 @@
-//! Text from outside, without characters that a terminal would act on.
+//! Text from outside: without characters that a terminal would act on, or as the system takes it.
+
+use std::ffi::OsString;
 
 pub use crate::quote::is_unprintable;
 
@@ -51,6 +53,17 @@ fn shortened(line: String) -> String {
         Some((end, _)) => format!("{} …", line.get(..end).unwrap_or_default()),
         None => line,
     }
+}
+
+/// Returns the bytes of a path or of an argument as the system takes them.
+#[cfg(unix)]
+pub(super) fn os_string(bytes: &[u8]) -> OsString {
+    std::os::unix::ffi::OsStringExt::from_vec(bytes.to_vec())
+}
+
+#[cfg(not(unix))]
+pub(super) fn os_string(bytes: &[u8]) -> OsString {
+    String::from_utf8_lossy(bytes).into_owned().into()
 }
 
 #[cfg(test)]

@@ -5,12 +5,12 @@
 //! for.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
 use std::fs;
 use std::io::{ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 
 use super::tables;
+use crate::repo::text::os_string;
 use crate::repo::{Repo, RepoError, git, valid_ref_name};
 
 /// The largest number of bytes to read of a ref's file. Git follows no name of this length.
@@ -269,17 +269,6 @@ fn valid_target(target: &str) -> Target {
     } else {
         None
     }
-}
-
-#[cfg(unix)]
-fn os_string(bytes: &[u8]) -> OsString {
-    use std::os::unix::ffi::OsStringExt as _;
-    OsString::from_vec(bytes.to_vec())
-}
-
-#[cfg(not(unix))]
-fn os_string(bytes: &[u8]) -> OsString {
-    String::from_utf8_lossy(bytes).into_owned().into()
 }
 
 #[cfg(test)]

@@ -1,11 +1,11 @@
 //! Finds out where Git looks for hooks. Knows nothing of what the hooks do.
 
-use std::ffi::OsStr;
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::sharing::{FileKind, Sharing};
+use crate::repo::text::os_string;
 use crate::repo::{Repo, RepoError, list_directory};
 
 /// The setting that names another directory for hooks.
@@ -119,22 +119,14 @@ fn paths(command: GitCommand) -> Result<Vec<PathBuf>, RepoError> {
     match output.status.code() {
         Some(0) => {
             let values = output.stdout.strip_suffix(b"\0").unwrap_or_default();
-            Ok(values.split(|b| *b == 0).map(path).collect())
+            Ok(values
+                .split(|b| *b == 0)
+                .map(|it| os_string(it).into())
+                .collect())
         }
         Some(NO_VALUE) => Ok(Vec::new()),
         _ => Err(git::failed("config", &output).into()),
     }
-}
-
-#[cfg(unix)]
-fn path(bytes: &[u8]) -> PathBuf {
-    use std::os::unix::ffi::OsStrExt as _;
-    Path::new(OsStr::from_bytes(bytes)).to_owned()
-}
-
-#[cfg(not(unix))]
-fn path(bytes: &[u8]) -> PathBuf {
-    Path::new(OsStr::new(&*String::from_utf8_lossy(bytes))).to_owned()
 }
 
 /// Returns the hooks in the output of `git hook list`. A disabled hook has a word and a tab before

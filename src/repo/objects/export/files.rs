@@ -13,6 +13,7 @@ use super::lfs::{POINTER_BYTES, Pointer};
 use crate::id::Oid;
 use crate::repo::objects::tree::{self, GITLINK, TreeEntry};
 use crate::repo::objects::{ObjectKind, Objects};
+use crate::repo::text::os_string;
 use crate::repo::{RepoError, change};
 
 /// The mode of a symbolic link.
@@ -160,15 +161,8 @@ fn cannot_write(path: &Path, source: io::Error) -> RepoError {
     }
 }
 
-#[cfg(unix)]
 pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
-    use std::os::unix::ffi::OsStrExt as _;
-    directory.join(std::ffi::OsStr::from_bytes(name))
-}
-
-#[cfg(not(unix))]
-pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
-    directory.join(String::from_utf8_lossy(name).as_ref())
+    directory.join(os_string(name))
 }
 
 #[cfg(unix)]
