@@ -76,10 +76,7 @@ impl Repo {
     ///
     /// A relative `git_dir` is resolved against the working directory of the process.
     pub fn open_with(git_dir: &Path, env: Environment) -> Result<Repo, RepoError> {
-        let absolute = std::path::absolute(git_dir).map_err(|source| RepoError::Io {
-            path: git_dir.to_owned(),
-            source,
-        })?;
+        let absolute = std::path::absolute(git_dir).map_err(RepoError::io(git_dir))?;
         // In a linked worktree and in a submodule, `.git` is a file that names the git directory.
         let dir = match absolute.parent() {
             Some(parent) if absolute.is_file() => parent,

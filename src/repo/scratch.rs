@@ -33,10 +33,7 @@ impl Repo {
     /// one.
     pub(super) fn empty_repository(&self) -> Result<TempDir, RepoError> {
         let parent = self.env.temp_dir();
-        let directory = tempfile::tempdir_in(&parent).map_err(|source| RepoError::Io {
-            path: parent,
-            source,
-        })?;
+        let directory = tempfile::tempdir_in(&parent).map_err(RepoError::io(&parent))?;
         let path = directory.path().to_string_lossy().into_owned();
         // A submodule has this variable, and Git creates no bare repository with it.
         let mut env = self.env.clone();

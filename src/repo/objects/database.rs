@@ -306,7 +306,7 @@ fn utf8(path: PathBuf) -> Result<String, RepoError> {
         .map_err(|path| RepoError::Path(path.into()))
 }
 
-fn database(action: &str, error: &git2::Error) -> RepoError {
+pub(super) fn database(action: &str, error: &git2::Error) -> RepoError {
     RepoError::Database {
         action: action.to_owned(),
         message: crate::repo::text::clean_text(error.message()),

@@ -31,10 +31,7 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, RepoError> {
     match std::fs::read(path) {
         Ok(bytes) => Ok(Some(bytes)),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(RepoError::Io {
-            path: path.to_owned(),
-            source,
-        }),
+        Err(error) => Err(RepoError::io(path)(error)),
     }
 }
 

@@ -76,10 +76,6 @@ impl Repo {
         while let Some(directory) = open.pop() {
             let path = self.loose_path(directory.as_bytes());
             for entry in entries(&path)? {
-                let entry = entry.map_err(|source| RepoError::Io {
-                    path: path.clone(),
-                    source,
-                })?;
                 let name = format!("{directory}/{}", entry.file_name().to_string_lossy());
                 let path = entry.path();
                 if !path.is_dir() {
@@ -208,16 +204,12 @@ fn is_link(path: &Path) -> bool {
 }
 
 /// Lists a directory. An absent directory is empty.
-fn entries(
-    directory: &Path,
-) -> Result<Box<dyn Iterator<Item = std::io::Result<fs::DirEntry>>>, RepoError> {
+fn entries(directory: &Path) -> Result<Vec<fs::DirEntry>, RepoError> {
     match fs::read_dir(directory) {
-        Ok(entries) => Ok(Box::new(entries)),
-        Err(error) if is_absent(&error) => Ok(Box::new(std::iter::empty())),
-        Err(source) => Err(RepoError::Io {
-            path: directory.to_owned(),
-            source,
-        }),
+        Err(error) if is_absent(&error) => Ok(Vec::new()),
+        listing => listing
+            .and_then(Iterator::collect)
+            .map_err(RepoError::io(directory)),
     }
 }
 
@@ -247,12 +239,7 @@ fn read_file(path: &Path) -> Result<Option<Target>, RepoError> {
     match opened.and_then(|file| file.take(MOST_BYTES).read_to_end(&mut bytes)) {
         Ok(_) => {}
         Err(error) if is_absent(&error) => return Ok(None),
-        Err(source) => {
-            return Err(RepoError::Io {
-                path: path.to_owned(),
-                source,
-            });
-        }
+        Err(error) => return Err(RepoError::io(path)(error)),
     }
     let Some(target) = bytes.trim_ascii_end().strip_prefix(b"ref:") else {
         return Ok(None);

@@ -46,10 +46,7 @@ fn read_tables(directory: &Path) -> Result<SymbolicRefs, RepoError> {
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, RepoError> {
-    std::fs::read(path).map_err(|source| RepoError::Io {
-        path: path.to_owned(),
-        source,
-    })
+    std::fs::read(path).map_err(RepoError::io(path))
 }
 
 /// Applies the refs of a table. They replace the refs of earlier tables. Returns `None` if the

@@ -98,7 +98,7 @@ impl Objects {
             }
             special.budget.take_path()?;
             if entry.is_tree() || entry.mode == GITLINK {
-                fs::create_dir(&path).map_err(|source| cannot_write(&path, source))?;
+                fs::create_dir(&path).map_err(RepoError::io(&path))?;
             }
             if entry.is_tree() {
                 self.export_tree(entry.oid, &path, depth + 1, special)?;
@@ -128,7 +128,7 @@ impl Objects {
     ) -> Result<Option<Pointer>, RepoError> {
         if entry.mode == LINK {
             let target = self.expect(entry.oid, ObjectKind::Blob)?;
-            link(&target, path).map_err(|source| cannot_write(path, source))?;
+            link(&target, path).map_err(RepoError::io(path))?;
             return Ok(None);
         }
         let mut options = OpenOptions::new();
@@ -142,22 +142,13 @@ impl Objects {
                 0o644
             });
         }
-        let mut file = options
-            .open(path)
-            .map_err(|source| cannot_write(path, source))?;
+        let mut file = options.open(path).map_err(RepoError::io(path))?;
         let mut start = Vec::new();
         self.copy_blob(entry.oid, &mut |piece| {
             start.extend(piece.iter().take(POINTER_BYTES.saturating_sub(start.len())));
             file.write_all(piece)
         })?;
         Ok(Pointer::parse(path, &start))
-    }
-}
-
-fn cannot_write(path: &Path, source: io::Error) -> RepoError {
-    RepoError::Io {
-        path: path.to_owned(),
-        source,
     }
 }
 

@@ -5,7 +5,7 @@ use git2::DiffOptions;
 use super::escape::{hunks_as_text, quoted_path};
 use crate::repo::RepoError;
 use crate::repo::objects::change::TreeFile;
-use crate::repo::objects::database::{MAX_BYTES, ObjectKind, Objects};
+use crate::repo::objects::database::{MAX_BYTES, ObjectKind, Objects, database};
 use crate::repo::objects::tree::GITLINK;
 
 /// A file of up to this many bytes always counts as text.
@@ -311,8 +311,5 @@ fn printed_from(patch: &mut git2::Patch<'_>, start: &[u8]) -> Result<Vec<u8>, Re
 }
 
 fn cannot_compare(error: git2::Error) -> RepoError {
-    RepoError::Database {
-        action: "compare two files".to_owned(),
-        message: crate::repo::text::clean_text(error.message()),
-    }
+    database("compare two files", &error)
 }
