@@ -2,8 +2,7 @@
 //!
 //! Works from wherever an installation stopped, and whatever hook manager was installed after it.
 
-use std::fs;
-use std::io::ErrorKind;
+use std::fs::{self, DirEntry};
 use std::path::{Path, PathBuf};
 
 use schemars::JsonSchema;
@@ -13,7 +12,7 @@ use super::error::InstallError;
 use super::hook_file::HookFile;
 use super::layout::{CLONE_HOOKS, InstallLayout};
 use super::{block, script};
-use crate::repo::{Repo, RepoError};
+use crate::repo::{Repo, list_directory};
 
 /// What a removal changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -123,19 +122,7 @@ pub(super) fn remove_directory(
 
 /// Returns the files in a directory, in order. There may be no directory.
 fn files(folder: &Path) -> Result<Vec<PathBuf>, InstallError> {
-    let unreadable = |source| RepoError::Io {
-        path: folder.to_owned(),
-        source,
-    };
-    let entries = match fs::read_dir(folder) {
-        Ok(entries) => entries,
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        Err(error) => return Err(unreadable(error).into()),
-    };
-    let mut files = Vec::new();
-    for entry in entries {
-        files.push(entry.map_err(unreadable)?.path());
-    }
+    let mut files: Vec<_> = list_directory(folder)?.iter().map(DirEntry::path).collect();
     files.sort();
     Ok(files)
 }
