@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::charter::{MemberName, RefName};
 use crate::client::error::{Error, Result};
-use crate::client::file::{directory_of, json_line};
+use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::session::Session;
 use crate::id::{Digest, EntryId, Oid};
 use crate::repo::{Expect, FileKind, RefEdit, Sharing};
@@ -164,11 +164,7 @@ impl<'a> StackFiles<'a> {
         if matches!(record.stage, Stage::Proposed(_)) {
             self.keep(record, None)?;
         }
-        let path = self.root.join(WAITING).join(name);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => Err(Error::file(&path, error)),
-            _ => Ok(()),
-        }
+        remove_if_present(&self.root.join(WAITING).join(name))
     }
 
     /// Returns pairs of a commit that `propose` made, and a commit of the author that it stands for.
