@@ -129,13 +129,13 @@ impl Carry<'_> {
         let [raw_before, raw_after, raw_onto] = raw;
         let (raw_before, raw_after, raw_onto) = (raw_before?, raw_after?, raw_onto?);
         let mut names: BTreeMap<&[u8], Sides<'_>> = BTreeMap::new();
-        for entry in parse(before, &raw_before)? {
+        for entry in tree::entries_if_any(before, &raw_before)? {
             names.entry(entry.name).or_default().before = Some(entry);
         }
-        for entry in parse(after, &raw_after)? {
+        for entry in tree::entries_if_any(after, &raw_after)? {
             names.entry(entry.name).or_default().after = Some(entry);
         }
-        for entry in parse(onto, &raw_onto)? {
+        for entry in tree::entries_if_any(onto, &raw_onto)? {
             names.entry(entry.name).or_default().onto = Some(entry);
         }
         let mut entries = Vec::new();
@@ -177,13 +177,6 @@ impl Carry<'_> {
 
 fn item(entry: Option<TreeEntry<'_>>) -> Item {
     entry.map(|entry| (entry.mode, entry.oid))
-}
-
-fn parse(tree: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
-    let Some(oid) = tree else {
-        return Ok(Vec::new());
-    };
-    tree::entries(oid, raw)
 }
 
 #[cfg(test)]

@@ -241,8 +241,8 @@ impl Walk<'_> {
         };
         check_limit(oid, self.folders, MAX_PATHS, "changed directories")?;
         let (old_raw, new_raw) = (self.raw(old)?, self.raw(new)?);
-        let old_entries = parse(old, &old_raw)?;
-        let new_entries = parse(new, &new_raw)?;
+        let old_entries = tree::entries_if_any(old, &old_raw)?;
+        let new_entries = tree::entries_if_any(new, &new_raw)?;
         let mut left = old_entries.iter().copied().peekable();
         let mut right = new_entries.iter().copied().peekable();
         loop {
@@ -316,13 +316,6 @@ fn check_limit(oid: Oid, count: usize, limit: usize, unit: &str) -> Result<(), R
         oid,
         what: format!("at most {limit} {unit}"),
     })
-}
-
-fn parse(oid: Option<Oid>, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoError> {
-    let Some(oid) = oid else {
-        return Ok(Vec::new());
-    };
-    tree::entries(oid, raw)
 }
 
 fn item(entry: TreeEntry<'_>) -> TreeFile {

@@ -73,6 +73,14 @@ pub(super) fn entries(oid: Oid, raw: &[u8]) -> Result<Vec<TreeEntry<'_>>, RepoEr
     parse_tree(raw, oid.format()).map_err(|why| RepoError::Malformed { oid, why })
 }
 
+/// The same for a tree that one side of a change may lack.
+pub(super) fn entries_if_any(
+    oid: Option<Oid>,
+    raw: &[u8],
+) -> Result<Vec<TreeEntry<'_>>, RepoError> {
+    oid.map_or(Ok(Vec::new()), |oid| entries(oid, raw))
+}
+
 /// Returns the bytes of a tree with these entries, in the order that Git wants.
 pub(super) fn encode_tree(mut entries: Vec<TreeEntry<'_>>) -> Vec<u8> {
     entries.sort_by(|a, b| a.key().cmp(b.key()));
