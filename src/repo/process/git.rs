@@ -362,6 +362,18 @@ impl GitCommand {
         }
     }
 
+    /// Runs a command that exits with status 1 if it finds nothing. Returns what it printed, or
+    /// `None` then.
+    pub(in crate::repo) fn look_up(self) -> Result<Option<Vec<u8>>, GitError> {
+        let command = self.name;
+        let output = self.output()?;
+        match output.status.code() {
+            Some(0) => Ok(Some(output.stdout)),
+            Some(1) => Ok(None),
+            _ => Err(failed(command, &output)),
+        }
+    }
+
     /// Starts the command with pipes for standard input, output and error.
     pub fn start(self) -> Result<Child, GitError> {
         debug!("git {} starts", self.name);

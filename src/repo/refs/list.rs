@@ -94,16 +94,11 @@ impl Repo {
     /// Returns the branch that `HEAD` of this worktree names, even if the branch does not exist
     /// yet. Returns `None` if `HEAD` is detached.
     pub fn head(&self) -> Result<Option<String>, RepoError> {
-        let output = self
+        let printed = self
             .git("symbolic-ref")
             .args(["--quiet", "HEAD"])
-            .output()?;
-        let branch = String::from_utf8_lossy(&output.stdout);
-        match output.status.code() {
-            Some(0) => Ok(Some(branch.trim_end().to_owned())),
-            Some(1) => Ok(None),
-            _ => Err(git::failed("symbolic-ref", &output).into()),
-        }
+            .look_up()?;
+        Ok(printed.map(|it| String::from_utf8_lossy(&it).trim_end().to_owned()))
     }
 
     /// Makes `name` a symbolic ref with the given target, which need not exist.

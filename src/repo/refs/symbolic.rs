@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 
 use super::tables;
 use crate::repo::text::os_string;
-use crate::repo::{Repo, RepoError, git, valid_ref_name};
+use crate::repo::{Repo, RepoError, valid_ref_name};
 
 /// The largest number of bytes to read of a ref's file. Git follows no name of this length.
 const MOST_BYTES: u64 = 1 << 16;
@@ -152,17 +152,12 @@ impl Repo {
     /// Asks git for the target of a ref. Returns `None` if the ref is not symbolic or does not
     /// exist.
     fn ask_for_target(&self, name: &[u8]) -> Result<Option<Target>, RepoError> {
-        let output = self
+        let printed = self
             .git("symbolic-ref")
             .args(["--quiet", "--no-recurse"])
             .arg(os_string(name))
-            .output()?;
-        let printed = std::str::from_utf8(output.stdout.trim_ascii_end()).ok();
-        match output.status.code() {
-            Some(0) => Ok(Some(printed.and_then(valid_target))),
-            Some(1) => Ok(None),
-            _ => Err(git::failed("symbolic-ref", &output).into()),
-        }
+            .look_up()?;
+        Ok(printed.map(|it| valid_target(std::str::from_utf8(it.trim_ascii_end()).ok()?)))
     }
 }
 

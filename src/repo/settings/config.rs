@@ -43,16 +43,15 @@ impl Repo {
     ///
     /// Returns `None` if the file does not set it.
     pub fn local_config(&self, key: &str) -> Result<Option<String>, RepoError> {
-        let output = self
+        let printed = self
             .git("config")
             .args(["--local", "--get", checked(key)?])
-            .output()?;
-        let value = String::from_utf8_lossy(&output.stdout);
-        match output.status.code() {
-            Some(0) => Ok(Some(value.trim_end_matches('\n').to_owned())),
-            Some(1) => Ok(None),
-            _ => Err(git::failed("config", &output).into()),
-        }
+            .look_up()?;
+        Ok(printed.map(|it| {
+            String::from_utf8_lossy(&it)
+                .trim_end_matches('\n')
+                .to_owned()
+        }))
     }
 
     /// Returns a path that a setting holds. Returns `None` if the setting has no value.

@@ -1,6 +1,5 @@
 //! Which editor git would start. Starts none.
 
-use crate::repo::process::git;
 use crate::repo::{Repo, RepoError};
 
 /// The variable in which a user names an editor for git alone.
@@ -16,13 +15,8 @@ impl Repo {
         if let Some(editor) = self.environment().dropped(GIT_EDITOR) {
             command = command.env(GIT_EDITOR, editor);
         }
-        let output = command.output()?;
-        let editor = String::from_utf8_lossy(&output.stdout);
-        match output.status.code() {
-            Some(0) => Ok(Some(editor.trim_end().to_owned())),
-            Some(1) => Ok(None),
-            _ => Err(git::failed("var", &output).into()),
-        }
+        let printed = command.look_up()?;
+        Ok(printed.map(|it| String::from_utf8_lossy(&it).trim_end().to_owned()))
     }
 }
 
