@@ -175,45 +175,46 @@ pub fn propose_charter(writer: &mut Writer, request: &ProposeCharter) -> Result<
     let charter = next_charter(session, &request.next)?;
     let changes = charter_changes(in_force, &charter);
     let notes = notes_about(session, &request.next, &charter)?;
-    let existing = find_existing(writer, base, &charter);
+    let proposal = CharterProposal {
+        base,
+        charter: ProposedCharter::Known(Box::new(charter)),
+        text: request.text.clone(),
+        title: request.title.clone(),
+    };
+    Ok(submit(writer, proposal, changes, request.approve)?.notes(notes))
+}
+
+/// Appends a proposal unless the member has the same one open, and pushes. `changes` are for the view.
+pub(super) fn submit(
+    writer: &mut Writer,
+    proposal: CharterProposal,
+    changes: Vec<String>,
+    approves: bool,
+) -> Result<Answer<Proposed>> {
+    let existing = find_existing(writer, &proposal);
     let id = match existing {
         Some(id) => id,
-        None => append_charter_proposal(writer, base, charter, request)?,
+        None => writer
+            .append(vec![Statement::ProposeCharter(proposal)], None)?
+            .ok_or_else(|| Error::internal("The proposal was not appended."))?,
     };
-    if request.approve {
+    if approves {
         approve(writer, id)?;
     }
     writer.finish(&[])?;
     let mut answer = Proposed::answer(writer, id, existing.is_some())?;
     answer.view.changes = changes;
-    Ok(answer.notes(notes))
-}
-
-fn append_charter_proposal(
-    writer: &mut Writer,
-    base: EntryId,
-    charter: Charter,
-    request: &ProposeCharter,
-) -> Result<EntryId> {
-    let statement = Statement::ProposeCharter(CharterProposal {
-        base,
-        charter: ProposedCharter::Known(Box::new(charter)),
-        text: request.text.clone(),
-        title: request.title.clone(),
-    });
-    let id = writer.append(vec![statement], None)?;
-    id.ok_or_else(|| Error::internal("The proposal was not appended."))
+    Ok(answer)
 }
 
 /// The member's own open proposal of the same charter.
-pub(crate) fn find_existing(writer: &Writer, base: EntryId, charter: &Charter) -> Option<EntryId> {
+fn find_existing(writer: &Writer, wanted: &CharterProposal) -> Option<EntryId> {
     let tally = &writer.session().loaded.tally;
     for proposal in tally.proposals() {
         if proposal.proposer == *writer.member()
             && let Some(change) = tally.charter_change(proposal.id)
-            && let ProposedCharter::Known(proposed) = &change.charter
-            && change.base == base
-            && **proposed == *charter
+            && change.base == wanted.base
+            && change.charter == wanted.charter
             && matches!(
                 tally.state(proposal.id),
                 Some(State::Open | State::Approved)

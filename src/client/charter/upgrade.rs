@@ -1,17 +1,16 @@
 //! Proposing the upgrade of a ledger to a later format version (`ledger-spec/versions.md`).
 
-use super::propose::{CharterPlan, find_existing};
+use super::propose::{CharterPlan, submit};
 use crate::charter::{Charter, ProposedCharter, Version};
 use crate::client::Code;
 use crate::client::answer::Answer;
-use crate::client::changes::draft::approve;
 use crate::client::changes::propose::Proposed;
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
 use crate::client::session::Session;
 use crate::client::session::remote::Remote as _;
 use crate::client::session::writer::Writer;
-use crate::ledger::{CharterProposal, Statement};
+use crate::ledger::CharterProposal;
 use crate::quote;
 use crate::store::{GateProbe, probe_gate};
 use crate::wording::charter_changes;
@@ -64,28 +63,13 @@ pub fn propose_upgrade_towards(
     let changes = charter_changes(in_force, &charter);
     let follows = what_follows(charter.version(), goal);
     check_gate(writer, goal, request.confirmed)?;
-    let existing = find_existing(writer, base, &charter);
-    let id = match existing {
-        Some(id) => id,
-        None => {
-            let statement = Statement::ProposeCharter(CharterProposal {
-                base,
-                title: format!("Upgrade to format version {}", charter.version().number),
-                text: request.text.clone(),
-                charter: ProposedCharter::Known(Box::new(charter)),
-            });
-            writer
-                .append(vec![statement], None)?
-                .ok_or_else(|| Error::internal("The proposal was not appended."))?
-        }
+    let proposal = CharterProposal {
+        base,
+        title: format!("Upgrade to format version {}", charter.version().number),
+        text: request.text.clone(),
+        charter: ProposedCharter::Known(Box::new(charter)),
     };
-    if request.approve {
-        approve(writer, id)?;
-    }
-    writer.finish(&[])?;
-    let mut answer = Proposed::answer(writer, id, existing.is_some())?;
-    answer.view.changes = changes;
-    Ok(answer.notes(follows))
+    Ok(submit(writer, proposal, changes, request.approve)?.notes(follows))
 }
 
 /// Returns the charter of the next upgrade on the way to `goal`.
