@@ -58,13 +58,13 @@ pub(super) fn close_dir(dir: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Sets the mode that a new file gets.
-pub(super) fn with_mode(options: &mut OpenOptions, mode: u32) -> &mut OpenOptions {
+/// Opens a file for reading and writing. A missing one is created for its owner only.
+pub(super) fn open_or_create(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    options.read(true).write(true).create(true).truncate(false);
     #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(options, mode);
-    #[cfg(not(unix))]
-    let _ = mode;
-    options
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, OWNER_ONLY);
+    options.open(path)
 }
 
 /// Creates a temporary file in `dir` with the given mode. Dropping the value deletes the file.

@@ -1,6 +1,6 @@
 //! The log of signed entries: a file of JSON lines that only grows. Does not know about locks.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, Read as _, Seek as _, SeekFrom, Write as _};
 use std::path::{Path, PathBuf};
 
@@ -67,11 +67,7 @@ impl Log {
     /// Opens the log, or creates it. Repairs the traces of a crash at its end, and checks the last
     /// records.
     pub(super) fn open(path: &Path) -> Result<(Self, Option<Repair>), StateError> {
-        let mut options = OpenOptions::new();
-        options.read(true).write(true).create(true).truncate(false);
-        let file = private_fs::with_mode(&mut options, private_fs::OWNER_ONLY)
-            .open(path)
-            .map_err(StateError::io("open", path))?;
+        let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
         let len = file.metadata().map_err(StateError::io("open", path))?.len();
         let mut log = Self {
             path: path.to_owned(),

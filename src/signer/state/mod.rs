@@ -14,7 +14,7 @@ mod error;
 mod log;
 mod record;
 
-use std::fs::{File, OpenOptions, TryLockError};
+use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -135,11 +135,7 @@ impl Drop for Lock {
 /// The system releases the lock when the process ends, so a crash leaves no lock behind. The file
 /// stays: removing it would let two processes lock two files of the same name.
 fn lock(path: &Path, wait: Duration) -> Result<Lock, StateError> {
-    let mut options = OpenOptions::new();
-    options.read(true).write(true).create(true).truncate(false);
-    let file = private_fs::with_mode(&mut options, private_fs::OWNER_ONLY)
-        .open(path)
-        .map_err(StateError::io("open", path))?;
+    let file = private_fs::open_or_create(path).map_err(StateError::io("open", path))?;
     let start = Instant::now();
     loop {
         match file.try_lock() {
