@@ -71,7 +71,5 @@ fn number(bytes: &mut &[u8]) -> Option<u32> {
 /// Takes a length, and that many bytes, from the front.
 fn field<'a>(bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
     let length = usize::try_from(number(bytes)?).ok()?;
-    let (first, rest) = bytes.split_at_checked(length)?;
-    *bytes = rest;
-    Some(first)
+    bytes.split_off(..length)
 }

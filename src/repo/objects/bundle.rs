@@ -155,9 +155,7 @@ struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
     fn take(&mut self, count: usize) -> Result<&'a [u8], BundleError> {
-        let (taken, rest) = self.0.split_at_checked(count).ok_or(BundleError::Cut)?;
-        self.0 = rest;
-        Ok(taken)
+        self.0.split_off(..count).ok_or(BundleError::Cut)
     }
 
     fn byte(&mut self) -> Result<u8, BundleError> {
