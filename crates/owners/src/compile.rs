@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::names::{Names, plain};
 use crate::ownership::{
-    Effect, Owner, OwnerLine, Ownership, Place, RefRules, Remark, Section, listed,
+    Effect, LISTED, Owner, OwnerLine, Ownership, Place, RefRules, Remark, Section, listed,
 };
 use git_quorum_core::charter::{
     Charter, Condition, Holders, MemberKind, MemberName, PathPattern, RefPattern, limits,
@@ -211,7 +211,7 @@ impl Compiler<'_> {
                 paths: paths.to_vec(),
                 refs: Vec::new(),
             };
-            self.require(condition, &group.first.place, listed(&places));
+            self.require(condition, &group.first.place, listed(&places, LISTED));
         }
     }
 
@@ -334,7 +334,7 @@ impl Compiler<'_> {
             let holders = members.iter().filter(|member| by.include(member));
             let present: BTreeSet<_> = holders.clone().map(|member| &member.domain).collect();
             let owners: Vec<_> = owners.iter().collect();
-            let stands_for = listed(&owners);
+            let stands_for = listed(&owners, LISTED);
             if present.len() < domains {
                 lacking.push(format!("{role} ({domains})"));
             }
@@ -348,7 +348,7 @@ impl Compiler<'_> {
         if !lacking.is_empty() {
             self.draft.to_do.push(format!(
                 "Give these roles to members of so many fault domains: {}.",
-                listed_roles(&lacking)
+                listed(&lacking, SHOWN_ROLES)
             ));
         }
         let has_ci = members.iter().any(|member| member.kind == MemberKind::Ci);
@@ -391,15 +391,6 @@ fn is_same_but_for_name(one: &Condition, other: &Condition) -> bool {
     *one == renamed
 }
 
-/// Joins the first texts of a list, and counts the others.
-fn listed_roles(texts: &[String]) -> String {
-    let shown = texts.get(..SHOWN_ROLES).unwrap_or(texts).join(", ");
-    match texts.len().saturating_sub(SHOWN_ROLES) {
-        0 => shown,
-        more => format!("{shown} and {more} more"),
-    }
-}
-
 /// Says why a requirement for this line would ask for more than the line does. `None` if it would
 /// not.
 fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) -> Option<String> {
@@ -410,7 +401,7 @@ fn difference<'a>(line: &OwnerLine, later: impl Iterator<Item = &'a OwnerLine>) 
     if !overriding.is_empty() {
         return Some(format!(
             "Some of these paths belong to {}. A charter has no exceptions",
-            listed(&overriding)
+            listed(&overriding, LISTED)
         ));
     }
     if !line.paths.is_wider_in_a_charter() {

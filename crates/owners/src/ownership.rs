@@ -11,7 +11,7 @@ use crate::paths::Paths;
 use git_quorum_core::charter::{RefPattern, limits};
 
 /// How many names or places a sentence lists. The rest is counted.
-const LISTED: usize = 5;
+pub(crate) const LISTED: usize = 5;
 
 /// What files of owners say.
 #[derive(Debug, Default)]
@@ -306,11 +306,11 @@ pub(crate) fn split_pattern(line: &str) -> (String, &str) {
     (pattern, "")
 }
 
-/// Joins the first few texts, and counts the rest.
-pub(crate) fn listed<T: fmt::Display>(items: &[T]) -> String {
-    let first: Vec<_> = items.iter().take(LISTED).map(ToString::to_string).collect();
+/// Joins the first `most` texts, and counts the rest.
+pub(crate) fn listed<T: fmt::Display>(items: &[T], most: usize) -> String {
+    let first: Vec<_> = items.iter().take(most).map(ToString::to_string).collect();
     let shown = first.join(", ");
-    match items.len().saturating_sub(LISTED) {
+    match items.len().saturating_sub(most) {
         0 => shown,
         more => format!("{shown} and {more} more"),
     }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::ownership::{
-    Effect, Owner, OwnerLine, Ownership, Place, Remark, Section, SourceError, listed,
+    Effect, LISTED, Owner, OwnerLine, Ownership, Place, Remark, Section, SourceError, listed,
 };
 use crate::paths::{Paths, Reach};
 use crate::yaml::{self, Field, Value};
@@ -215,7 +215,7 @@ fn read_alias(field: &Field) -> Result<(String, Option<Owner>), SourceError> {
     }
     let owner = Owner {
         name: name.clone(),
-        people: listed(&people),
+        people: listed(&people, LISTED),
     };
     Ok((name, Some(owner)))
 }
