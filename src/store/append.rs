@@ -191,11 +191,7 @@ impl Appender {
         } else {
             loaded.refs.fork(&self.member, entry.id)
         };
-        let edit = RefEdit {
-            old: loaded.expected(&name),
-            name,
-            new: Some(entry.oid),
-        };
+        let edit = loaded.edit(name, Some(entry.oid));
         loaded.move_refs(repo, vec![edit])
     }
 
@@ -233,7 +229,7 @@ impl Appender {
                     .is_none_or(|index| dag.entry(index).oid == end)
             });
             if !stays {
-                edits.push(move_lane(loaded, name, end));
+                edits.push(loaded.edit(name, Some(end)));
             }
         }
         if edits.is_empty() {
@@ -345,7 +341,7 @@ impl Appender {
         }
         if is_shown {
             let lane = lane_of(loaded.tally.dag(), index);
-            edits.push(move_lane(loaded, lane, record.oid));
+            edits.push(loaded.edit(lane, Some(record.oid)));
             edits.extend(self.joined_forks(loaded, parents));
         } else {
             loaded.unshown = Some(record.oid);
@@ -401,13 +397,5 @@ impl Appender {
             }
         }
         edits
-    }
-}
-
-fn move_lane(loaded: &Loaded, name: String, end: Oid) -> RefEdit {
-    RefEdit {
-        old: loaded.expected(&name),
-        name,
-        new: Some(end),
     }
 }

@@ -12,7 +12,7 @@ use super::proposal_refs::{Purpose, holds_first_versions, picked_versions, purpo
 use crate::charter::MemberName;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
-use crate::repo::{RefEdit, Repo};
+use crate::repo::Repo;
 
 /// How the `kept/` refs of a remote compare with those here.
 #[derive(Debug, Default)]
@@ -62,7 +62,7 @@ pub(super) fn update_kept(
             update.lacking.insert(name.clone(), tip);
         }
         if here != Some(tip) {
-            edits.push(edit(loaded, name, Some(tip)));
+            edits.push(loaded.edit(name, Some(tip)));
         }
         for first in kept
             .iter()
@@ -70,7 +70,7 @@ pub(super) fn update_kept(
         {
             let name = loaded.refs.proposal(*first);
             if loaded.tips.contains_key(&name) {
-                edits.push(edit(loaded, name, None));
+                edits.push(loaded.edit(name, None));
             }
         }
     }
@@ -78,14 +78,6 @@ pub(super) fn update_kept(
         info!(%error, "kept refs not moved");
     }
     update
-}
-
-fn edit(loaded: &Loaded, name: String, new: Option<Oid>) -> RefEdit {
-    RefEdit {
-        old: loaded.expected(&name),
-        name,
-        new,
-    }
 }
 
 /// Returns each member that has a `kept/` ref or needs one. With it come the decisions that still

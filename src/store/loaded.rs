@@ -123,6 +123,15 @@ impl Loaded {
         }
     }
 
+    /// Returns the edit that moves one of the ledger's refs from its value here to `new`.
+    pub(super) fn edit(&self, name: String, new: Option<Oid>) -> RefEdit {
+        RefEdit {
+            old: self.expected(&name),
+            name,
+            new,
+        }
+    }
+
     /// Returns whether a ref leads to entries of the ledger.
     pub(super) fn holds_entries(&self, name: &str) -> bool {
         name == self.refs.genesis() || self.refs.owner(name).is_some()
