@@ -11,7 +11,7 @@ use crate::charter::RefName;
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, Oid};
 use crate::ledger::LaneRef;
-use crate::repo::{Expect, RefEdit};
+use crate::repo::RefEdit;
 use crate::store::{Purpose, purpose_of_ref};
 
 /// A protected ref that moves by itself, in the push that decides it.
@@ -96,11 +96,7 @@ fn edit(current: Option<Oid>, name: &str, new: Option<Oid>) -> Option<RefEdit> {
     if current == new {
         return None;
     }
-    Some(RefEdit {
-        name: name.to_owned(),
-        old: current.map_or(Expect::Absent, Expect::Is),
-        new,
-    })
+    Some(RefEdit::change(name.to_owned(), current, new))
 }
 
 impl UpdatePlan {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::process::git::parse_oid;
-use super::{Expect, RefEdit, Repo, RepoError};
+use super::{RefEdit, Repo, RepoError};
 use crate::id::Oid;
 
 impl Repo {
@@ -63,11 +63,7 @@ impl Repo {
         {
             return Ok(false);
         }
-        let edit = RefEdit {
-            name: branch.to_owned(),
-            old: old.map_or(Expect::Absent, Expect::Is),
-            new: Some(to),
-        };
+        let edit = RefEdit::change(branch.to_owned(), old, Some(to));
         Ok(self.transaction(&[edit]).is_ok())
     }
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{Expect, RefEdit, RefError, Repo};
+use super::{RefEdit, RefError, Repo};
 use crate::id::Oid;
 
 /// The refs that keep commits which a checkout left on no branch.
@@ -54,11 +54,7 @@ impl Repo {
         }
         let name = format!("{SAVED}{}", head.short());
         if self.read(&name)? != Some(head) {
-            self.transaction(&[RefEdit {
-                name: name.clone(),
-                old: Expect::Absent,
-                new: Some(head),
-            }])?;
+            self.transaction(&[RefEdit::create(name.clone(), head)])?;
         }
         way.saved = Some(name);
         Ok(way)

@@ -18,7 +18,7 @@ use crate::consensus::{UnpublishedBranch, leads_to, own_tips};
 use crate::fault;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LaneRef, Payload, Reject, Statement, encode, parse};
-use crate::repo::{Expect, RefEdit, RefError, Repo, RepoError, commit_id};
+use crate::repo::{RefEdit, RefError, Repo, RepoError, commit_id};
 use crate::signer::state::{SignState, SignedRecord, StateError};
 use crate::signer::{Signer, SignerError};
 
@@ -291,21 +291,13 @@ impl Appender {
             let has_lost = !is_open && !tally.is_decided(proposal.id);
             if (has_lost && tally.is_withdrawn(proposal.id)) || is_given_up(tally, proposal.id) {
                 if let Some(oid) = here {
-                    edits.push(RefEdit {
-                        name,
-                        old: Expect::Is(*oid),
-                        new: None,
-                    });
+                    edits.push(RefEdit::delete(name, *oid));
                 }
                 continue;
             }
             let is_needed = has_lost || (is_open && !is_shown(&name));
             if here.is_none() && is_needed && loaded.objects().contains(to)? {
-                edits.push(RefEdit {
-                    name,
-                    old: Expect::Absent,
-                    new: Some(to),
-                });
+                edits.push(RefEdit::create(name, to));
             }
         }
         Ok(loaded.move_refs(repo, edits)?)
@@ -333,11 +325,7 @@ impl Appender {
         fault::point("append.written");
         let mut edits = Vec::new();
         if let Some(commit) = keep {
-            edits.push(RefEdit {
-                name: loaded.refs.proposal(record.id),
-                old: Expect::Absent,
-                new: Some(commit),
-            });
+            edits.push(RefEdit::create(loaded.refs.proposal(record.id), commit));
         }
         if is_shown {
             let lane = lane_of(loaded.tally.dag(), index);
@@ -389,11 +377,7 @@ impl Appender {
                 && let Some(tip) = dag.find(id)
                 && leads_to(dag, ends, tip)
             {
-                edits.push(RefEdit {
-                    name: name.clone(),
-                    old: Expect::Is(*oid),
-                    new: None,
-                });
+                edits.push(RefEdit::delete(name.clone(), *oid));
             }
         }
         edits

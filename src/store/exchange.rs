@@ -20,7 +20,7 @@ use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
-    Expect, RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find, remote_label,
+    RefEdit, RefError, Repo, RepoError, TransportError, full_names_that_find, remote_label,
 };
 
 /// The reason why a sync or a push failed.
@@ -182,18 +182,9 @@ fn unstage(
         let Some(value) = fetched.get(&staged) else {
             continue;
         };
-        edits.push(RefEdit {
-            old: fetched
-                .get(&incoming)
-                .map_or(Expect::Absent, |old| Expect::Is(*old)),
-            name: incoming,
-            new: Some(*value),
-        });
-        edits.push(RefEdit {
-            name: staged,
-            old: Expect::Is(*value),
-            new: None,
-        });
+        let old = fetched.get(&incoming).copied();
+        edits.push(RefEdit::change(incoming, old, Some(*value)));
+        edits.push(RefEdit::delete(staged, *value));
     }
     edits
 }
@@ -290,11 +281,7 @@ fn drop_gone(
         if !name.starts_with(&incoming) || always_stays || shown.contains(name) {
             continue;
         }
-        edits.push(RefEdit {
-            name: name.clone(),
-            old: Expect::Is(*oid),
-            new: None,
-        });
+        edits.push(RefEdit::delete(name.clone(), *oid));
         if let Some(fetched) = refs.read_incoming(name) {
             gone.push(fetched.name);
         }

@@ -10,9 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::loaded::{Loaded, note_moves};
 use crate::id::Oid;
 use crate::ledger::{LaneRef, LedgerRefs, remote_part};
-use crate::repo::{
-    Expect, ObjectKind, Objects, RefEdit, RefError, Repo, RepoError, public_address,
-};
+use crate::repo::{ObjectKind, Objects, RefEdit, RefError, Repo, RepoError, public_address};
 
 /// A remote, as it was when this clone last synced with it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -318,11 +316,7 @@ impl<'a> Moves<'a> {
         for (name, new) in values {
             let old = self.tips.get(&name).copied();
             if old != new {
-                edits.push(RefEdit {
-                    name,
-                    old: old.map_or(Expect::Absent, Expect::Is),
-                    new,
-                });
+                edits.push(RefEdit::change(name, old, new));
             }
         }
         edits

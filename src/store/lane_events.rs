@@ -120,11 +120,7 @@ pub(super) fn adopt_lane(
     if now == seen {
         return Ok(Vec::new());
     }
-    let move_to_now = RefEdit {
-        name,
-        old: seen_oid.map_or(Expect::Absent, Expect::Is),
-        new: Some(dag.entry(now).oid),
-    };
+    let move_to_now = RefEdit::change(name, seen_oid, Some(dag.entry(now).oid));
     let Some(event) = regression(dag, member, seen, now) else {
         return Ok(vec![move_to_now]);
     };

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::id::Oid;
-use crate::repo::{Expect, Objects, RefEdit, RefError, RefValue, Repo, RepoError};
+use crate::repo::{Objects, RefEdit, RefError, RefValue, Repo, RepoError};
 
 /// A remote-tracking ref that could not be moved.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,11 +75,7 @@ pub(super) fn track(
             });
             continue;
         }
-        edits.push(RefEdit {
-            name: tracking.name.clone(),
-            old: old.map_or(Expect::Absent, Expect::Is),
-            new: *new,
-        });
+        edits.push(RefEdit::change(tracking.name.clone(), old, *new));
     }
     if repo.transaction(&edits).is_err() {
         // One ref that cannot move must not hold back the others.

@@ -11,7 +11,7 @@ use crate::client::session::remote::{PUSH_TRIES, PushReply};
 use crate::client::{Code, NextStep};
 use crate::consensus::landing::{furthest, path};
 use crate::id::{EntryId, Oid};
-use crate::repo::{Expect, RefEdit};
+use crate::repo::RefEdit;
 use crate::store::{BindingError, PushOutcome, RefUpdate, check_binding};
 use crate::wording::{approval_count, override_clause};
 
@@ -347,10 +347,12 @@ fn land_here(participant: &Participant, landings: &[Landing]) -> Result<()> {
     }
     let edits: Vec<_> = landings
         .iter()
-        .map(|landing| RefEdit {
-            name: landing.update.name.clone(),
-            old: landing.old.map_or(Expect::Absent, Expect::Is),
-            new: landing.update.value,
+        .map(|landing| {
+            RefEdit::change(
+                landing.update.name.clone(),
+                landing.old,
+                landing.update.value,
+            )
         })
         .collect();
     Ok(repo.transaction(&edits)?)

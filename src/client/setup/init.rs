@@ -18,7 +18,7 @@ use crate::client::session::remote::{PushReply, refuse_old_gate};
 use crate::client::{CharterWarning, Code, Context, NextStep, Note};
 use crate::id::{EntryId, LedgerNonce, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Reject, Succession, encode_genesis, parse};
-use crate::repo::{Expect, RefEdit, Repo};
+use crate::repo::{RefEdit, Repo};
 use crate::signer::Signer;
 use crate::store::{Trust, find_ledgers, is_genesis_name, load, push_own};
 
@@ -187,11 +187,7 @@ impl<'a> Creator<'a> {
     /// Signs the genesis entry and writes it to its ref.
     fn found(&self, repo: &Repo, context: &Context, request: &Init) -> Result<EntryId> {
         let (ledger, genesis) = self.sign_genesis(repo, context, request, None)?;
-        repo.transaction(&[RefEdit {
-            name: LedgerRefs::of(ledger).genesis(),
-            old: Expect::Absent,
-            new: Some(genesis),
-        }])?;
+        repo.transaction(&[RefEdit::create(LedgerRefs::of(ledger).genesis(), genesis)])?;
         Ok(ledger)
     }
 

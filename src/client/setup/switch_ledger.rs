@@ -17,7 +17,7 @@ use crate::client::{Code, Context, NextStep};
 use crate::consensus::NotASuccessor;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Succession, parse};
-use crate::repo::{Expect, RefEdit, Repo};
+use crate::repo::{RefEdit, Repo};
 use crate::store::{RefUpdate, is_genesis_name, push_own};
 use crate::wording::charter_changes;
 
@@ -106,11 +106,7 @@ pub fn found_successor(
     };
     let name = proposed_ref(ledger);
     if existing.is_none() {
-        repo.transaction(&[RefEdit {
-            name: name.clone(),
-            old: Expect::Absent,
-            new: Some(commit),
-        }])?;
+        repo.transaction(&[RefEdit::create(name.clone(), commit)])?;
     }
     if let Some(remote) = &remote {
         let update = RefUpdate {
@@ -289,11 +285,7 @@ fn accept(repo: &Repo, ledger: EntryId, genesis: Oid) -> Result<()> {
     let name = LedgerRefs::of(ledger).genesis();
     let is_here = repo.list(&[&name])?.contains_key(&name);
     if !is_here {
-        repo.transaction(&[RefEdit {
-            name,
-            old: Expect::Absent,
-            new: Some(genesis),
-        }])?;
+        repo.transaction(&[RefEdit::create(name, genesis)])?;
     }
     remember(repo, ledger, None)
 }

@@ -49,6 +49,24 @@ pub struct RefEdit {
     pub new: Option<Oid>,
 }
 
+impl RefEdit {
+    /// Moves a ref that must have the value `old`. `None` means that the ref does not exist.
+    pub(crate) fn change(name: String, old: Option<Oid>, new: Option<Oid>) -> Self {
+        let old = old.map_or(Expect::Absent, Expect::Is);
+        Self { name, old, new }
+    }
+
+    /// Creates a ref that must not exist.
+    pub(crate) fn create(name: String, value: Oid) -> Self {
+        Self::change(name, None, Some(value))
+    }
+
+    /// Deletes a ref that must have this value.
+    pub(crate) fn delete(name: String, value: Oid) -> Self {
+        Self::change(name, Some(value), None)
+    }
+}
+
 /// The reason why a transaction failed. No ref of the transaction was moved.
 ///
 /// `Display` says what happened and why. [`RefError::remedy`] says what to do next.

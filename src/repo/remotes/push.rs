@@ -217,11 +217,7 @@ impl<'a> Outgoing<'a> {
     fn clear(&self) -> Result<(), TransportError> {
         let mut edits = Vec::new();
         for (name, oid) in self.repo.list(&[OUTGOING])? {
-            edits.push(RefEdit {
-                name,
-                old: Expect::Is(oid),
-                new: None,
-            });
+            edits.push(RefEdit::delete(name, oid));
         }
         Ok(self.repo.transaction(&edits)?)
     }

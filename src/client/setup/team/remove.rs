@@ -17,7 +17,7 @@ use crate::client::{
     choose_remote,
 };
 use crate::id::EntryId;
-use crate::repo::{Expect, RefEdit, Repo};
+use crate::repo::{RefEdit, Repo};
 
 /// A member to remove.
 #[derive(Debug, Clone)]
@@ -190,11 +190,7 @@ fn save_commits(tree: &Repo, member: &MemberName) -> Result<Vec<String>> {
     for commit in tree.commits_on_no_branch()? {
         let name = format!("refs/removed/{member}/{commit}");
         if tree.read(&name)? != Some(commit) {
-            tree.transaction(&[RefEdit {
-                name: name.clone(),
-                old: Expect::Absent,
-                new: Some(commit),
-            }])?;
+            tree.transaction(&[RefEdit::create(name.clone(), commit)])?;
         }
         names.push(name);
     }
