@@ -217,10 +217,7 @@ fn replace(
 
 /// Returns all settings that `git config` finds, in git's order.
 pub(in crate::repo) fn all_settings(config: GitCommand) -> Result<Listing, RepoError> {
-    let output = config.args(["--null", "--list"]).output()?;
-    if !output.status.success() {
-        return Err(git::failed("config", &output).into());
-    }
+    let output = config.args(["--null", "--list"]).run()?;
     let listed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
     Ok(listed.split(|b| *b == 0).map(parse_setting).collect())
 }
