@@ -284,13 +284,8 @@ pub fn proposed_text(proposed: &Proposed) -> Text {
     };
     let old = proposed.replaces.as_ref();
     let replaced = old.map_or(String::new(), |old| format!(" in place of {}", old.short()));
-    let changes: String = proposed
-        .changes
-        .iter()
-        .map(|change| format!("\n    {change}"))
-        .collect();
     let mut proposal = texts::proposal::lines(&proposed.proposal);
     proposal.push_str(&commit_text(proposed));
-    proposal.push_str(&changes);
+    proposal.push_str(&texts::patch::indented(&proposed.changes));
     Text::lines([Text::from(format!("{first}{replaced}")), proposal])
 }
