@@ -12,6 +12,7 @@ import unittest
 from collections.abc import Sequence
 from pathlib import Path
 
+import layouts
 import traps
 from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi
 from subscriptions import write_claude_login, write_codex_login
@@ -313,6 +314,13 @@ class Codex(Cases):
 
 
 del Cases  # unittest must run only the subclasses
+
+
+def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:
+    """Adds the cases of `layouts.py`. unittest calls this function by its name."""
+    tests.addTests(loader.loadTestsFromModule(layouts))
+    return tests
+
 
 if __name__ == "__main__":
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
