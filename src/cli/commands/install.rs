@@ -5,10 +5,11 @@ use std::path::PathBuf;
 use super::man;
 use super::prime::AGENTS_LINE;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
+use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
+use crate::client::has_service;
 use crate::client::setup::install::{Install, Installed, install, install_gate};
 use crate::id::EntryId;
 use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, Manner, ServerOptions};
@@ -91,8 +92,13 @@ pub fn run(args: InstallArgs) -> CommandResult {
         let remote = args.remote;
         install(&repo, &Install::Clone { program, remote })?
     };
-    let advice = if args.server { None } else { man::advice() };
-    Ok(reply(answer, render, never)?.with_notes(advice))
+    // `start` has set up the help, and has written its own line for agents.
+    if args.server || has_service(&repo) {
+        return reply(answer, render, never);
+    }
+    let line = format!("For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n");
+    let reply = reply(answer, |it| render(it).with(Role::Plain, line), never)?;
+    Ok(reply.with_notes(man::advice()))
 }
 
 fn parse_forge(name: &str) -> Result<Forge, String> {
@@ -149,10 +155,7 @@ fn clone_text(installed: &InstalledClone) -> String {
         None => String::new(),
     };
     let tail = "They keep you from mistakes; what others may do is up to the server's gate.\n";
-    format!(
-        "{head}{}{fetch}{tail}For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n",
-        change_lines(&installed.changes)
-    )
+    format!("{head}{}{fetch}{tail}", change_lines(&installed.changes))
 }
 
 fn server_text(installed: &InstalledServer) -> String {

@@ -25,8 +25,14 @@ const AGENTS: &str = "AGENTS.md";
 /// Claude Code reads no `AGENTS.md` beside one of these files. Only the last is never committed.
 const CLAUDE: [&str; 3] = ["CLAUDE.md", ".claude/CLAUDE.md", "CLAUDE.local.md"];
 
+/// Codex reads this file in place of `AGENTS.md`.
+const OVERRIDE: &str = "AGENTS.override.md";
+
+/// Codex reads only this many bytes of a file.
+const READ_BYTES: usize = 32 * 1024;
+
 /// The files that get the line.
-const FILES: [&str; 3] = [AGENTS, CLAUDE[0], CLAUDE[1]];
+const FILES: [&str; 4] = [AGENTS, OVERRIDE, CLAUDE[0], CLAUDE[1]];
 
 /// Where the line went.
 #[derive(Default)]
@@ -49,10 +55,16 @@ fn is_ours(line: &[u8]) -> bool {
     text.starts_with(START) && text.contains(COMMAND)
 }
 
-/// Returns whether a text has the line, or makes Claude Code read it.
-fn has_line(text: &[u8]) -> bool {
-    let text = String::from_utf8_lossy(text);
-    text.contains(COMMAND) || text.contains("@AGENTS.md") || text.contains("@../AGENTS.md")
+/// Returns whether an agent that reads this file gets the line. Only Claude Code follows imports.
+fn has_line(name: &str, text: &[u8]) -> bool {
+    let read = String::from_utf8_lossy(text.get(..READ_BYTES).unwrap_or(text));
+    let import = if name.contains('/') {
+        "@../AGENTS.md"
+    } else {
+        "@AGENTS.md"
+    };
+    let has_import = CLAUDE.contains(&name) && read.split_whitespace().any(|it| it == import);
+    read.contains(COMMAND) || has_import
 }
 
 /// Returns the plain file of a commit that a name leads to, with its content.
@@ -77,7 +89,7 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
     let mut changed = BTreeMap::new();
     for name in FILES {
         if let Some((path, old)) = committed(&objects, parent, name)? {
-            changed.extend(with_line(&old, &line).map(|new| (path, new)));
+            changed.extend(with_line(name, &old, &line).map(|new| (path, new)));
         }
     }
     // Git overwrites an ignored file when it checks out a commit that has the same path.
@@ -85,7 +97,7 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
         .iter()
         .any(|it| it.join(AGENTS).symlink_metadata().is_ok());
     if !is_hers && objects.entry_at(parent, AGENTS.as_bytes())?.is_none() {
-        changed.extend(with_line(b"", &line).map(|new| (AGENTS.to_owned(), new)));
+        changed.extend(with_line(AGENTS, b"", &line).map(|new| (AGENTS.to_owned(), new)));
     }
     let mut commit = parent;
     if !changed.is_empty() {
@@ -109,37 +121,37 @@ pub(super) fn commit(site: &Site<'_>, branch: &str, parent: Oid) -> Result<(Oid,
 
 /// Says which agents will not read the line, once the clone has a commit.
 fn problems(site: &Site<'_>, objects: &Objects, commit: Oid) -> Result<Vec<String>> {
-    let mut texts = BTreeMap::new();
+    let mut has_lines = BTreeMap::new();
     let top = site.repo.work_dir();
-    for name in [AGENTS].iter().chain(&CLAUDE) {
+    for name in [AGENTS, OVERRIDE].into_iter().chain(CLAUDE) {
         let file = top.join(name);
         match committed(objects, commit, name)? {
-            Some((_, text)) => texts.insert(file, text),
+            Some((_, text)) => has_lines.insert(name, has_line(name, &text)),
             // A file that cannot be read has no line for an agent either.
             None if file.is_file() => {
                 let text = read_bytes(&file, 1 << 20).unwrap_or_default();
-                texts.insert(file, text)
+                has_lines.insert(name, has_line(name, &text))
             }
             None => None,
         };
     }
     let mut problems = Vec::new();
-    if !texts
-        .remove(&top.join(AGENTS))
-        .is_some_and(|it| has_line(&it))
-    {
+    if has_lines.remove(OVERRIDE) == Some(false) {
+        problems.push(format!("Codex reads no {AGENTS} beside {OVERRIDE}"));
+    }
+    if has_lines.remove(AGENTS) != Some(true) {
         problems.push(format!(
             "{AGENTS} was left as it is, because it is no committed text file"
         ));
     }
     let mut above = top.ancestors().skip(1).map(|it| it.join(CLAUDE[0]));
-    let preferred = texts
+    let preferred = has_lines
         .keys()
         .next()
-        .cloned()
+        .map(|it| top.join(it))
         .or(above.find(|it| it.is_file()));
     if let Some(file) = preferred
-        && !texts.values().any(|it| has_line(it))
+        && !has_lines.into_values().any(|it| it)
     {
         let file = quote::path(file);
         problems.push(format!("Claude Code reads no {AGENTS} beside {file}"));
@@ -147,15 +159,18 @@ fn problems(site: &Site<'_>, objects: &Objects, commit: Oid) -> Result<Vec<Strin
     Ok(problems)
 }
 
-/// Returns a text with the line as its last paragraph. `None` if it needs none, is UTF-16, or is
-/// a pointer of Git LFS.
-fn with_line(old: &[u8], line: &str) -> Option<Vec<u8>> {
+/// Returns a text with the line as its last paragraph, or as the first of a long text. `None` if it
+/// needs none, is UTF-16, or is a pointer of Git LFS.
+fn with_line(name: &str, old: &[u8], line: &str) -> Option<Vec<u8>> {
     let text = String::from_utf8_lossy(old);
     let is_no_text = old.contains(&0) || text.starts_with("version https://git-lfs");
-    if has_line(old) || is_no_text {
+    if has_line(name, old) || is_no_text {
         return None;
     }
     let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
+    if old.len() + line.len() + 3 * end.len() > READ_BYTES {
+        return Some([format!("{line}{end}{end}").as_bytes(), old].concat());
+    }
     let gap = match old.last() {
         None => 0,
         Some(b'\n') => 1,
@@ -197,6 +212,8 @@ fn without_line(old: &[u8]) -> Option<Vec<u8>> {
     lines.remove(index);
     if index == lines.len() {
         lines.pop_if(|last| last.trim_ascii().is_empty());
+    } else if index == 0 && lines.first().is_some_and(|it| it.trim_ascii().is_empty()) {
+        lines.remove(0);
     }
     Some(lines.concat())
 }
@@ -214,16 +231,34 @@ mod tests {
             b"\xef\xbb\xbfa\r\nb\r\n",
             b"caf\xe9\n",
         ] {
-            let new = with_line(old, &line).unwrap();
+            let new = with_line(AGENTS, old, &line).unwrap();
             assert_eq!(new.ends_with(b"\r\n"), old.ends_with(b"\r\n"));
-            assert_eq!(with_line(&new, &line), None);
+            assert_eq!(with_line(AGENTS, &new, &line), None);
             assert_eq!(without_line(&new).unwrap(), old);
         }
         assert!(
-            with_line(b"no end", &line)
+            with_line(AGENTS, b"no end", &line)
                 .unwrap()
                 .starts_with(b"no end\n\nNever")
         );
-        assert_eq!(with_line(b"\xff\xfea\0", &line), None);
+        assert_eq!(with_line(AGENTS, b"\xff\xfea\0", &line), None);
+    }
+
+    #[test]
+    fn a_long_file_begins_with_the_line() {
+        let (line, old) = (line("main"), "A rule.\n".repeat(5000).into_bytes());
+        let new = with_line(AGENTS, &old, &line).unwrap();
+        assert!(new.starts_with(line.as_bytes()));
+        assert_eq!(with_line(AGENTS, &new, &line), None);
+        assert_eq!(without_line(&new).unwrap(), old);
+    }
+
+    #[test]
+    fn only_an_import_that_claude_code_follows_counts() {
+        assert!(has_line("CLAUDE.md", b"See @AGENTS.md\n"));
+        assert!(has_line(".claude/CLAUDE.md", b"@../AGENTS.md"));
+        assert!(!has_line("CLAUDE.md", b"Write `@AGENTS.md` to import."));
+        assert!(!has_line(".claude/CLAUDE.md", b"@AGENTS.md"));
+        assert!(!has_line(OVERRIDE, b"@AGENTS.md"));
     }
 }
