@@ -131,6 +131,10 @@ impl std::error::Error for Error {
 impl From<RepoError> for Error {
     fn from(error: RepoError) -> Self {
         let code = code_of(&error);
+        if let RepoError::Git(GitError::StrayFile { file }) = &error {
+            let next = NextStep::RemoveStrayFile(file.clone());
+            return Error::of(code, error).next(next);
+        }
         // Prefer the error's own remedy, except where the usual advice for the code is better.
         let remedy = match &error {
             RepoError::NotARepository { .. } | RepoError::ObjectFormat { .. } => None,

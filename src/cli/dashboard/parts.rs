@@ -138,8 +138,3 @@ pub fn ago(time: u64, now: u64) -> Markup {
 pub fn seconds(time: &str) -> u64 {
     parse_date(time).map_or(0, |(first, _)| first)
 }
-
-/// Returns a number with its noun, such as "1 file" or "2 files".
-pub fn counted(count: usize, noun: &str) -> String {
-    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
-}

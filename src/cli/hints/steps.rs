@@ -177,10 +177,20 @@ pub fn step(next: &NextStep) -> Hint {
         ),
         NextStep::Land(Some(id)) => Hint::command(format!("git quorum land {}", id.short())),
         NextStep::Land(None) => Hint::command("git quorum land"),
-        NextStep::ProposeAgain(name) => Hint::both(
-            "propose again: the new proposal names the value that the ref has now",
-            format!("git quorum propose --onto {} -m TITLE", shell_word(name)),
-        ),
+        NextStep::ProposeAgain(name) => {
+            let merge = if name.starts_with("refs/heads/") {
+                " --merge"
+            } else {
+                ""
+            };
+            Hint::after(
+                "check the change out, and propose it again from the value that the ref has now",
+                format!(
+                    "git quorum propose --onto {}{merge} -m TITLE",
+                    shell_word(name)
+                ),
+            )
+        }
         NextStep::Repeat(repeat) => {
             let command = repeat_command(*repeat);
             let withdraw = withdraw_command(repeat.proposal);
@@ -237,11 +247,10 @@ pub fn step(next: &NextStep) -> Hint {
                 None => format!("git -C {worktree} switch --detach"),
             })
         }
-        NextStep::RemoveStrayFile(file) => {
-            let removal = format!("rm {}", shell_path(file));
-            let words = "another program put a file among the refs, and Git stops there; remove it";
-            Hint::both(words, removal)
-        }
+        NextStep::RemoveStrayFile(file) => Hint::after(
+            "another program put a file among the refs, and Git stops there; remove it",
+            format!("rm {}", shell_path(file)),
+        ),
         // Git takes only whole ids here. It refuses a value that is no descendant.
         NextStep::MoveBranch { branch, to } => {
             Hint::command(format!("git fetch . {to}:{}", shell_word(branch.as_str())))

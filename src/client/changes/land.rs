@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::audit::left_out::is_left_out;
 use crate::charter::RefName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
@@ -211,6 +212,9 @@ fn plan_one(participant: &Participant, typed: &str) -> Result<Option<Landing>> {
     }
     let proposal = tally.proposal(id);
     if proposal.is_some_and(|proposal| progress.has_landed(proposal)) {
+        if is_left_out(tally, session.loaded.objects(), id, now) {
+            return Err(cannot_land(participant, name, now)?);
+        }
         return Ok(None);
     }
     let Some(place) = progress.ahead.iter().position(|decided| *decided == id) else {

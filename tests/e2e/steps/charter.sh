@@ -34,6 +34,7 @@ ProposeCharter() {
 
 ProposeUpgrade() {
     team alice --format 1
+    (cd "$W/server.git" && git quorum install --server)
     propose a
     reach comment "$ID" -m Hello
     changes 'git quorum comment "$ID" -m Hello'

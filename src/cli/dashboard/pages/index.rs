@@ -5,9 +5,10 @@ use maud::html;
 use super::board::headline;
 use super::needs::count;
 use crate::cli::dashboard::frame::Document;
-use crate::cli::dashboard::parts::{Tone, counted, line};
+use crate::cli::dashboard::parts::{Tone, line};
 use crate::cli::dashboard::route::Links;
 use crate::cli::dashboard::source::Source;
+use crate::wording::counted;
 
 pub fn index(base: &str, sources: &[Source]) -> Document {
     let (mut rows, mut needs) = (Vec::new(), 0);
