@@ -1,13 +1,12 @@
 //! The variables and the home of a tester's command (`docs/reference/projects.md`).
 
 use std::ffi::OsString;
-use std::fs;
 
 use super::settings::TesterSettings;
+use crate::client::Result;
 use crate::client::runtime::jobs::shell_command;
-use crate::client::{Error, Result};
 use crate::confine::CACHES;
-use crate::service::reviewer::isolation::Host;
+use crate::service::reviewer::isolation::{Host, read_secrets};
 
 /// The variables that are `true` in a job. Turborepo and Nx would repeat a cached pass after a change
 /// of a file that the project has not declared as an input.
@@ -21,10 +20,7 @@ impl TesterSettings {
             variables.extend(IN_CI.map(|name| (name.into(), "true".into())));
         }
         variables.extend(host.variables(&self.env));
-        for (name, file) in &self.secrets {
-            let value = fs::read_to_string(file).map_err(|error| Error::file(file, error))?;
-            variables.push((name.into(), value.into()));
-        }
+        variables.extend(read_secrets(&self.secrets)?);
         Ok(variables)
     }
 

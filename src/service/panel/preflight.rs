@@ -79,7 +79,8 @@ pub(crate) fn log_in(
         let (Some(command), Some(args)) = (&reviewer.command, &reviewer.login_args) else {
             continue;
         };
-        if !(names.contains(name) || (names.is_empty() && is_new && !has_key)) {
+        let is_wanted = names.contains(name) || (names.is_empty() && is_new && !has_key);
+        if !is_wanted || reviewer.secrets.is_some() {
             continue;
         }
         let program = Installation::of(command, settings.base(), &settings.host(host))?.program;

@@ -187,6 +187,7 @@ impl Settings {
             };
             keys.push((name.clone(), key));
             paths.extend(reviewer.read.iter_mut().flatten());
+            paths.extend(reviewer.secrets.iter_mut().flat_map(BTreeMap::values_mut));
         }
         for (name, tester) in &mut settings.testers {
             keys.push((name.clone(), tester.key.clone()));

@@ -54,6 +54,18 @@ pub(crate) fn secrets_of_clone(repo: &Repo) -> Result<Vec<PathBuf>> {
     Ok(paths)
 }
 
+/// Reads variables whose values are in files.
+pub(crate) fn read_secrets<'a>(
+    files: impl IntoIterator<Item = (&'a String, &'a PathBuf)>,
+) -> Result<Vec<(OsString, OsString)>> {
+    let mut variables = Vec::new();
+    for (name, file) in files {
+        let value = std::fs::read_to_string(file).map_err(|error| Error::file(file, error))?;
+        variables.push((name.into(), value.into()));
+    }
+    Ok(variables)
+}
+
 /// What stands between jobs and secrets on this machine.
 #[derive(Debug, Clone)]
 pub(crate) struct Isolation {

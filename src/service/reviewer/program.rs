@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::answer::{ANSWER_BYTES, Answer, SCHEMA, one_line, signed_text};
 use super::export::Exports;
 use super::installation::Installation;
-use super::isolation::{Host, Isolation};
+use super::isolation::{Host, Isolation, read_secrets};
 use super::material::Material;
 use super::no_result::NoResult;
 use super::preset::Output;
@@ -101,9 +101,11 @@ impl Program {
         let installation = Installation::find(&settings, base, host, isolation)?;
         isolation.prefix(&installation.readable)?;
         create_private_directory(&home)?;
+        let mut environment = host.variables(settings.env.as_deref().unwrap_or_default());
+        environment.extend(read_secrets(settings.secrets.iter().flatten())?);
         Ok(Self {
             isolation: isolation.clone(),
-            environment: host.variables(settings.env.as_deref().unwrap_or_default()),
+            environment,
             base: base.to_owned(),
             host: host.clone(),
             settings,

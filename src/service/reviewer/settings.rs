@@ -1,5 +1,6 @@
 //! The settings of one reviewer program, as a panel's file or a preset has them.
 
+use std::collections::BTreeMap;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 
@@ -87,6 +88,10 @@ reviewer_settings! {
     patch_bytes: usize,
     /// Variables, each as `NAME` or `NAME=VALUE`.
     env: Vec<String>,
+    /// Variables whose values are in files.
+    secrets: BTreeMap<String, PathBuf>,
+    /// The variable with an API key, which replaces a login.
+    api_key_variable: String,
     /// More paths that the confined program may read.
     read: Vec<PathBuf>,
     /// What `{sandbox}` stands for.

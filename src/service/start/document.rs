@@ -9,7 +9,7 @@ use super::copies::{copy, copy_of_value};
 use super::environment::{is_in_clone, is_proxy, managers, variables, with_real_directory};
 use super::forge_address::forge_address;
 use super::patterns::lines_of;
-use super::request::{Site, Start, usage};
+use super::request::{Site, Start, require_yes, usage};
 use super::tool_settings::ToolSettings;
 use crate::charter::MemberName;
 use crate::client::error::path_setting;
@@ -18,6 +18,7 @@ use crate::client::session::service::FORGE_MEMBER;
 use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
 use crate::service::panel::check_settings;
+use crate::service::reviewer::preset::presets;
 use crate::service::reviewer::settings::Words;
 use crate::service::state::PanelHome;
 
@@ -85,6 +86,11 @@ impl Document {
         for text in &request.reviewers {
             self.set_reviewer(site, text, &request.directory)?;
         }
+        for name in &request.logins {
+            if self.reviewers()?.contains(name) {
+                self.offer_api_key(site, name.as_str())?;
+            }
+        }
         if self.reviewers()?.is_empty() {
             let next = "name one: git quorum start --reviewer claude";
             return Err(usage("A panel needs a reviewer.", next));
@@ -112,10 +118,35 @@ impl Document {
         let (name, line) = text.split_once('=').unzip();
         let name = parse_name(name.unwrap_or(text))?;
         let table = self.table(&["reviewers", name.as_str()])?;
+        let is_new = table.is_empty();
         table.entry("key").or_insert(value(format!("keys/{name}")));
         if let Some(line) = line {
             let command = command(site, "--reviewer", line, directory)?;
             table.insert("command", value(command));
+        } else if is_new {
+            self.offer_api_key(site, name.as_str())?;
+        }
+        Ok(())
+    }
+
+    /// Lets the owner choose between the API key of her shell and a login. A key is billed by use, so
+    /// it is never taken without a question.
+    fn offer_api_key(&mut self, site: &Site<'_>, reviewer: &str) -> Result<()> {
+        let name = presets()?
+            .remove(reviewer)
+            .and_then(|it| it.api_key_variable);
+        let (Some(name), Some(person)) = (name, site.person) else {
+            return Ok(());
+        };
+        self.table(&["reviewers", reviewer])?.remove("secrets");
+        let Some(key) = site.host.variable(&name).filter(|it| !it.is_empty()) else {
+            return Ok(());
+        };
+        let question = format!("Let {reviewer} use your {name}, in place of a login? [y/N] ");
+        if require_yes(&person.ask(&[], &question)?).is_ok() {
+            let copy = copy_of_value(site, &name, key.as_encoded_bytes())?;
+            let secrets = self.table(&["reviewers", reviewer, "secrets"])?;
+            secrets.insert(&name, value(copy));
         }
         Ok(())
     }
