@@ -16,8 +16,8 @@ const BUILD_FILES: &str = "\
     .gitignore .gitmodules .tool-versions *mise.toml .*-version .nvmrc *.lock *.lockb *.lockfile \
     *-lock.json *-lock.yaml package.json npm-shrinkwrap.json pnpm-workspace.yaml .npmrc .yarnrc* \
     bunfig.toml deno.json* tsconfig*.json cargo.toml build.rs rust-toolchain* go.mod go.sum go.work \
-    pyproject.toml setup.py setup.cfg tox.* noxfile.py pipfile uv.toml poetry.toml manifest.in \
-    requirements*.txt *requirements.txt constraints*.txt environment.y* pom.xml *.gradle \
+    pyproject.toml setup.py setup.cfg tox.* noxfile.py pipfile uv.toml poetry.toml \
+    requirements*.txt *requirements.txt *.in constraints*.txt environment.y* pom.xml *.gradle \
     *.gradle.kts gradle*.properties *.versions.toml *.sbt cmakelists.txt *.cmake cmakepresets.json \
     meson.build meson.options meson_options.txt *.wrap *makefile makefile.* *.mk configure \
     configure.ac *justfile taskfile.y* gemfile *.gemspec composer.json mix.exs *.cabal *.csproj \

@@ -242,3 +242,28 @@ fn a_task_counts_if_ci_runs_it_or_nothing_else_is_known() {
     let generated = found(&[make, cmake, (CI, "cmake ..\nmake test")]);
     assert!(generated.1.starts_with("ctest"));
 }
+
+#[test]
+fn a_prepare_script_that_only_begins_with_husky_is_never_skipped() {
+    let package = r#"{"scripts": {"test": "node t.js", "prepare": "husky && npm run compile"}}"#;
+    assert_finds(&[("package.json", package)], "npm install", "npm run test");
+}
+
+#[test]
+fn requirements_with_hashes_are_installed_alone() {
+    let (setup, _) = found(&[
+        ("requirements.txt", "six==1 --hash=sha256:0"),
+        ("test_a.py", ""),
+    ]);
+    let end = "install -r requirements.txt && .venv/bin/pip install pytest)";
+    assert!(setup.ends_with(end), "{setup}");
+}
+
+#[test]
+fn a_site_of_django_below_the_top_gets_the_requirements_of_the_top() {
+    let (setup, _) = found(&[("requirements.txt", "Django"), ("site/manage.py", "")]);
+    assert!(
+        setup.contains("--show-toplevel)/requirements.txt"),
+        "{setup}"
+    );
+}
