@@ -49,10 +49,10 @@ pub fn at_site(
     })
 }
 
-/// Returns the command that runs, without the values of `--env`.
+/// Returns the command that runs, without `--json` and the values of `--env`.
 fn command_line() -> String {
     let mut line = "git quorum".to_owned();
-    for word in std::env::args_os().skip(1) {
+    for word in std::env::args_os().skip(1).filter(|it| it != "--json") {
         let mut word = word.to_string_lossy().into_owned();
         if let Some(variable) = word.strip_prefix("--env=") {
             line += " --env";

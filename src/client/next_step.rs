@@ -387,8 +387,13 @@ pub enum NextStep {
     Dismiss,
     /// End the user's service.
     StopService,
-    /// End the user's service, and start it again.
-    RestartService,
+    /// Like [`NextStep::AllowMoreMemory`], against the ledger that was named.
+    AllowMoreMemoryFor {
+        /// The file.
+        file: PathBuf,
+        /// The ledger.
+        ledger: EntryId,
+    },
     /// The owner runs `start`, which needs her key.
     OwnerStarts,
     /// The owner replaces a ledger that somebody else has put in place of hers.

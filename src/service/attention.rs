@@ -123,7 +123,10 @@ fn need_of_reviewer(
     reviewer: &ReviewerHealth,
 ) -> Option<Need> {
     let (kind, mut steps) = match reviewer.state {
-        ReviewerState::NeedsLogin => (NeedKind::Login, vec![NextStep::LogIn(name.clone())]),
+        ReviewerState::NeedsLogin if reviewer.has_login => {
+            (NeedKind::Login, vec![NextStep::LogIn(name.clone())])
+        }
+        ReviewerState::NeedsLogin => (NeedKind::Login, Vec::new()),
         ReviewerState::OutOfQuota | ReviewerState::CannotStart => {
             (NeedKind::Unavailable, Vec::new())
         }

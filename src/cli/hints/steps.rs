@@ -1,5 +1,7 @@
 //! The hint for each next step that the client names.
 
+use std::path::Path;
+
 use super::forge::forge;
 use super::hint::Hint;
 use crate::charter::MemberName;
@@ -42,10 +44,10 @@ pub fn step(next: &NextStep) -> Hint {
             "git quorum start",
         ),
         NextStep::Dismiss => Hint::command("git quorum next --dismiss"),
-        NextStep::StopService => Hint::after("end it first", "git quorum stop"),
-        NextStep::RestartService => {
-            Hint::after("restart it", "git quorum stop && git quorum start")
-        }
+        NextStep::StopService => Hint::after(
+            "end it, and then run the same command again",
+            "git quorum stop",
+        ),
         NextStep::OwnerStarts => Hint::after("the owner runs on her terminal", "git quorum start"),
         NextStep::TakeLedgerBack => Hint::after(
             "if that was not you, take it back on your terminal",
@@ -446,10 +448,10 @@ pub fn step(next: &NextStep) -> Hint {
             "get the id from a member or a clone, then: git quorum check-proof FILE --ledger ID",
             format!("git quorum check-proof {} --ledger ID", shell_path(file)),
         ),
-        NextStep::AllowMoreMemory { file } => Hint::after(
-            "few ledgers have forks like that; to check it all the same",
-            format!("git quorum check-proof {} --memory BYTES", shell_path(file)),
-        ),
+        NextStep::AllowMoreMemory { file } => more_memory(file, ""),
+        NextStep::AllowMoreMemoryFor { file, ledger } => {
+            more_memory(file, &format!(" --ledger {ledger}"))
+        }
         NextStep::CheckCertificate { file } => Hint::after(
             "ask somebody you trust for the digest that `git quorum certificate ID --output FILE` \
              prints, and run",
@@ -521,6 +523,16 @@ fn ruling_command(proposal: EntryId, owner: &MemberName, ruling: &Ruling) -> Str
         }
         Ruling::Reject => format!("git quorum reject {id} --as {owner} -m 'I do not want it.'"),
     }
+}
+
+fn more_memory(file: &Path, option: &str) -> Hint {
+    Hint::after(
+        "few ledgers have forks like that; to check it all the same",
+        format!(
+            "git quorum check-proof {}{option} --memory BYTES",
+            shell_path(file)
+        ),
+    )
 }
 
 /// What a removed member can do. The command makes it an observer.

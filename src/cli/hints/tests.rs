@@ -231,8 +231,11 @@ fn steps() -> Vec<NextStep> {
         }),
         N::Pause { .. } => Some(N::LogIn("codex".parse().unwrap())),
         N::LogIn(_) => Some(N::StopService),
-        N::StopService => Some(N::RestartService),
-        N::RestartService => Some(N::OwnerStarts),
+        N::StopService => Some(N::AllowMoreMemoryFor {
+            file: path(),
+            ledger: id,
+        }),
+        N::AllowMoreMemoryFor { .. } => Some(N::OwnerStarts),
         N::OwnerStarts => Some(N::TakeLedgerBack),
         N::TakeLedgerBack => Some(N::AskOwner(id)),
         N::AskOwner(_) => Some(N::ReadWholePatch {

@@ -83,8 +83,8 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
         .find(|fault| fault.id == id)
         .ok_or_else(|| Error::internal(format!("Fault {id} is not known.")))?;
     let file = &request.file;
-    let proof =
-        prove(tally, session.loaded.objects(), fault).map_err(|error| proof_error(error, file))?;
+    let proof = prove(tally, session.loaded.objects(), fault)
+        .map_err(|error| proof_error(error, file, None))?;
     write_new(file, &proof)?;
     let view = Proved {
         file: file.clone(),
@@ -108,7 +108,8 @@ pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
     };
     let file = &request.file;
     let bytes = read_proof(file)?;
-    let proof = check_within(&bytes, request.memory).map_err(|error| proof_error(error, file))?;
+    let proof =
+        check_within(&bytes, request.memory).map_err(|error| proof_error(error, file, asked))?;
     let dag = proof.tally.dag();
     let ledger = dag.ledger();
     if let Some(asked) = asked
@@ -155,7 +156,7 @@ fn view_with_key(proof: &Proof, fault: &Fault) -> FaultView {
     }
 }
 
-fn proof_error(error: ProofError, file: &Path) -> Error {
+fn proof_error(error: ProofError, file: &Path, asked: Option<EntryId>) -> Error {
     let message = error.to_string();
     match error {
         ProofError::Repo(error) => error.into(),
@@ -165,7 +166,10 @@ fn proof_error(error: ProofError, file: &Path) -> Error {
         }
         ProofError::TooMuchMemory(_) => {
             let file = file.to_owned();
-            Error::new(Code::TooLarge, message).next(NextStep::AllowMoreMemory { file })
+            Error::new(Code::TooLarge, message).next(match asked {
+                Some(ledger) => NextStep::AllowMoreMemoryFor { file, ledger },
+                None => NextStep::AllowMoreMemory { file },
+            })
         }
         _ => Error::new(Code::BadProof, message).next(NextStep::AskForProof),
     }

@@ -137,7 +137,7 @@ fn wait(
         if started.elapsed() >= limit {
             let seconds = limit.as_secs();
             let message = format!("The service has not tried the panel within {seconds} seconds.");
-            return Err(Error::new(Code::ServiceDown, message).next(NextStep::RestartService));
+            return Err(Error::new(Code::ServiceDown, message).next(NextStep::StopService));
         }
         if probed.elapsed() >= PROBE_INTERVAL {
             if service.is_frozen() {

@@ -36,6 +36,9 @@ pub(crate) struct ReviewerHealth {
     pub retry_at: Option<u64>,
     /// What it has used today, in UTC.
     pub today: Usage,
+    /// Whether `start --login` can log it in.
+    #[serde(default)]
+    pub has_login: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

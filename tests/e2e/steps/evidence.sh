@@ -91,8 +91,8 @@ CheckProof() {
     shows convict
 }
 
-AllowMoreMemory() {
-    # Only entries that join lanes cost memory, so this needs two members.
+# Only entries that join lanes cost memory, so this needs two members.
+costly_proof() {
     team 'a b'
     cd ../b
     propose one
@@ -103,6 +103,17 @@ AllowMoreMemory() {
     git quorum approve "$ID" -m Fine
     find_fault
     git quorum faults --prove "$FAULT" -o proof
+}
+
+AllowMoreMemory() {
+    costly_proof
+    reach check-proof proof --memory 0
+    fill BYTES 1000000
+    shows convict 7
+}
+
+AllowMoreMemoryFor() {
+    costly_proof
     reach check-proof proof --ledger "$LEDGER" --memory 0
     fill BYTES 1000000
     shows convict

@@ -45,9 +45,10 @@ cases! {
         Succeed AskFounder Unpin GiveUpOwnLedger Found Observe ObserveHere ChooseLedger
         InstallServer ConfirmUninstallServer KeepOneHook MoveHook UseExistingKey Do;
     evidence: Verify VerifyGenesis FetchAndVerify Convicted ListFaults Prove CheckProof
-        AllowMoreMemory CheckCertificate CompareWith CheckEvidence AskForProof DistrustFile
+        AllowMoreMemory
+        AllowMoreMemoryFor CheckCertificate CompareWith CheckEvidence AskForProof DistrustFile
         DistrustLedger WhyOnRef MakeAuditorKey SetSpotChecks;
-    service: ProposeAndWait FixAndPropose CatchUp StartService StopService RestartService
+    service: ProposeAndWait FixAndPropose CatchUp StartService StopService
         OwnerStarts TakeLedgerBack AskOwner Forge Rule Pause LogIn Dismiss;
 }
 

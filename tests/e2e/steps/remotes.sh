@@ -127,6 +127,7 @@ PushWhereFetched() {
     changes 'git quorum sync'
 
     # A rule for addresses has the same effect, without a setting of the remote.
+    git config --unset remote.origin.pushurl
     git config "url.$W/aside.git.pushInsteadOf" "$W/server.git"
     git switch -qc other main
     commit b

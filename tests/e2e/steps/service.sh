@@ -125,10 +125,6 @@ StopService() {
     changes '! git quorum dashboard'
 }
 
-RestartService() {
-    fail 'not reached: `start` prints it only after 300 seconds and the time limit of a job'
-}
-
 OwnerStarts() {
     clone app
     key owner
@@ -216,16 +212,20 @@ LogIn() {
     changes '! needs login'
     git quorum propose --wait
 
-    # Her own program can ask for a login too. If it gets this step, the step must work.
+    # Her own program can ask for a login too.
     start --reviewer=a=../review.sh
     echo 'exit 77' >"$(panel)/homes/a/before"
     work more
     git quorum propose -m More
     eventually 'needs login'
     needs login
-    if grep -qw "kind=$KIND" "$W/log"; then
-        choice login 0 --owner-key "$W/keys/owner"
-        rm "$(panel)/homes/a/before"
-        changes '! needs login'
-    fi
+    ! grep -qw "kind=$KIND" "$W/log" || fail 'start --login cannot log that program in'
+}
+
+Dismiss() {
+    solo
+    git quorum pause a --key "$W/keys/owner"
+    git quorum next | grep 'nothing needs you'
+    choice paused 1
+    changes '! needs paused'
 }

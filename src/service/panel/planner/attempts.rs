@@ -142,6 +142,7 @@ impl Attempts {
             cause: self.causes.get(name).cloned(),
             retry_at: outage.and_then(|it| u64::try_from(it.backoff.end() / 1000).ok()),
             today: Usage::default(),
+            has_login: false,
         }
     }
 }
