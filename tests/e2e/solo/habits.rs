@@ -5,17 +5,17 @@ use std::fs;
 use super::{PANEL, Solo};
 use crate::world::id;
 
-fn assert_has(text: &str, part: &str) {
+pub(super) fn assert_has(text: &str, part: &str) {
     assert!(text.contains(part), "no {part:?} in:\n{text}");
 }
 
 /// Returns the rest of the first line that has a command.
-fn command_in<'a>(text: &'a str, start: &str) -> &'a str {
+pub(super) fn command_in<'a>(text: &'a str, start: &str) -> &'a str {
     text[text.find(start).unwrap()..].lines().next().unwrap()
 }
 
 /// Returns a repository with one reviewer and no tests, after these commands have prepared it.
-fn started_after(commands: &str) -> Solo {
+pub(super) fn started_after(commands: &str) -> Solo {
     let solo = Solo::unstarted();
     solo.works(commands);
     solo.start(&PANEL[..1]);
@@ -252,4 +252,76 @@ fn a_fix_on_top_of_a_stack_on_one_branch_gets_a_command_that_lands_it() {
         "git quorum propose --wait --replaces",
     ));
     assert!(solo.has("upper"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn main_follows_past_a_moved_submodule_and_a_deleted_worktree() {
+    let solo = started_after(
+        "git config --global protocol.file.allow always && git clone -q . ../lib && \
+         git submodule -q add ../lib && git commit -qm Library && git push -q",
+    );
+    let bump = "git switch -qC bump && git -C lib commit -q --allow-empty -m More && \
+                git commit -qam Bump && git switch -q main && git submodule -q update && \
+                git quorum propose --wait bump";
+    solo.works(bump);
+    assert_eq!(solo.works("git status --short"), " M lib\n");
+    solo.works("git worktree add -qb other ../other && cd ../other && touch a && git add a && git commit -qm A && git quorum propose --wait");
+    assert_eq!(solo.app.git(&["rev-parse", "main"]), solo.main());
+    solo.works(&format!(
+        "git submodule -q update && git config submodule.recurse true && {bump}"
+    ));
+    assert_eq!(solo.works("git status --short"), "");
+
+    solo.works("git switch -q bump && git worktree add -q ../gone main && rm -rf ../gone");
+    solo.write("one", "fine\n");
+    solo.works(command_in(
+        &solo.works("git quorum propose --wait"),
+        "git worktree prune",
+    ));
+    assert_eq!(solo.app.git(&["rev-parse", "main"]), solo.main());
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_reworded_commit_lands_with_its_new_message_and_a_moved_tag_keeps_its_own() {
+    let solo = started_after("git config core.editor true");
+    let landed = solo.works(
+        "git switch -qc work && touch a && git add a && git commit -qm Old -m 'Fixes 11' && \
+         git commit -q --allow-empty -m 'amend! Old' -m New -m 'Fixes 12' && \
+         git tag -a v1 --cleanup=whitespace -m '## Notes' && git quorum propose --wait",
+    );
+    let message = solo.app.git(&["log", "-1", "--format=%B", "main"]);
+    assert!(message.starts_with("New\n\nFixes 12"), "{message}");
+    solo.works(command_in(&landed, "git tag -f"));
+    assert_has(&solo.works("git tag -n --points-at main"), "## Notes");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn doctor_names_a_forge_that_has_moved() {
+    let solo = started_after("true");
+    solo.wait_for_forge();
+    solo.works("git clone -q --bare ../app.git ../new.git && git remote set-url origin ../new.git");
+    solo.wait(|| {
+        solo.sh("git quorum doctor")
+            .err
+            .contains("git quorum start --mirror")
+    });
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_time, has_git_lfs)),
+    ignore = "takes long, and needs git-lfs: GIT_QUORUM_REQUIRE=long,comfort"
+)]
+fn git_lfs_that_comes_after_start_uploads_its_files() {
+    let solo =
+        started_after("rm .git/hooks/pre-push && git remote set-url origin \"file://$PWD.git\"");
+    solo.sh("git lfs install");
+    solo.works(
+        "git switch -qc large && git lfs track '*.bin' && echo x >a.bin && git add . && \
+         git commit -qm Large && git push -q origin large",
+    );
+    assert_ne!(solo.works("find ../app.git/lfs/objects -type f"), "");
 }

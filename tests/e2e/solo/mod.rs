@@ -6,6 +6,7 @@ mod health;
 mod job_environment;
 mod lazy_agent;
 mod life_cycle;
+mod refusals;
 mod repair;
 mod restore;
 mod server;

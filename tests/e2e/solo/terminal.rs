@@ -193,3 +193,44 @@ fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     converse(&solo, "git quorum stop --remove", &[("name, app: ", "app")]);
     assert_eq!(solo.app.git(&["remote"]), "origin");
 }
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_landlock)),
+    ignore = "needs script and Landlock"
+)]
+fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
+    let solo = Solo::unstarted();
+    install_codex(&solo, REVIEWER);
+    let codex = solo.world.path("bin/codex");
+    let with_key = "[ -e \"$HOME/login\" ] || [ \"$CODEX_API_KEY\" = made-up-key ]";
+    let text = fs::read_to_string(&codex).unwrap();
+    fs::write(&codex, text.replace("[ -e \"$HOME/login\" ]", with_key)).unwrap();
+
+    // The tests must not find the key.
+    let check = format!("! grep -rqs made-up-[k]ey {}", solo.home().display());
+    let start = "env CODEX_API_KEY=made-up-key git quorum start --port 0 --reviewer codex";
+    let answers = [
+        ("in place of a login? [y/N] ", "y"),
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let shown = converse(&solo, &format!("{start} --check '{check}'"), &answers);
+    assert!(
+        shown.contains("codex approves") && !shown.contains("made-up-key"),
+        "{shown}"
+    );
+    solo.lands("one");
+    assert_eq!(
+        solo.sh(&format!("grep -r made-up-key {}", solo.panel().display()))
+            .out,
+        ""
+    );
+    let login = solo.panel().join("homes/codex/login");
+    assert!(!login.exists());
+
+    // Without the variable, the same command goes back to a login.
+    let answers = [("[y/N] ", "y"), ("owner's key: ", "sesame")];
+    let shown = converse(&solo, "git quorum start --login codex", &answers);
+    assert!(login.exists(), "{shown}");
+}

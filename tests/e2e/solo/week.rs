@@ -12,6 +12,7 @@ git tag -a v1 -m v1 && git push --follow-tags
 git tag light && git push --tags
 git pull && git describe
 git fetch --all
+git fetch --all --prune --prune-tags
 ! echo typo >>readme && git commit -qam 'Fix a typo'
 git switch -c topic
 echo a >a && git add a && git commit -qm a
@@ -66,24 +67,60 @@ git pull
 
 /// Prints what a person sees of her clone and of her forge.
 const STATE: &str = "git status --short --branch; git rev-parse HEAD main; git tag; git stash list; \
-                     git ls-remote origin 'refs/heads/*' 'refs/tags/*'";
+                     git ls-remote origin 'refs/heads/*' 'refs/tags/*'; touch \"$RAN\"; cat \"$RAN\"";
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn her_habits_work_as_in_a_plain_clone() {
-    let guarded = Solo::unstarted();
-    let plain = Solo::beside(guarded.world.clone(), "plain");
+    live("");
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_time, has_managers)),
+    ignore = "takes long, and needs hook managers"
+)]
+fn her_habits_work_beside_husky() {
+    live(
+        "mkdir .husky && echo 'echo commit >>\"$RAN\"' >.husky/pre-commit && \
+         \"$MANAGERS/node_modules/.bin/husky\"",
+    );
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_time, has_managers)),
+    ignore = "takes long, and needs hook managers"
+)]
+fn her_habits_work_beside_pre_commit() {
+    live(
+        "printf 'repos:\\n- repo: local\\n  hooks:\\n  - {id: a, name: a, language: system, always_run: \
+         true, entry: \"sh -c %s\"}' \"'echo commit >>\\$RAN'\" >.pre-commit-config.yaml && \
+         git add . && \"$MANAGERS/venv/bin/pre-commit\" install",
+    );
+}
+
+/// `hooks` installs a hook that adds a line to the file `$RAN` for each commit.
+fn live(hooks: &str) {
+    let mut guarded = Solo::unstarted();
+    let mut plain = Solo::beside(guarded.world.clone(), "plain");
     guarded.works(
         "git config --global fetch.prune true && git config --global fetch.pruneTags true && \
          git config --global protocol.file.allow always && git clone -q --bare . ../library.git",
     );
-    for solo in [&plain, &guarded] {
+    for solo in [&mut plain, &mut guarded] {
+        let ran = solo.app.dir.with_extension("ran").display().to_string();
+        let managers = std::env::var("GIT_QUORUM_MANAGERS").unwrap_or_default();
+        solo.app = solo.app.with("RAN", &ran).with("MANAGERS", &managers);
+        solo.works(hooks);
         solo.works(
             "echo 'git quorum propose --wait' >AGENTS.md && git add . && \
              git commit -q --amend --reset-author -m First && git push -qf",
         );
     }
     guarded.start(&PANEL[..1]);
+    // Nothing in the week is her decision, so nothing may need her key and its passphrase.
+    std::fs::remove_file(&guarded.owner_key).unwrap();
 
     for (number, line) in WEEK.trim().lines().enumerate() {
         if let Some(line) = line.strip_prefix("! ") {
@@ -101,4 +138,5 @@ fn her_habits_work_as_in_a_plain_clone() {
         assert_eq!(guarded.works(STATE), plain.works(STATE), "{line}");
     }
     guarded.assert_sound();
+    assert_eq!(guarded.sh("test -s \"$RAN\"").code == 0, !hooks.is_empty());
 }

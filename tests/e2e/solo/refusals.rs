@@ -1,0 +1,87 @@
+//! What the clone refuses leaves her work whole, and its hints are true.
+
+use super::habits::{assert_has, command_in, started_after};
+use crate::world::id;
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_refused_pull_returns_what_git_has_stashed_and_wakes_the_mirror() {
+    let solo = started_after("git config pull.rebase true && git config rebase.autoStash true");
+    solo.wait_for_forge();
+    solo.works(
+        "git clone -q ../app.git ../bot && cd ../bot && touch bot && git add bot && \
+         git commit -qm Bot && git push -q",
+    );
+    let refusal = solo.sh("echo mine >>readme && git pull");
+    assert_has(&refusal.err, "proposes their merge now");
+    solo.works(command_in(&refusal.err, "git read-tree"));
+    assert_eq!(solo.works("git status --short"), " M readme\n");
+    // The next poll would come after five minutes, and this waits two.
+    solo.wait(|| solo.has("bot"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn no_hint_after_a_reset_or_a_deletion_proposes_to_drop_what_has_landed() {
+    let solo = started_after("true");
+    solo.lands("one");
+    let deletion = solo.sh("git branch -D main").err;
+    let reset = solo.sh("git switch -q main && git reset --hard HEAD~").err;
+    for refusal in [&deletion, &reset] {
+        assert_has(refusal, "needs no reset");
+        assert!(!refusal.contains("git quorum propose"), "{refusal}");
+    }
+    solo.works(command_in(&reset, "git read-tree"));
+    assert_eq!(solo.works("git status --short"), "");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn each_command_gives_the_same_recipe_for_a_conflict() {
+    let solo = started_after("true");
+    solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    solo.lands("readme");
+    solo.works("git switch -q mine && echo good >readme && git commit -qam Better");
+    let recipe = format!("git merge {}; resolve any conflicts", solo.main());
+    for command in ["propose -m Mine", "propose --wait"] {
+        let refusal = solo.sh(&format!("git quorum {command}")).err;
+        assert_has(
+            &refusal,
+            "The branch mine conflicts in readme with \"readme\" on main",
+        );
+        assert_has(&refusal, &recipe);
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn status_and_next_lead_back_to_the_branch_that_conflicts() {
+    let solo = started_after("true");
+    let hold = solo.panel().join("homes/a/before");
+    let script = "case $prompt in *+mine*) until [ -e \"$HOME/go\" ]; do sleep 0.1; done; esac";
+    std::fs::write(&hold, script).unwrap();
+    solo.works("git switch -qc mine && echo mine >readme && git commit -qam Mine");
+    solo.sh("git quorum propose --wait --timeout 0");
+    solo.write("readme", "other\n");
+    let other = id(&solo.app.ok(&["propose", "-m", "Other"]));
+    let owner = [
+        "--as",
+        "owner",
+        "--key",
+        &solo.owner_key,
+        "--override",
+        "-m",
+        "Urgent",
+    ];
+    solo.app.ok(&[&["approve", &other], &owner[..]].concat());
+    solo.app.ok(&["propose", "--wait"]);
+    std::fs::write(hold.with_file_name("go"), "").unwrap();
+    solo.wait(|| solo.works("git quorum status").contains("git switch mine"));
+    solo.works("git switch -q mine");
+    for command in ["status", "next"] {
+        let shown = solo.works(&format!("git quorum {command}"));
+        assert_has(&shown, &format!("git merge {}", solo.main()));
+        assert!(!shown.contains("--detach"), "{shown}");
+    }
+}
