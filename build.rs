@@ -7,6 +7,8 @@
 //!
 //! The script runs again if `PATH` or one of the variables below changes. After the installation
 //! of a program, run `touch build.rs`.
+//!
+//! With `GIT_QUORUM_NO_PIE`, the program is linked for fast tests: at a fixed address, and stripped.
 
 use std::ffi::OsStr;
 use std::fs::File;
@@ -97,10 +99,16 @@ fn main() {
         "PATH",
         "GIT_QUORUM_MANAGERS",
         "GIT_QUORUM_NEWER_GIT",
+        "GIT_QUORUM_NO_PIE",
         "GIT_QUORUM_PYTHON",
         "GIT_QUORUM_REQUIRE",
     ] {
         println!("cargo:rerun-if-env-changed={variable}");
+    }
+    // Tests start the program very often, and relocating a debug build takes a third of a short run.
+    if std::env::var_os("GIT_QUORUM_NO_PIE").is_some() {
+        println!("cargo:rustc-link-arg-bins=-no-pie");
+        println!("cargo:rustc-link-arg-bins=-s");
     }
     let required = std::env::var("GIT_QUORUM_REQUIRE").unwrap_or_default();
     let is_required = |group: &str| required.split(',').any(|name| name.trim() == group);
