@@ -6,7 +6,7 @@ use super::status::{Blocker, Duty};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::watch_mark::{Mark, given_up, is_watching};
-use crate::client::{NextStep, Repeat, Replacement, has_service};
+use crate::client::{NextStep, Repeat, Replacement, Result, has_service};
 
 /// The setting that says that a landing account moves protected refs.
 const LANDING_ACCOUNT_KEY: &str = "quorum.landingAccount";
@@ -41,18 +41,23 @@ impl Session {
             return step.on_own_branch();
         }
         if matches!(step.clone().on_own_branch(), NextStep::CatchUp { .. })
-            && let Ok(origins) = Origins::of(self)
-            && let Some(branch) = origins.branch(proposal.change_id)
-            && let Ok(Some(_)) = self.repo.read(&format!("refs/heads/{branch}"))
-            && self
-                .repo
-                .head()
-                .is_ok_and(|it| it != Some(format!("refs/heads/{branch}")))
+            && let Ok(Some(to)) = self.branch_left(proposal)
         {
-            let to = branch.to_owned();
             return NextStep::SwitchBack { to, detach: false };
         }
         step
+    }
+
+    /// Returns the short name of a change's branch, if this working tree has left it and can go back.
+    fn branch_left(&self, proposal: &ProposalView) -> Result<Option<String>> {
+        let origins = Origins::of(self)?;
+        let Some(branch) = origins.branch(proposal.change_id) else {
+            return Ok(None);
+        };
+        let name = format!("refs/heads/{branch}");
+        let is_free =
+            self.repo.read(&name)?.is_some() && !self.repo.checked_out()?.contains_key(&name);
+        Ok(is_free.then(|| branch.to_owned()))
     }
 
     fn usual_step(&self, proposal: &ProposalView, member: Option<&MemberName>) -> Option<NextStep> {
