@@ -47,9 +47,33 @@ impl Repo {
         IN_PROGRESS.iter().any(|it| self.own_dir.join(it).exists())
     }
 
+    /// Returns `cherry-pick` or `revert`, if that command has stopped here before its last commit.
+    pub(crate) fn unfinished_sequence(&self) -> Option<&'static str> {
+        // Here and below, a missing file means that the command is not under way.
+        let todo = std::fs::read(self.own_dir.join("sequencer/todo")).ok()?;
+        let is_revert = String::from_utf8_lossy(&todo)
+            .lines()
+            .nth(1)?
+            .starts_with("revert");
+        Some(if is_revert { "revert" } else { "cherry-pick" })
+    }
+
+    /// Returns whether `git commit PATH` runs here, which commits from an index of its own.
+    pub(crate) fn is_committing_paths(&self) -> bool {
+        let mut files = self.own_dir.read_dir().into_iter().flatten().flatten();
+        files.any(|it| it.file_name().to_string_lossy().starts_with("next-index-"))
+    }
+
+    /// Returns the last value in the reflog that `git branch -m` has put aside.
+    pub(crate) fn commit_of_renamed_branch(&self) -> Option<Oid> {
+        let log = std::fs::read(self.git_dir().join("logs/refs/.tmp-renamed-log")).ok()?;
+        let text = String::from_utf8_lossy(&log);
+        text.lines().last()?.split(' ').nth(1)?.parse().ok()
+    }
+
     /// Returns whether a cherry-pick or a revert has stopped here.
     pub(crate) fn is_picking(&self) -> bool {
-        ["CHERRY_PICK_HEAD", "REVERT_HEAD"]
+        ["CHERRY_PICK_HEAD", "REVERT_HEAD", "sequencer"]
             .iter()
             .any(|it| self.own_dir.join(it).exists())
     }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::forge;
 use super::protected_list;
+use super::recovery::{keeping_command, with_undo_hint};
 use super::rule;
 use super::state::{
     CloneState, Protected, ledger_remote, may_be_protected, read_and_update_list, read_values,
@@ -196,58 +197,6 @@ fn for_a_clone(
         reason: format!("{name}: {}", refusal.reason),
         ..refusal
     })
-}
-
-/// Returns the command that puts a refused commit on a new branch.
-fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
-    let commit = commit.short();
-    let switch = format!("git switch -c NAME {commit}");
-    match repo.head().map_err(unreadable)? {
-        Some(head) if head == name => {}
-        None if repo.is_merging() => return Ok(format!("git rebase --abort && {switch}")),
-        _ => return Ok(switch),
-    }
-    // The files are those of the commit already, and Git would refuse to check them out. After a
-    // cherry-pick or a revert it refuses `switch` too.
-    let create = if repo.is_picking() {
-        "checkout -b"
-    } else {
-        "switch -c"
-    };
-    Ok(format!("git {create} NAME && git reset -q {commit}"))
-}
-
-/// Adds how to put the files back, if Git may have changed them already: a fast-forward and a hard
-/// reset change the files before they ask the hook.
-fn with_undo_hint(repo: &Repo, refusal: Refusal, update: &Update, action: &str) -> Refusal {
-    let NewValue::Object(commit) = update.new else {
-        return refusal;
-    };
-    let is_checked_out = repo
-        .head()
-        .is_ok_and(|it| it.as_ref() == Some(&update.name));
-    let when = if action.starts_with("merge") || action.starts_with("pull") {
-        ""
-    } else if refusal.code == RefusalCode::WentBack && is_checked_out {
-        "after git reset --hard, "
-    } else {
-        return refusal;
-    };
-    // `git reset --merge` would also throw away what is staged.
-    let mut undo = format!(
-        "{when}to put the files back: git read-tree -mu {} HEAD",
-        commit.short()
-    );
-    if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
-        // Her edits are in no list, and the next pull would overwrite them.
-        undo += " && git merge --quit && git stash pop";
-    }
-    let help = if refusal.help.is_empty() {
-        undo
-    } else {
-        format!("{}\n{undo}", refusal.help)
-    };
-    Refusal { help, ..refusal }
 }
 
 /// Refuses a merge commit on a protected branch before Git makes it: nobody can have decided on a

@@ -11,6 +11,7 @@
 mod forge;
 mod hooks;
 mod protected_list;
+mod recovery;
 mod rule;
 mod state;
 mod transaction;

@@ -85,3 +85,32 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
         assert!(!shown.contains("--detach"), "{shown}");
     }
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
+    let solo = started_after("true");
+    let follow = |line: &str, name: &str| {
+        let refusal = solo.sh(line).err;
+        solo.works(&command_in(&refusal, "hint: git ")["hint: ".len()..].replace("NAME", name));
+    };
+    solo.works("echo staged >new && git add new && echo later >new && echo fix >>readme");
+    follow("git commit -m Fix readme", "fix");
+    assert_eq!(solo.works("git show :new"), "staged\n");
+    assert!(!solo.has("new"));
+
+    solo.works("git reset -q --hard && git switch -q main");
+    solo.lands("one");
+    solo.lands("two");
+    follow(
+        "git switch -q main && git revert --no-edit HEAD HEAD~",
+        "undo",
+    );
+    assert!(!solo.has("one") && !solo.has("two"));
+
+    solo.write("three", "fine\n");
+    let commit = solo.works("git rev-parse HEAD");
+    follow("git branch -M main", "saved");
+    assert_eq!(solo.works("git rev-parse saved"), commit);
+    assert_eq!(solo.works("git status --short"), "");
+}

@@ -1,0 +1,85 @@
+//! The commands that save her work after a refusal. Git changes files, the index and other refs before
+//! it asks the hook, so they depend on the command that was stopped.
+
+use super::state::unreadable;
+use super::transaction::{NewValue, Update};
+use crate::gate::refusal::{Refusal, RefusalCode};
+use crate::id::Oid;
+use crate::repo::Repo;
+
+/// Returns the command that puts a refused commit on a new branch.
+pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
+    let commit = commit.short();
+    let switch = format!("git switch -c NAME {commit}");
+    match repo.head().map_err(unreadable)? {
+        Some(head) if head == name => {}
+        None if repo.is_merging() => return Ok(format!("git rebase --abort && {switch}")),
+        _ => return Ok(switch),
+    }
+    // The files are those of the commit already, and Git would refuse to check them out. After a
+    // cherry-pick or a revert it refuses `switch` too.
+    let create = if repo.is_picking() {
+        "checkout -b"
+    } else {
+        "switch -c"
+    };
+    let mut command = format!("git {create} NAME && ");
+    if repo.is_committing_paths() {
+        // A plain reset would drop what else she has staged.
+        command += &format!("git read-tree -mi HEAD {commit} && git reset -q --soft {commit}");
+    } else {
+        command += &format!("git reset -q {commit}");
+    }
+    if let Some(sequence) = repo.unfinished_sequence() {
+        command += &format!(" && git {sequence} --continue");
+    }
+    Ok(command)
+}
+
+/// Adds how to put the files back, if Git may have changed them already: a fast-forward and a hard
+/// reset change the files before they ask the hook.
+pub(super) fn with_undo_hint(
+    repo: &Repo,
+    refusal: Refusal,
+    update: &Update,
+    action: &str,
+) -> Refusal {
+    let NewValue::Object(commit) = update.new else {
+        return with_rename_hint(repo, refusal, &update.name);
+    };
+    let is_checked_out = repo
+        .head()
+        .is_ok_and(|it| it.as_ref() == Some(&update.name));
+    let when = if action.starts_with("merge") || action.starts_with("pull") {
+        ""
+    } else if refusal.code == RefusalCode::WentBack && is_checked_out {
+        "after git reset --hard, "
+    } else {
+        return refusal;
+    };
+    // `git reset --merge` would also throw away what is staged.
+    let mut undo = format!(
+        "{when}to put the files back: git read-tree -mu {} HEAD",
+        commit.short()
+    );
+    if matches!(repo.resolve("MERGE_AUTOSTASH"), Ok(Some(_))) {
+        // Her edits are in no list, and the next pull would overwrite them.
+        undo += " && git merge --quit && git stash pop";
+    }
+    let help = if refusal.help.is_empty() {
+        undo
+    } else {
+        format!("{}\n{undo}", refusal.help)
+    };
+    Refusal { help, ..refusal }
+}
+
+/// `git branch -M NAME main` deletes the branch NAME before the hook can refuse the new `main`.
+fn with_rename_hint(repo: &Repo, refusal: Refusal, name: &str) -> Refusal {
+    match repo.commit_of_renamed_branch() {
+        Some(commit) if repo.read(name).is_ok_and(|it| it != Some(commit)) => refusal
+            .with_help("if you were renaming a branch, Git has deleted it; this brings it back")
+            .then(format!("git switch -c NAME {}", commit.short())),
+        _ => refusal,
+    }
+}
