@@ -69,15 +69,24 @@ fn stopped(view: &Stopped) -> Text {
 fn removed(view: &Stopped) -> Text {
     let mut lines = vec!["The panel is removed. This clone keeps the ledger.".to_owned()];
     if let Some(directory) = &view.kept {
-        let directory = quote::path(directory);
+        let (panel, copies) = (
+            quote::path(directory),
+            directory.with_file_name("../copies"),
+        );
         lines.push(format!(
-            "Keys, logins and another copy of the ledger stay in {directory}"
+            "Keys, logins and another copy of the ledger stay in {panel}"
         ));
+        if let Ok(copies) = copies.canonicalize() {
+            lines.push(format!(
+                "Copies of your scripts and API keys stay in {}",
+                quote::path(copies)
+            ));
+        }
     }
     if !view.edited.is_empty() {
         let files = with_and(&view.edited);
         lines.push(format!(
-            "The line for agents is removed from {files}, and so is a file that had nothing else. Commit that."
+            "The line for agents is removed from {files}. Commit that."
         ));
     }
     if view.ended {

@@ -356,8 +356,8 @@ impl Program {
                 args.join(" ")
             );
         } else if self.isolation.is_confined() && may_be_denied(&failure) {
-            failure.detail += "\nIt runs confined. To let it read more, add this to its settings: \
-                               read = [\"DIRECTORY\"]";
+            failure.detail += "\nIt runs confined. To let it read more, add this to its table in the \
+                               panel's settings (panel.toml): read = [\"DIRECTORY\"]";
         }
         failure
     }

@@ -142,7 +142,8 @@ impl Document {
         let Some(key) = site.host.variable(&name).filter(|it| !it.is_empty()) else {
             return Ok(());
         };
-        let question = format!("Let {reviewer} use your {name}, in place of a login? [y/N] ");
+        let question =
+            format!("Let {reviewer} use a copy of your {name}, in place of a login? [y/N] ");
         if require_yes(&person.ask(&[], &question)?).is_ok() {
             let copy = copy_of_value(site, &name, key.as_encoded_bytes())?;
             let secrets = self.table(&["reviewers", reviewer, "secrets"])?;
