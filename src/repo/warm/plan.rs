@@ -21,7 +21,7 @@ const BUILD_FILES: &str = "\
     *.gradle.kts gradle*.properties *.versions.toml *.sbt cmakelists.txt *.cmake cmakepresets.json \
     meson.build meson.options meson_options.txt *.wrap *makefile makefile.* *.mk configure \
     configure.ac *justfile taskfile.y* gemfile *.gemspec composer.json mix.exs *.cabal *.csproj \
-    *.sln package.swift build.zig* *.bazel *.bzl \
+    *.sln package.swift build.zig* *.bazel *.bzl *.tgz *.whl \
     *.prisma *.graphql *.graphqls *.gql *.proto *.thrift *.avsc *.xsd *.wsdl openapi.* swagger.*";
 
 /// Directories whose files are applied once, to a dependency or to a database, or say how to build.

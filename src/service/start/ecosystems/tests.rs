@@ -267,3 +267,35 @@ fn a_site_of_django_below_the_top_gets_the_requirements_of_the_top() {
         "{setup}"
     );
 }
+
+#[test]
+fn a_local_package_among_the_requirements_is_installed_before_each_run() {
+    let (setup, _) = found(&[("requirements.txt", "./libs/core"), ("test_a.py", "")]);
+    assert!(
+        setup.ends_with(") && .venv/bin/pip install -r requirements.txt"),
+        "{setup}"
+    );
+}
+
+#[test]
+fn a_directory_of_requirements_is_installed() {
+    let (setup, _) = found(&[("requirements/base.txt", "six"), ("test_a.py", "")]);
+    assert!(setup.contains(" -r requirements/base.txt"), "{setup}");
+}
+
+#[test]
+fn cargo_also_tests_without_features_if_ci_does() {
+    let ci = "run: cargo test\nrun: cargo test --all-features";
+    let check = "cargo test --workspace && cargo test --workspace --all-features";
+    assert_finds(&[("Cargo.toml", ""), (CI, ci)], "", check);
+}
+
+#[test]
+fn maven_packages_modules_if_ci_does() {
+    let files = [
+        ("pom.xml", "<modules>"),
+        ("a/src/test/A.java", ""),
+        (CI, "run: mvn -B verify"),
+    ];
+    assert_finds(&files, "", "mvn --batch-mode verify");
+}
