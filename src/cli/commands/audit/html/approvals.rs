@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
 
-use super::parts::scrolling;
+use super::parts::{scrolling, section};
 use crate::client::evidence::audit::report::ApprovalPair;
 
 /// Who approved whose proposals, and how often without a word.
@@ -18,37 +18,35 @@ pub fn approvals(pairs: &[ApprovalPair]) -> Markup {
         .iter()
         .map(|pair| ((&pair.approver, &pair.author), pair))
         .collect();
-    html! {
-        section aria-labelledby="approvals" {
-            h2 id="approvals" { "Who approved whom" }
-            @if pairs.is_empty() {
-                p { "Nobody approved anything." }
-            } @else {
-                p {
-                    "The numbers count approved proposals. The darker a cell, the more of these "
-                    "approvals came without a text and without evidence."
-                }
-                (scrolling("Who approved whom", html! {
-                    table class="matrix" {
-                        thead { tr {
-                            th scope="col" { "Approver" }
-                            @for author in &members { th scope="col" { "by " (author) } }
-                        } }
-                        tbody {
-                            @for approver in &members {
-                                tr {
-                                    th scope="row" { (approver) }
-                                    @for author in &members {
-                                        (cell(pairs.get(&(*approver, *author)).copied()))
-                                    }
+    let content = html! {
+        @if pairs.is_empty() {
+            p { "Nobody approved anything." }
+        } @else {
+            p {
+                "The numbers count approved proposals. The darker a cell, the more of these "
+                "approvals came without a text and without evidence."
+            }
+            (scrolling("Who approved whom", html! {
+                table class="matrix" {
+                    thead { tr {
+                        th scope="col" { "Approver" }
+                        @for author in &members { th scope="col" { "by " (author) } }
+                    } }
+                    tbody {
+                        @for approver in &members {
+                            tr {
+                                th scope="row" { (approver) }
+                                @for author in &members {
+                                    (cell(pairs.get(&(*approver, *author)).copied()))
                                 }
                             }
                         }
                     }
-                }))
-            }
+                }
+            }))
         }
-    }
+    };
+    section("approvals", "Who approved whom", content)
 }
 
 fn cell(pair: Option<&ApprovalPair>) -> Markup {

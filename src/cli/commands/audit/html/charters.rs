@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, minute, said, scrolling};
+use super::parts::{Index, minute, said, scrolling, section};
 use super::timeline::Axis;
 use crate::charter::MemberName;
 use crate::client::evidence::audit::report::{CharterMember, CharterPeriod, Report};
@@ -63,38 +63,36 @@ fn properties(member: &CharterMember) -> String {
 /// The charters, and their members.
 pub fn charters(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Markup {
     let charters = &report.charters;
-    html! {
-        section aria-labelledby="charters" {
-            h2 id="charters" { "Charters" }
-            ol class="charters" {
-                @for (period, place) in charters.iter().zip(1..) { (charter(period, place, index)) }
-            }
-            h3 { "Who could approve, and when" }
-            (scrolling("Who could approve, and when", html! {
-                table class="members" {
-                    thead { tr {
-                        th scope="col" { "Member" }
-                        th scope="col" { "Declared as" }
-                        th scope="col" { "Charters" }
-                        @if axis.is_some() { th scope="col" { "During the timeline" } }
-                    } }
-                    tbody {
-                        @for tenure in tenures(charters) {
-                            tr {
-                                th scope="row" { (tenure.name) }
-                                td { (tenure.properties) }
-                                td {
-                                    (tenure.first + 1)
-                                    @if tenure.last > tenure.first { " to " (tenure.last + 1) }
-                                }
-                                @if let Some(axis) = axis { td { (bar(&tenure, charters, axis)) } }
+    let content = html! {
+        ol class="charters" {
+            @for (period, place) in charters.iter().zip(1..) { (charter(period, place, index)) }
+        }
+        h3 { "Who could approve, and when" }
+        (scrolling("Who could approve, and when", html! {
+            table class="members" {
+                thead { tr {
+                    th scope="col" { "Member" }
+                    th scope="col" { "Declared as" }
+                    th scope="col" { "Charters" }
+                    @if axis.is_some() { th scope="col" { "During the timeline" } }
+                } }
+                tbody {
+                    @for tenure in tenures(charters) {
+                        tr {
+                            th scope="row" { (tenure.name) }
+                            td { (tenure.properties) }
+                            td {
+                                (tenure.first + 1)
+                                @if tenure.last > tenure.first { " to " (tenure.last + 1) }
                             }
+                            @if let Some(axis) = axis { td { (bar(&tenure, charters, axis)) } }
                         }
                     }
                 }
-            }))
-        }
-    }
+            }
+        }))
+    };
+    section("charters", "Charters", content)
 }
 
 fn charter(period: &CharterPeriod, place: usize, index: &Index<'_>) -> Markup {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, day, minute, said, value};
+use super::parts::{Index, day, minute, said, section, value};
 use crate::cli::commands::audit::text::duration;
 use crate::cli::texts::decision_record::{
     check_marks, cherry_pick_words, exception_words, grounds_clause, merge_words, signers,
@@ -24,22 +24,20 @@ pub fn decisions(report: &Report, index: &Index<'_>) -> Markup {
     let rows = &report.decisions;
     let certificates = rows.iter().filter_map(|row| row.certificate.as_ref());
     let with_certificates = certificates.map(String::len).sum::<usize>() <= CERTIFICATE_BYTES;
-    html! {
-        section aria-labelledby="decisions" {
-            h2 id="decisions" { "Decisions" }
-            @if rows.is_empty() {
-                p { "Nothing was decided in the period." }
-            } @else {
-                p {
-                    "Open a decision to see who judged it. "
-                    code { "git quorum certificate ID -o FILE" }
-                    " writes the signatures of a quorum to a file that anybody can check."
-                }
-                (filter(report))
-                @for row in rows { (decision(row, index, with_certificates)) }
+    let content = html! {
+        @if rows.is_empty() {
+            p { "Nothing was decided in the period." }
+        } @else {
+            p {
+                "Open a decision to see who judged it. "
+                code { "git quorum certificate ID -o FILE" }
+                " writes the signatures of a quorum to a file that anybody can check."
             }
+            (filter(report))
+            @for row in rows { (decision(row, index, with_certificates)) }
         }
-    }
+    };
+    section("decisions", "Decisions", content)
 }
 
 /// The search field, hidden until the page's script runs. It suggests exceptions, refs and authors.

@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 
-use super::parts::{Index, minute, said, scrolling, titled};
+use super::parts::{Index, minute, said, scrolling, section, titled};
 use crate::client::evidence::audit::report::{Exception, Report, Undecided};
 
 /// How many decisions a row names. The others have its mark in the list of decisions.
@@ -13,28 +13,26 @@ const NAMED: usize = 6;
 pub fn exceptions(report: &Report, index: &Index<'_>) -> Markup {
     let all = report.exceptions.iter();
     let (found, clean): (Vec<_>, Vec<_>) = all.partition(|row| !row.decisions.is_empty());
-    html! {
-        section aria-labelledby="exceptions" {
-            h2 id="exceptions" { "Exceptions" }
-            p { "An exception is not a fault. It is a decision that you should understand." }
-            @if !found.is_empty() {
-                (scrolling("Exceptions", html! {
-                    table {
-                        thead { tr {
-                            th scope="col" { "What is unusual" }
-                            th scope="col" class="number" { "Decisions" }
-                            th scope="col" { "Which" }
-                        } }
-                        tbody { @for exception in found { (row(exception, index)) } }
-                    }
-                }))
-            }
-            @if !clean.is_empty() {
-                p { "Asked about every decision, without a finding:" }
-                ul class="clean" { @for exception in clean { li { (exception.text) } } }
-            }
+    let content = html! {
+        p { "An exception is not a fault. It is a decision that you should understand." }
+        @if !found.is_empty() {
+            (scrolling("Exceptions", html! {
+                table {
+                    thead { tr {
+                        th scope="col" { "What is unusual" }
+                        th scope="col" class="number" { "Decisions" }
+                        th scope="col" { "Which" }
+                    } }
+                    tbody { @for exception in found { (row(exception, index)) } }
+                }
+            }))
         }
-    }
+        @if !clean.is_empty() {
+            p { "Asked about every decision, without a finding:" }
+            ul class="clean" { @for exception in clean { li { (exception.text) } } }
+        }
+    };
+    section("exceptions", "Exceptions", content)
 }
 
 fn row(exception: &Exception, index: &Index<'_>) -> Markup {
@@ -64,8 +62,7 @@ fn row(exception: &Exception, index: &Index<'_>) -> Markup {
 pub fn sample(report: &Report, index: &Index<'_>) -> Markup {
     html! {
         @if let Some(sample) = &report.sample {
-            section aria-labelledby="sample" {
-                h2 id="sample" { "Sample" }
+            (section("sample", "Sample", html! {
                 p {
                     (sample.drawn.len()) " of " (sample.of) " decisions, sampled with the seed "
                     (said(&sample.seed)) "."
@@ -75,44 +72,42 @@ pub fn sample(report: &Report, index: &Index<'_>) -> Markup {
                         li { (titled(row)) }
                     }
                 }
-            }
+            }))
         }
     }
 }
 
 /// The proposals that were not decided.
 pub fn undecided(proposals: &[Undecided]) -> Markup {
-    html! {
-        section aria-labelledby="undecided" {
-            h2 id="undecided" { "Not decided" }
-            @if proposals.is_empty() {
-                p { "Every proposal of the period was decided." }
-            } @else {
-                (scrolling("Not decided", html! {
-                    table {
-                        thead { tr {
-                            th scope="col" { "Proposal" }
-                            th scope="col" { "State" }
-                            th scope="col" { "About" }
-                            th scope="col" { "Author" }
-                            th scope="col" { "Proposed" }
-                            th scope="col" { "Id" }
-                        } }
-                        tbody {
-                            @for proposal in proposals {
-                                tr {
-                                    th scope="row" { (said(&proposal.title)) }
-                                    td { (proposal.state.as_str()) }
-                                    td { (said(&format!("{:#}", proposal.subject))) }
-                                    td { (proposal.proposer) }
-                                    td { (minute(&proposal.proposed)) }
-                                    td { code { (proposal.proposal.short()) } }
-                                }
+    let content = html! {
+        @if proposals.is_empty() {
+            p { "Every proposal of the period was decided." }
+        } @else {
+            (scrolling("Not decided", html! {
+                table {
+                    thead { tr {
+                        th scope="col" { "Proposal" }
+                        th scope="col" { "State" }
+                        th scope="col" { "About" }
+                        th scope="col" { "Author" }
+                        th scope="col" { "Proposed" }
+                        th scope="col" { "Id" }
+                    } }
+                    tbody {
+                        @for proposal in proposals {
+                            tr {
+                                th scope="row" { (said(&proposal.title)) }
+                                td { (proposal.state.as_str()) }
+                                td { (said(&format!("{:#}", proposal.subject))) }
+                                td { (proposal.proposer) }
+                                td { (minute(&proposal.proposed)) }
+                                td { code { (proposal.proposal.short()) } }
                             }
                         }
                     }
-                }))
-            }
+                }
+            }))
         }
-    }
+    };
+    section("undecided", "Not decided", content)
 }

@@ -18,7 +18,7 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 
 use crate::client::evidence::audit::report::{LaneEnd, Report};
 use crate::id::Digest;
-use parts::{Index, said, scrolling};
+use parts::{Index, said, scrolling, section};
 use timeline::Axis;
 
 const STYLE: &str = include_str!("report.css");
@@ -59,10 +59,9 @@ pub fn page(report: &Report) -> String {
                     (decisions::decisions(report, &index))
                     (exceptions::undecided(&report.undecided))
                     (lanes(&report.population.lanes))
-                    section aria-labelledby="limits" {
-                        h2 id="limits" { "What this report cannot show" }
+                    (section("limits", "What this report cannot show", html! {
                         ul { @for limit in &report.not_shown { li { (limit) } } }
-                    }
+                    }))
                 }
                 script { (PreEscaped(SCRIPT)) }
             }
@@ -118,33 +117,31 @@ fn contents(report: &Report) -> Markup {
 }
 
 fn lanes(ends: &[LaneEnd]) -> Markup {
-    html! {
-        section aria-labelledby="lanes" {
-            h2 id="lanes" { "To compare with another clone" }
-            p {
-                "A server can hide entries from a clone. These are the last entries of each member "
-                "here. If another clone has a higher number, entries are missing from this report."
-            }
-            (scrolling("Last entries", html! {
-                table {
-                    thead { tr {
-                        th scope="col" { "Member" }
-                        th scope="col" class="number" { "Number" }
-                        th scope="col" { "Last entry" }
-                    } }
-                    tbody {
-                        @for end in ends {
-                            tr {
-                                th scope="row" { (end.member) }
-                                td class="number" { (end.seq) }
-                                td { code { (end.entry) } }
-                            }
+    let content = html! {
+        p {
+            "A server can hide entries from a clone. These are the last entries of each member "
+            "here. If another clone has a higher number, entries are missing from this report."
+        }
+        (scrolling("Last entries", html! {
+            table {
+                thead { tr {
+                    th scope="col" { "Member" }
+                    th scope="col" class="number" { "Number" }
+                    th scope="col" { "Last entry" }
+                } }
+                tbody {
+                    @for end in ends {
+                        tr {
+                            th scope="row" { (end.member) }
+                            td class="number" { (end.seq) }
+                            td { code { (end.entry) } }
                         }
                     }
                 }
-            }))
-        }
-    }
+            }
+        }))
+    };
+    section("lanes", "To compare with another clone", content)
 }
 
 #[cfg(test)]

@@ -77,6 +77,11 @@ pub fn titled(row: &DecisionRow) -> Markup {
     html! { a href={ "#d" (row.number) } { (row.number) ". " (said(&row.dossier.title)) } }
 }
 
+/// A part of the page under its heading. The table of contents links to `id`.
+pub fn section(id: &str, heading: &str, content: Markup) -> Markup {
+    html! { section aria-labelledby=(id) { h2 id=(id) { (heading) } (content) } }
+}
+
 /// A table that scrolls by itself where the page is too narrow for it.
 pub fn scrolling(label: &str, table: Markup) -> Markup {
     html! { div class="wide" tabindex="0" role="region" aria-label=(label) { (table) } }

@@ -2,28 +2,26 @@
 
 use maud::{Markup, html};
 
-use super::parts::scrolling;
+use super::parts::{scrolling, section};
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::commands::audit::reviewers::{HEAD, LEGEND, cells, signs};
 
 pub fn reviewers(all: &[Reviewer]) -> Markup {
     let [first, others @ ..] = HEAD;
-    html! {
-        section aria-labelledby="reviewers" {
-            h2 id="reviewers" { "Reviewers" }
-            (scrolling("Reviewers", html! {
-                table {
-                    thead { tr {
-                        th scope="col" { (first) }
-                        @for name in others { th scope="col" class="number" { (name) } }
-                    } }
-                    tbody { @for reviewer in all { (row(reviewer)) } }
-                }
-            }))
-            @for sign in all.iter().flat_map(signs) { p class="marked" { (sign) } }
-            p { (LEGEND) }
-        }
-    }
+    let content = html! {
+        (scrolling("Reviewers", html! {
+            table {
+                thead { tr {
+                    th scope="col" { (first) }
+                    @for name in others { th scope="col" class="number" { (name) } }
+                } }
+                tbody { @for reviewer in all { (row(reviewer)) } }
+            }
+        }))
+        @for sign in all.iter().flat_map(signs) { p class="marked" { (sign) } }
+        p { (LEGEND) }
+    };
+    section("reviewers", "Reviewers", content)
 }
 
 fn row(reviewer: &Reviewer) -> Markup {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 
-use super::parts::{Index, day};
+use super::parts::{Index, day, section};
 use crate::cli::commands::audit::text::delay_words;
 use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::{parse_date, rfc3339};
@@ -180,37 +180,35 @@ pub fn timeline(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
         .filter(|time| (axis.from..=axis.to).contains(time))
         .map(|time| axis.column(time))
         .collect();
-    html! {
-        section aria-labelledby="timeline" {
-            h2 id="timeline" { "Timeline" }
-            figure {
-                // The list of decisions says the same to readers who do not see the drawing.
-                div aria-hidden="true" {
-                    @for track in tracks(&report.decisions) {
-                        (track_drawing(&track, index, axis, &changes))
-                    }
-                    svg height="20" {
-                        @for day in axis.ticks() {
-                            @let place = format!("{}%", axis.place(&day));
-                            line x1=(place) x2=(place) y2="6" {}
-                            text x=(place) y="18" { (day) }
-                        }
-                    }
+    let content = html! {
+        figure {
+            // The list of decisions says the same to readers who do not see the drawing.
+            div aria-hidden="true" {
+                @for track in tracks(&report.decisions) {
+                    (track_drawing(&track, index, axis, &changes))
                 }
-                figcaption {
-                    "A mark leads to its decision, and a tall one to the first of several. "
-                    span class="key" { "One with an exception" } " "
-                    @if !report.population.unexplained.is_empty() {
-                        span class="key alarm" { "After a move that nobody decided" } " "
-                    }
-                    @if !changes.is_empty() { span class="key line" { "A new charter" } }
-                    @if let Some(delays) = &report.delays {
-                        p { "Time " (delay_words(delays)) "." }
+                svg height="20" {
+                    @for day in axis.ticks() {
+                        @let place = format!("{}%", axis.place(&day));
+                        line x1=(place) x2=(place) y2="6" {}
+                        text x=(place) y="18" { (day) }
                     }
                 }
             }
+            figcaption {
+                "A mark leads to its decision, and a tall one to the first of several. "
+                span class="key" { "One with an exception" } " "
+                @if !report.population.unexplained.is_empty() {
+                    span class="key alarm" { "After a move that nobody decided" } " "
+                }
+                @if !changes.is_empty() { span class="key line" { "A new charter" } }
+                @if let Some(delays) = &report.delays {
+                    p { "Time " (delay_words(delays)) "." }
+                }
+            }
         }
-    }
+    };
+    section("timeline", "Timeline", content)
 }
 
 /// Draws a track. Marks in the same column are stacked.
