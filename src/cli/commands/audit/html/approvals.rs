@@ -26,19 +26,17 @@ pub fn approvals(pairs: &[ApprovalPair]) -> Markup {
                 "The numbers count approved proposals. The darker a cell, the more of these "
                 "approvals came without a text and without evidence."
             }
-            (scrolling("Who approved whom", html! {
-                table class="matrix" {
-                    thead { tr {
-                        th scope="col" { "Approver" }
-                        @for author in &members { th scope="col" { "by " (author) } }
-                    } }
-                    tbody {
-                        @for approver in &members {
-                            tr {
-                                th scope="row" { (approver) }
-                                @for author in &members {
-                                    (cell(pairs.get(&(*approver, *author)).copied()))
-                                }
+            (scrolling("Who approved whom", Some("matrix"), html! {
+                thead { tr {
+                    th scope="col" { "Approver" }
+                    @for author in &members { th scope="col" { "by " (author) } }
+                } }
+                tbody {
+                    @for approver in &members {
+                        tr {
+                            th scope="row" { (approver) }
+                            @for author in &members {
+                                (cell(pairs.get(&(*approver, *author)).copied()))
                             }
                         }
                     }

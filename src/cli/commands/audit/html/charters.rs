@@ -68,25 +68,23 @@ pub fn charters(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
             @for (period, place) in charters.iter().zip(1..) { (charter(period, place, index)) }
         }
         h3 { "Who could approve, and when" }
-        (scrolling("Who could approve, and when", html! {
-            table class="members" {
-                thead { tr {
-                    th scope="col" { "Member" }
-                    th scope="col" { "Declared as" }
-                    th scope="col" { "Charters" }
-                    @if axis.is_some() { th scope="col" { "During the timeline" } }
-                } }
-                tbody {
-                    @for tenure in tenures(charters) {
-                        tr {
-                            th scope="row" { (tenure.name) }
-                            td { (tenure.properties) }
-                            td {
-                                (tenure.first + 1)
-                                @if tenure.last > tenure.first { " to " (tenure.last + 1) }
-                            }
-                            @if let Some(axis) = axis { td { (bar(&tenure, charters, axis)) } }
+        (scrolling("Who could approve, and when", Some("members"), html! {
+            thead { tr {
+                th scope="col" { "Member" }
+                th scope="col" { "Declared as" }
+                th scope="col" { "Charters" }
+                @if axis.is_some() { th scope="col" { "During the timeline" } }
+            } }
+            tbody {
+                @for tenure in tenures(charters) {
+                    tr {
+                        th scope="row" { (tenure.name) }
+                        td { (tenure.properties) }
+                        td {
+                            (tenure.first + 1)
+                            @if tenure.last > tenure.first { " to " (tenure.last + 1) }
                         }
+                        @if let Some(axis) = axis { td { (bar(&tenure, charters, axis)) } }
                     }
                 }
             }

@@ -16,15 +16,13 @@ pub fn exceptions(report: &Report, index: &Index<'_>) -> Markup {
     let content = html! {
         p { "An exception is not a fault. It is a decision that you should understand." }
         @if !found.is_empty() {
-            (scrolling("Exceptions", html! {
-                table {
-                    thead { tr {
-                        th scope="col" { "What is unusual" }
-                        th scope="col" class="number" { "Decisions" }
-                        th scope="col" { "Which" }
-                    } }
-                    tbody { @for exception in found { (row(exception, index)) } }
-                }
+            (scrolling("Exceptions", None, html! {
+                thead { tr {
+                    th scope="col" { "What is unusual" }
+                    th scope="col" class="number" { "Decisions" }
+                    th scope="col" { "Which" }
+                } }
+                tbody { @for exception in found { (row(exception, index)) } }
             }))
         }
         @if !clean.is_empty() {
@@ -83,26 +81,24 @@ pub fn undecided(proposals: &[Undecided]) -> Markup {
         @if proposals.is_empty() {
             p { "Every proposal of the period was decided." }
         } @else {
-            (scrolling("Not decided", html! {
-                table {
-                    thead { tr {
-                        th scope="col" { "Proposal" }
-                        th scope="col" { "State" }
-                        th scope="col" { "About" }
-                        th scope="col" { "Author" }
-                        th scope="col" { "Proposed" }
-                        th scope="col" { "Id" }
-                    } }
-                    tbody {
-                        @for proposal in proposals {
-                            tr {
-                                th scope="row" { (said(&proposal.title)) }
-                                td { (proposal.state.as_str()) }
-                                td { (said(&format!("{:#}", proposal.subject))) }
-                                td { (proposal.proposer) }
-                                td { (minute(&proposal.proposed)) }
-                                td { code { (proposal.proposal.short()) } }
-                            }
+            (scrolling("Not decided", None, html! {
+                thead { tr {
+                    th scope="col" { "Proposal" }
+                    th scope="col" { "State" }
+                    th scope="col" { "About" }
+                    th scope="col" { "Author" }
+                    th scope="col" { "Proposed" }
+                    th scope="col" { "Id" }
+                } }
+                tbody {
+                    @for proposal in proposals {
+                        tr {
+                            th scope="row" { (said(&proposal.title)) }
+                            td { (proposal.state.as_str()) }
+                            td { (said(&format!("{:#}", proposal.subject))) }
+                            td { (proposal.proposer) }
+                            td { (minute(&proposal.proposed)) }
+                            td { code { (proposal.proposal.short()) } }
                         }
                     }
                 }

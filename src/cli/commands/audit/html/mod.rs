@@ -122,20 +122,18 @@ fn lanes(ends: &[LaneEnd]) -> Markup {
             "A server can hide entries from a clone. These are the last entries of each member "
             "here. If another clone has a higher number, entries are missing from this report."
         }
-        (scrolling("Last entries", html! {
-            table {
-                thead { tr {
-                    th scope="col" { "Member" }
-                    th scope="col" class="number" { "Number" }
-                    th scope="col" { "Last entry" }
-                } }
-                tbody {
-                    @for end in ends {
-                        tr {
-                            th scope="row" { (end.member) }
-                            td class="number" { (end.seq) }
-                            td { code { (end.entry) } }
-                        }
+        (scrolling("Last entries", None, html! {
+            thead { tr {
+                th scope="col" { "Member" }
+                th scope="col" class="number" { "Number" }
+                th scope="col" { "Last entry" }
+            } }
+            tbody {
+                @for end in ends {
+                    tr {
+                        th scope="row" { (end.member) }
+                        td class="number" { (end.seq) }
+                        td { code { (end.entry) } }
                     }
                 }
             }

@@ -83,7 +83,8 @@ pub fn section(id: &str, heading: &str, content: Markup) -> Markup {
 }
 
 /// A table that scrolls by itself where the page is too narrow for it.
-pub fn scrolling(label: &str, table: Markup) -> Markup {
+pub fn scrolling(label: &str, class: Option<&str>, rows: Markup) -> Markup {
+    let table = html! { table class=[class] { (rows) } };
     html! { div class="wide" tabindex="0" role="region" aria-label=(label) { (table) } }
 }
 

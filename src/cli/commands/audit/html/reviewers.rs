@@ -9,14 +9,12 @@ use crate::cli::commands::audit::reviewers::{HEAD, LEGEND, cells, signs};
 pub fn reviewers(all: &[Reviewer]) -> Markup {
     let [first, others @ ..] = HEAD;
     let content = html! {
-        (scrolling("Reviewers", html! {
-            table {
-                thead { tr {
-                    th scope="col" { (first) }
-                    @for name in others { th scope="col" class="number" { (name) } }
-                } }
-                tbody { @for reviewer in all { (row(reviewer)) } }
-            }
+        (scrolling("Reviewers", None, html! {
+            thead { tr {
+                th scope="col" { (first) }
+                @for name in others { th scope="col" class="number" { (name) } }
+            } }
+            tbody { @for reviewer in all { (row(reviewer)) } }
         }))
         @for sign in all.iter().flat_map(signs) { p class="marked" { (sign) } }
         p { (LEGEND) }
