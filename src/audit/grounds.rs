@@ -6,7 +6,7 @@ use super::judgements::judging;
 use crate::charter::MemberName;
 use crate::consensus::Tally;
 use crate::id::EntryId;
-use crate::ledger::{Entry, EntryIndex, Review, Statement, Verdict};
+use crate::ledger::{Dag, Entry, EntryIndex, Review, Statement, Verdict};
 
 /// The members whose word let a change be decided.
 #[derive(Debug, Default)]
@@ -102,6 +102,33 @@ pub(crate) fn approval_in<'a>(tally: &Tally, entry: &'a Entry, id: EntryId) -> O
         })
 }
 
+/// The entries with the precommits of a decision, and how many of them decide.
+pub(super) struct Precommits {
+    entries: Vec<EntryIndex>,
+    quorum: usize,
+}
+
+impl Precommits {
+    /// Returns the votes that decided a change, in any version or in a batch.
+    pub fn of(tally: &Tally, id: EntryId) -> Option<Self> {
+        let dag = tally.dag();
+        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
+        let decision = carriers.find_map(|carrier| tally.decision(carrier))?;
+        let entries = decision.precommits.values();
+        Some(Self {
+            entries: entries.filter_map(|entry| dag.find(*entry)).collect(),
+            quorum: dag.charter(decision.charter)?.charter.threshold().q,
+        })
+    }
+
+    /// Returns whether an entry builds on enough of them to know the decision.
+    pub fn are_known_to(&self, dag: &Dag, entry: EntryIndex) -> bool {
+        let votes = self.entries.iter();
+        let known = votes.filter(|vote| **vote != entry && dag.reaches(**vote, entry));
+        known.count() >= self.quorum
+    }
+}
+
 /// The precommits that decided a change. Leaves out those that knew the decision already.
 pub(crate) struct DecidingVotes<'a> {
     tally: &'a Tally,
@@ -112,25 +139,10 @@ impl<'a> DecidingVotes<'a> {
     /// Finds the votes for any version of the change, or for its batch. There are none before the
     /// decision.
     pub fn of(tally: &'a Tally, id: EntryId) -> Self {
-        let dag = tally.dag();
-        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
         let mut entries = Vec::new();
-        if let Some(decision) = carriers.find_map(|carrier| tally.decision(carrier))
-            && let Some(node) = dag.charter(decision.charter)
-        {
-            let all: Vec<_> = decision
-                .precommits
-                .values()
-                .filter_map(|it| dag.find(*it))
-                .collect();
-            for &vote in &all {
-                let earlier = all
-                    .iter()
-                    .filter(|other| **other != vote && dag.reaches(**other, vote));
-                if earlier.count() < node.charter.threshold().q {
-                    entries.push(vote);
-                }
-            }
+        if let Some(all) = Precommits::of(tally, id) {
+            entries.clone_from(&all.entries);
+            entries.retain(|vote| !all.are_known_to(tally.dag(), *vote));
         }
         Self { tally, entries }
     }

@@ -4,12 +4,13 @@ use std::collections::{HashMap, HashSet};
 
 use super::arrivals::decisions_about;
 use super::cherry_picks::cherry_picks;
+use super::grounds::Precommits;
 use super::judgements::judging;
 use crate::analysis::reviewers::{ChangeRecord, Fate, ReviewRecord};
 use crate::charter::RefName;
 use crate::consensus::{Proposal, Tally};
 use crate::id::EntryId;
-use crate::ledger::{Dag, EntryIndex, Statement, Verdict};
+use crate::ledger::{EntryIndex, Statement, Verdict};
 use crate::repo::Objects;
 use crate::store::Loaded;
 
@@ -53,7 +54,7 @@ impl<'a> RecordMaker<'a> {
         let (tally, dag) = (self.tally, self.tally.dag());
         let change = tally.ref_change(first.id)?;
         let proposed = dag.entry(first.place.entry).time;
-        let precommits = self.deciding_precommits(first.id);
+        let precommits = Precommits::of(tally, first.id);
         let mut reviews = Vec::new();
         for entry in judging(tally, first.id) {
             let index = dag.find(entry.id)?;
@@ -99,18 +100,6 @@ impl<'a> RecordMaker<'a> {
         })
     }
 
-    /// Returns the votes that decided a change, in any version or in a batch.
-    fn deciding_precommits(&self, id: EntryId) -> Option<Precommits> {
-        let (tally, dag) = (self.tally, self.tally.dag());
-        let mut carriers = tally.versions(id).chain(tally.deciding_batch(id));
-        let decision = carriers.find_map(|carrier| tally.decision(carrier))?;
-        let entries = decision.precommits.values();
-        Some(Precommits {
-            entries: entries.filter_map(|entry| dag.find(*entry)).collect(),
-            quorum: dag.charter(decision.charter)?.charter.threshold().q,
-        })
-    }
-
     fn fate_of_decided(&self, id: EntryId, reviews: &[ReviewRecord<'_>]) -> Fate {
         let is_rejected = reviews.iter().any(|review| {
             review.is_spot_check && self.tally.opinion(review.member, id) == Some(Verdict::Reject)
@@ -142,21 +131,6 @@ impl<'a> RecordMaker<'a> {
             }
         }
         Fate::Undecided
-    }
-}
-
-/// The entries with the precommits of a decision, and how many of them decide.
-struct Precommits {
-    entries: Vec<EntryIndex>,
-    quorum: usize,
-}
-
-impl Precommits {
-    /// Returns whether an entry builds on enough of them to know the decision.
-    fn are_known_to(&self, dag: &Dag, entry: EntryIndex) -> bool {
-        let votes = self.entries.iter();
-        let known = votes.filter(|vote| **vote != entry && dag.reaches(**vote, entry));
-        known.count() >= self.quorum
     }
 }
 
