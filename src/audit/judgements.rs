@@ -48,17 +48,7 @@ pub(crate) fn said_about(tally: &Tally, id: EntryId) -> Vec<Said<'_>> {
         let is_last = last_words.get(&(member, matter)) == Some(&verdict);
         said.is_taken_back = is_void || !is_last;
     }
-    // A clock can go back or stand still, but a lane cannot. So no statement comes before an earlier
-    // one of its member.
-    let mut latest = BTreeMap::new();
-    let mut timed = Vec::new();
-    for said in found {
-        let time = latest.entry(&said.entry.member).or_insert(said.entry.time);
-        *time = said.entry.time.max(*time);
-        timed.push((*time, said));
-    }
-    timed.sort_by_key(|(time, _)| *time);
-    timed.into_iter().map(|(_, said)| said).collect()
+    by_claimed_time(found, |said| said.entry)
 }
 
 /// Returns the statements about a proposal, votes aside: by member, and in the order of the lane.
@@ -107,14 +97,21 @@ pub(crate) fn judging(tally: &Tally, id: EntryId) -> Vec<&Entry> {
     let distinct: BTreeSet<_> = judged.flat_map(|v| tally.judging(v)).collect();
     let mut indices = Vec::from_iter(distinct);
     indices.sort_by_cached_key(|index| (dag.ancestor_count(*index), dag.entry(*index).id));
+    let entries = indices.into_iter().map(|index| dag.entry(index));
+    by_claimed_time(entries.collect(), |entry| *entry)
+}
+
+/// Sorts items by the times of their entries. A clock can go back or stand still, but a lane
+/// cannot. So no item comes before an earlier one of its member.
+fn by_claimed_time<'a, T>(items: Vec<T>, entry_of: impl Fn(&T) -> &'a Entry) -> Vec<T> {
     let mut latest: BTreeMap<&MemberName, u64> = BTreeMap::new();
     let mut timed = Vec::new();
-    for index in indices {
-        let entry = dag.entry(index);
+    for item in items {
+        let entry = entry_of(&item);
         let time = latest.entry(&entry.member).or_default();
         *time = entry.time.max(*time);
-        timed.push((*time, entry));
+        timed.push((*time, item));
     }
     timed.sort_by_key(|(time, _)| *time);
-    timed.into_iter().map(|(_, entry)| entry).collect()
+    timed.into_iter().map(|(_, item)| item).collect()
 }
