@@ -2,8 +2,6 @@
 //! refuse. The liar writes entries with the public functions of `ledger`, and pushes with plain
 //! Git. It does not have the member's sign state, so nothing on its machine stops it.
 
-use serde_json::Value;
-
 use super::cue::Cue;
 use super::play::Play;
 use crate::charter::{MemberName, PublicKey, Version};
@@ -126,11 +124,11 @@ impl Liar {
         let oid: Oid = printed
             .parse()
             .map_err(|e: crate::id::IdError| play.wrong(&e.to_string()))?;
-        let id = parse(&raw).map_err(|e| play.wrong(&e.to_string()))?.id;
+        let entry = parse(&raw).map_err(|e| play.wrong(&e.to_string()))?;
         Ok(Seen {
-            id,
+            id: entry.id,
             oid,
-            seq: sequence(&raw),
+            seq: entry.payload().map_or(0, |payload| payload.seq),
             raw,
         })
     }
@@ -138,18 +136,6 @@ impl Liar {
 
 fn unwritable(play: &Play, e: &crate::ledger::Reject) -> Failure {
     play.wrong(&format!("the lie cannot be written down: {e}"))
-}
-
-/// Returns the sequence number in the payload, the last line of an entry. Returns 0 for a genesis.
-fn sequence(raw: &[u8]) -> u64 {
-    let text = String::from_utf8_lossy(raw);
-    let payload: Option<Value> = text
-        .lines()
-        .last()
-        .and_then(|line| serde_json::from_str(line).ok());
-    payload
-        .and_then(|p| p.get("seq").and_then(Value::as_u64))
-        .unwrap_or(0)
 }
 
 /// Returns an approval.
