@@ -342,19 +342,12 @@ fn convict(play: &mut Play) -> Result<(), Failure> {
     play.run(&Cue::quorum("carol", &["sync"]))?;
     play.show(&Cue::quorum("carol", &["status"]).prints(&["equivocation (rule 7 (i))"]))?;
     let evidence = play.ask("carol", &["status"], "/evidence/shown")?;
-    play.fact(
-        "convicted",
-        json!(convicted(&evidence)),
-        convicted(&evidence) == BTreeSet::from([FAULTY.to_owned()]),
-    )?;
-    let rules: BTreeSet<_> = items(&evidence)
-        .map(|e| member(e, "rule"))
-        .filter_map(|rule| rule.as_str().map(str::to_owned))
-        .collect();
+    check_convicted(play, &evidence)?;
+    let rules = texts_of(&evidence, "rule");
     play.fact(
         "rules",
         json!(rules),
-        rules == BTreeSet::from(["equivocation".to_owned()]),
+        rules == BTreeSet::from(["equivocation"]),
     )?;
     let signed = list_directory(&play.stage.state(FAULTY))?.len();
     play.fact(
@@ -364,11 +357,16 @@ fn convict(play: &mut Play) -> Result<(), Failure> {
     )
 }
 
-fn convicted(evidence: &Value) -> BTreeSet<String> {
-    items(evidence)
-        .map(|e| member(e, "member"))
-        .filter_map(|name| name.as_str().map(str::to_owned))
-        .collect()
+/// Checks that the evidence convicts the faulty member, and nobody else.
+fn check_convicted(play: &mut Play, evidence: &Value) -> Result<(), Failure> {
+    let members = texts_of(evidence, "member");
+    let holds = members == BTreeSet::from([FAULTY]);
+    play.fact("convicted", json!(members), holds)
+}
+
+fn texts_of<'a>(list: &'a Value, field: &str) -> BTreeSet<&'a str> {
+    let values = items(list).filter_map(|item| item.get(field));
+    values.filter_map(Value::as_str).collect()
 }
 
 fn land(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
@@ -412,12 +410,7 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let backed =
         items(&member(&member(&found, "refs"), "shown")).all(|r| member(r, "backing") == "backed");
     play.fact("backed", json!(backed), backed)?;
-    let members = convicted(&member(&member(&found, "evidence"), "shown"));
-    play.fact(
-        "convicted",
-        json!(members),
-        members == BTreeSet::from([FAULTY.to_owned()]),
-    )
+    check_convicted(play, &member(&member(&found, "evidence"), "shown"))
 }
 
 /// Returns the proposal with this title in a status. `by` is its proposer.
