@@ -230,16 +230,6 @@ impl ClonePlan<'_> {
         }
     }
 
-    /// Returns what all scripts need to know.
-    fn filling(&self) -> Filling<'_> {
-        Filling {
-            program: self.program,
-            chained: None,
-            earlier: None,
-            sharing: self.layout.sharing,
-        }
-    }
-
     fn hook_file(&self, event: &'static str) -> HookFile {
         HookFile::new(&self.layout, event)
     }
@@ -336,7 +326,7 @@ fn put_scripts(
             } else {
                 None
             },
-            ..plan.filling()
+            ..Filling::new(plan.program, plan.layout.sharing)
         };
         let text = script::filled(text, filling)?;
         let path = place_in_ours(plan, event, changes)?;
@@ -377,14 +367,7 @@ fn place_in_ours(
 
 fn put_files(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     for (event, text) in CLONE_HOOKS {
-        let fill = |chained: Option<&Path>| {
-            let filling = Filling {
-                chained,
-                ..plan.filling()
-            };
-            script::filled(text, filling)
-        };
-        plan.hook_file(event).put(fill, changes)?;
+        plan.hook_file(event).put(text, plan.program, changes)?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use super::error::InstallError;
 use super::hook_kind::{HookKind, look};
 use super::layout::{InstallLayout, ORIGINAL_SUFFIX};
+use super::script::Filling;
 use super::{relay, script};
 use crate::repo::{FileKind, Sharing, is_executable};
 
@@ -100,10 +101,11 @@ impl HookFile {
         is_executable(&hook) && contains(&start, RUNS_LEGACY) && script::is_ours(&self.legacy())
     }
 
-    /// Installs our script. `fill` makes its text, with the path of the hook that runs after it.
+    /// Installs a script of ours that calls `program`, and then the hook that was here before.
     pub fn put(
         &self,
-        fill: impl Fn(Option<&Path>) -> Result<String, InstallError>,
+        template: &str,
+        program: &Path,
         changes: &mut Vec<String>,
     ) -> Result<(), InstallError> {
         let place = if self.manager_runs_ours() {
@@ -113,14 +115,17 @@ impl HookFile {
             self.make_room(changes)?;
             self.hook()
         };
+        let mut filling = Filling::new(program, self.sharing);
         let original = self.original();
         if script::exists(&original) {
             let relay = relay::to_original(&self.hook(), &original, &look(&original))?;
             script::write_file(&self.chained, &relay, FileKind::Script, self.sharing)?;
-            let text = fill(Some(&self.chained))?;
+            filling.chained = Some(&self.chained);
+            let text = script::filled(template, filling)?;
             return script::write(&place, &text, self.sharing, changes);
         }
-        script::write(&place, &fill(None)?, self.sharing, changes)?;
+        let text = script::filled(template, filling)?;
+        script::write(&place, &text, self.sharing, changes)?;
         script::remove(&self.chained).map(drop)
     }
 
@@ -267,20 +272,11 @@ mod tests {
 
         fn put(&self) -> Vec<String> {
             let mut changes = Vec::new();
-            let text = |chained: Option<&Path>| {
-                let ours = format!(
-                    "#!/bin/sh\n{}\nchained=@CHAINED@\necho ours\ntest -z \"$chained\" || exec \"$chained\" \"$@\"\n",
-                    script::MARK
-                );
-                let filling = script::Filling {
-                    program: Path::new("/x"),
-                    chained,
-                    earlier: None,
-                    sharing: Sharing::Umask,
-                };
-                script::filled(&ours, filling)
-            };
-            self.file.put(text, &mut changes).unwrap();
+            let ours = format!(
+                "#!/bin/sh\n{}\nchained=@CHAINED@\necho ours\ntest -z \"$chained\" || exec \"$chained\" \"$@\"\n",
+                script::MARK
+            );
+            self.file.put(&ours, Path::new("/x"), &mut changes).unwrap();
             changes
         }
 

@@ -71,6 +71,18 @@ pub(super) struct Filling<'a> {
     pub sharing: Sharing,
 }
 
+impl<'a> Filling<'a> {
+    /// For a script after which no hook runs.
+    pub fn new(program: &'a Path, sharing: Sharing) -> Self {
+        Self {
+            program,
+            chained: None,
+            earlier: None,
+            sharing,
+        }
+    }
+}
+
 /// Fills in a script.
 pub(super) fn filled(script: &str, filling: Filling<'_>) -> Result<String, InstallError> {
     let program = quoted(filling.program)?;

@@ -14,7 +14,6 @@ use super::error::InstallError;
 use super::forge::Forge;
 use super::hook_file::HookFile;
 use super::layout::InstallLayout;
-use super::script::Filling;
 use super::single_hook::{SingleHook, remove_from_forge};
 use super::uninstall::{self, Uninstalled};
 use super::{relay, script};
@@ -246,16 +245,7 @@ fn apply_plan(
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
     for hook in &HOOKS {
-        let fill = |chained: Option<&Path>| {
-            let filling = Filling {
-                program: &plan.options.program,
-                chained,
-                earlier: None,
-                sharing: layout.sharing,
-            };
-            script::filled(hook.script, filling)
-        };
-        HookFile::new(layout, hook.event).put(fill, changes)?;
+        HookFile::new(layout, hook.event).put(hook.script, &plan.options.program, changes)?;
     }
     let mut settings = ServerSettings {
         repo,

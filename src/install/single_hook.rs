@@ -57,42 +57,31 @@ impl SingleHook {
         changes: &mut Vec<String>,
     ) -> Result<(), InstallError> {
         let sharing = layout.sharing;
-        let filling = Filling {
-            program,
-            chained: None,
-            earlier: None,
-            sharing,
-        };
+        let pre_receive = self.with_settings(PRE_RECEIVE);
         let Some(forge) = self.forge else {
-            return HookFile::new(layout, "pre-receive").put(
-                |chained| self.filled(PRE_RECEIVE, Filling { chained, ..filling }),
-                changes,
-            );
+            return HookFile::new(layout, "pre-receive").put(&pre_receive, program, changes);
         };
         let hook = self.path(root);
         if is_foreign(&hook) {
             return Err(InstallError::PlaceTaken(hook));
         }
-        script::write(&hook, &self.filled(PRE_RECEIVE, filling)?, sharing, changes)?;
+        let filling = Filling::new(program, sharing);
+        let text = script::filled(&pre_receive, filling)?;
+        script::write(&hook, &text, sharing, changes)?;
         let second = root.join(TRANSACTION_HOOK);
         // GitLab runs no such hook of a repository. `doctor` reports a place that is taken.
         if self.shadow || forge == Forge::GitLab || is_foreign(&second) {
             return Ok(());
         }
-        script::write(
-            &second,
-            &self.filled(TRANSACTION, filling)?,
-            sharing,
-            changes,
-        )
+        let text = script::filled(&self.with_settings(TRANSACTION), filling)?;
+        script::write(&second, &text, sharing, changes)
     }
 
-    fn filled(&self, template: &str, filling: Filling<'_>) -> Result<String, InstallError> {
-        let text = template
+    fn with_settings(&self, template: &str) -> String {
+        template
             .replace("@LEDGER@", &self.ledger.to_string())
             .replace("@FORGE@", self.forge.map_or("", Forge::name))
-            .replace("@SHADOW@", &self.shadow.to_string());
-        script::filled(&text, filling)
+            .replace("@SHADOW@", &self.shadow.to_string())
     }
 }
 
