@@ -440,10 +440,7 @@ fn add_block(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
         // Written last, so that the stamp is younger than the settings.
         let stamp = plan.layout.stamp();
         let written = plan.layout.sharing.write(&stamp, b"");
-        written.map_err(|source| InstallError::Write {
-            path: stamp,
-            source,
-        })?;
+        written.map_err(InstallError::write(&stamp))?;
     }
     Ok(())
 }

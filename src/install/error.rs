@@ -1,6 +1,6 @@
 //! Why an installation or a removal failed. Knows nothing of how it is printed.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::id::EntryId;
 use crate::repo::RepoError;
@@ -64,4 +64,12 @@ pub enum InstallError {
     Unfounded,
     #[error(transparent)]
     Repo(#[from] RepoError),
+}
+
+impl InstallError {
+    /// Returns a function that turns the cause of a failed write to `path` into an error.
+    pub(super) fn write(path: &Path) -> impl FnOnce(std::io::Error) -> Self {
+        let path = path.to_owned();
+        move |source| Self::Write { path, source }
+    }
 }

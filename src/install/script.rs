@@ -156,10 +156,7 @@ pub(super) fn write_file(
     {
         return Ok(false);
     }
-    replace_file(path, text, kind, sharing).map_err(|source| InstallError::Write {
-        path: path.to_owned(),
-        source,
-    })?;
+    replace_file(path, text, kind, sharing).map_err(InstallError::write(path))?;
     Ok(true)
 }
 
@@ -181,20 +178,14 @@ pub(super) fn remove(path: &Path) -> Result<bool, InstallError> {
     match fs::remove_file(path) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(false),
-        Err(source) => Err(InstallError::Write {
-            path: path.to_owned(),
-            source,
-        }),
+        Err(source) => Err(InstallError::write(path)(source)),
     }
 }
 
 /// Renames a file, replacing the file at `to`.
 pub(super) fn rename(from: &Path, to: &Path) -> Result<(), InstallError> {
     fault::point("install.rename");
-    fs::rename(from, to).map_err(|source| InstallError::Write {
-        path: to.to_owned(),
-        source,
-    })?;
+    fs::rename(from, to).map_err(InstallError::write(to))?;
     // If both are hard links to one file, renaming leaves both names.
     remove(from).map(drop)
 }
