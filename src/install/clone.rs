@@ -279,34 +279,26 @@ fn apply_plan(
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
     let layout = &plan.layout;
-    write_protected(layout, patterns, changes)?;
+    // With this list the scripts need not start the program for refs that are not protected.
+    write_plain(layout, &layout.protected(), &lines_of(patterns), changes)?;
     match plan.manner {
         Manner::Config => put_scripts(plan, |_| Ok(None), changes)?,
         Manner::Files => put_files(plan, changes)?,
         Manner::Folder => put_directory(plan, changes)?,
     }
-    if script::write_file(
-        &layout.settings(),
-        &plan.settings()?,
-        FileKind::Plain,
-        layout.sharing,
-    )? {
-        changes.push(format!("wrote {}", layout.settings().display()));
-    }
+    write_plain(layout, &layout.settings(), &plan.settings()?, changes)?;
     add_block(plan, changes)?;
     take_other_manners_away(plan, changes)
 }
 
-/// Writes the list that the scripts read. With it they need not start the program for refs that are
-/// not protected.
-fn write_protected(
+fn write_plain(
     layout: &InstallLayout,
-    patterns: &[RefPattern],
+    path: &Path,
+    text: &str,
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
-    let (path, text) = (layout.protected(), lines_of(patterns));
-    if script::write_file(&path, &text, FileKind::Plain, layout.sharing)? {
-        changes.push(format!("wrote {}", layout.protected().display()));
+    if script::write_file(path, text, FileKind::Plain, layout.sharing)? {
+        changes.push(format!("wrote {}", path.display()));
     }
     Ok(())
 }
