@@ -16,7 +16,7 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, write_new};
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::session::{Session, check_whole, usual_remote};
+use crate::client::session::{Session, usual_remote};
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::{PAYLOAD_TYPE, Subject};
 use crate::id::{EntryId, Oid};
@@ -65,8 +65,7 @@ pub struct Attested {
 
 /// Verifies the present value of a protected ref, and writes a signed summary to a new file.
 pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<Attested>> {
-    check_whole(&repo)?;
-    let session = Session::open_afresh(repo, context, None)?;
+    let session = Session::open_whole(repo, context)?;
     session.check_complete()?;
     session.check_pinned()?;
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;

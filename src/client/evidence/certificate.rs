@@ -13,7 +13,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{json_line, read_json, write_new};
-use crate::client::session::{Session, check_whole};
+use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::{Subject, Tally};
 use crate::id::{Digest, EntryId};
@@ -89,8 +89,7 @@ pub fn write_certificate(
     typed: &str,
     file: &Path,
 ) -> Result<Answer<Certified>> {
-    check_whole(&repo)?;
-    let session = Session::open_afresh(repo, context, None)?;
+    let session = Session::open_whole(repo, context)?;
     let tally = &session.loaded.tally;
     let asked = session.proposal(typed)?;
     let proposal = tally.current_version(asked);

@@ -12,7 +12,7 @@ use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::error::Result;
 use crate::client::file::{json_line, write_new};
-use crate::client::session::{Session, check_whole};
+use crate::client::session::Session;
 use crate::client::{Context, Identity, NextStep, WriteOptions};
 use crate::id::EntryId;
 use crate::repo::Repo;
@@ -40,8 +40,7 @@ pub fn write_checkpoint(
     context: &Context,
     file: &Path,
 ) -> Result<Answer<Checkpointed>> {
-    check_whole(&repo)?;
-    let session = Session::open_afresh(repo, context, None)?;
+    let session = Session::open_whole(repo, context)?;
     session.check_complete()?;
     let checkpoint = checkpoint_of(&session, rfc3339(context.clock.entry_time()))?;
     let (statement, signed_data) = checkpoint.to_statement();

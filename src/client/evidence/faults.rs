@@ -12,7 +12,7 @@ use crate::client::error::Result;
 use crate::client::input::known_author;
 use crate::client::list::Bounded;
 use crate::client::note::describe_lane_event;
-use crate::client::session::{Session, check_whole};
+use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::{BrokenSlot, own_tips};
 use crate::id::EntryId;
@@ -113,8 +113,7 @@ pub struct ForkEnds {
 
 /// Lists faults. Checks every signature again. The result is negative if something was found.
 pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<FaultsView>> {
-    check_whole(&repo)?;
-    let mut session = Session::open_afresh(repo, context, None)?;
+    let mut session = Session::open_whole(repo, context)?;
     let mut observed = match &request.remote {
         Some(remote) => ask(&mut session, remote)?,
         None => Vec::new(),

@@ -13,7 +13,7 @@ use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::file::{read_proof, write_new};
 use crate::client::list::Bounded;
-use crate::client::session::{Session, check_whole, find_id};
+use crate::client::session::{Session, find_id};
 use crate::client::{Code, Context, NextStep};
 use crate::consensus::Fault;
 use crate::id::EntryId;
@@ -71,8 +71,7 @@ pub struct CheckedProof {
 
 /// Writes a proof of a fault to a new file.
 pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Answer<Proved>> {
-    check_whole(&repo)?;
-    let session = Session::open_afresh(repo, context, None)?;
+    let session = Session::open_whole(repo, context)?;
     let tally = &session.loaded.tally;
     let faults = tally.faults();
     let ids = faults.iter().map(|fault| fault.id);

@@ -187,6 +187,12 @@ impl Session {
         Ok(session)
     }
 
+    /// Refuses a clone whose history has holes, and reads the ledger of any other clone afresh.
+    pub(crate) fn open_whole(repo: Repo, context: &Context) -> Result<Session> {
+        check_whole(&repo)?;
+        Session::open_afresh(repo, context, None)
+    }
+
     fn open_with(
         repo: Repo,
         context: &Context,

@@ -21,8 +21,8 @@ use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
 use crate::client::error::Result;
+use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::session::{Session, check_whole};
 use crate::client::{Context, NextStep};
 use crate::consensus::{ConditionKind, Subject, Tally};
 use crate::id::EntryId;
@@ -80,7 +80,7 @@ pub const REVIEWERS_NOT_SHOWN: &str = "The measures of reviewers are reasons to 
 
 /// Makes the report. A violation is a part of the report, not a negative result.
 pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    let session = open_whole(repo, context)?;
+    let session = Session::open_whole(repo, context)?;
     let report = report_of(&session, request)?;
     answer(session, report)
 }
@@ -88,7 +88,7 @@ pub fn audit(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Re
 /// Makes the report, with the measures of each reviewer. They cover the changes of refs that were
 /// proposed in the period.
 pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result<Answer<Report>> {
-    let session = open_whole(repo, context)?;
+    let session = Session::open_whole(repo, context)?;
     let mut report = report_of(&session, request)?;
     let moments = Moments::new(&session.loaded.tally);
     let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
@@ -99,11 +99,6 @@ pub fn audit_reviewers(repo: Repo, context: &Context, request: &Audit) -> Result
     report.reviewers = Some(reviewers(&records));
     report.not_shown.push(REVIEWERS_NOT_SHOWN);
     answer(session, report)
-}
-
-fn open_whole(repo: Repo, context: &Context) -> Result<Session> {
-    check_whole(&repo)?;
-    Session::open_afresh(repo, context, None)
 }
 
 fn answer(session: Session, report: Report) -> Result<Answer<Report>> {
