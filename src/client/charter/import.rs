@@ -150,10 +150,7 @@ fn adds_no_rule(source: &Source) -> Remark {
     let (Source::GitHub(path) | Source::GitLab(path) | Source::Prow(path) | Source::Ruleset(path)) =
         source;
     Remark {
-        place: Place {
-            file: path.display().to_string(),
-            line: None,
-        },
+        place: Place::file(&path.display().to_string()),
         effect: Effect::LeftOut,
         text: "It has no rule that adds anything to the draft. Check that this is the right file."
             .to_owned(),

@@ -15,7 +15,7 @@ use crate::audit::proof::PROOF_BYTES;
 use crate::audit::{LaneComparison, Location, Relation, audit_ref, compare_lanes};
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
-use crate::client::error::{Error, Result};
+use crate::client::error::{Error, Result, path_setting};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Code, Context, NextStep};
@@ -254,10 +254,7 @@ fn find_other(repo: &Repo, request: &Compare) -> Result<Other> {
     if let Some(envelope) = read_envelope(&path)? {
         return Ok(Other::Checkpoint(envelope));
     }
-    match path.to_str() {
-        Some(text) => Ok(Other::Repository(text.to_owned())),
-        None => Err(Error::new(Code::BadPath, format!("{path:?} is not UTF-8."))),
-    }
+    Ok(Other::Repository(path_setting(&path)?))
 }
 
 /// Reads an envelope. Returns `None` for what Git can read: a directory, a bundle, and the file
