@@ -6,6 +6,7 @@ use crate::client::code::Code;
 use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::note::Note;
+use crate::wording::kind_name;
 
 /// Parses `NAME`, `member=NAME`, `role=ROLE` or `kind=KIND`.
 pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
@@ -24,12 +25,8 @@ pub(crate) fn parse_holders(text: &str) -> Result<Holders> {
 
 /// Parses the name of a kind of member.
 pub(crate) fn parse_kind(text: &str) -> Option<MemberKind> {
-    match text {
-        "human" => Some(MemberKind::Human),
-        "agent" => Some(MemberKind::Agent),
-        "ci" => Some(MemberKind::Ci),
-        _ => None,
-    }
+    let kinds = [MemberKind::Human, MemberKind::Agent, MemberKind::Ci];
+    kinds.into_iter().find(|kind| kind_name(*kind) == text)
 }
 
 /// Returns the policy in its only valid form: sorted, and without repetitions.
