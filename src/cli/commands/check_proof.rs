@@ -9,6 +9,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::SHOWN;
 use crate::client::evidence::proof::{CheckProof, CheckedProof, check_proof};
+use crate::wording::with_commas;
 
 /// Check a proof that a member broke the rules.
 ///
@@ -61,7 +62,7 @@ fn checked_text(checked: &CheckedProof) -> Text {
     } else {
         "UNPINNED"
     };
-    let convicted = texts::proposal::names(&checked.convicted);
+    let convicted = with_commas(&checked.convicted);
     let mut lines = vec![
         Text::from(format!(
             "ledger {} ({pin}): {} entries, every signature checked",

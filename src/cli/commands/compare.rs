@@ -1,5 +1,6 @@
 //! `git quorum compare`: compares this clone's ledger with another copy.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::audit::checkpoint::RefSetBack;
@@ -12,7 +13,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::SHOWN;
 use crate::client::evidence::compare::{CheckpointView, Compare, Comparison, compare};
 use crate::quote;
-use crate::wording::broken_slot;
+use crate::wording::{broken_slot, with_commas};
 
 /// Compare this clone's copy of the ledger with another copy.
 ///
@@ -66,13 +67,8 @@ pub fn run(args: CompareArgs) -> CommandResult {
 /// Why the result is negative.
 fn refusal(comparison: &Comparison) -> String {
     if comparison.relation == Relation::Forked {
-        let forked = comparison
-            .lanes
-            .iter()
-            .filter(|lane| lane.fork.is_some())
-            .map(|lane| lane.member.clone())
-            .collect();
-        let members = texts::proposal::names(&forked);
+        let forked = comparison.lanes.iter().filter(|lane| lane.fork.is_some());
+        let members = with_commas(BTreeSet::from_iter(forked.map(|lane| &lane.member)));
         return format!(
             "The two copies contradict each other: each has entries of {members} that the other \
              lacks."

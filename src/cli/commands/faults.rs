@@ -12,7 +12,7 @@ use crate::client::evidence::proof::{Prove, Proved, write_proof};
 use crate::client::{Bounded, SHOWN};
 use crate::id::EntryId;
 use crate::quote;
-use crate::wording::broken_slot;
+use crate::wording::{broken_slot, with_commas};
 
 /// List violations that members committed, and prove them to others.
 ///
@@ -80,7 +80,7 @@ fn refusal(found: &FaultsView) -> String {
     if found.convicted.is_empty() {
         return "No member is convicted, but a remote or a lane is not as it should be.".to_owned();
     }
-    let convicted = texts::proposal::names(&found.convicted);
+    let convicted = with_commas(&found.convicted);
     format!("Members are convicted by their own votes: {convicted}.")
 }
 

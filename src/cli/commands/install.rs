@@ -13,6 +13,7 @@ use crate::client::{Code, has_service};
 use crate::id::EntryId;
 use crate::install::{Forge, GateForm, InstalledClone, InstalledServer, Manner, ServerOptions};
 use crate::quote;
+use crate::wording::with_commas;
 
 /// Install hooks in this repository, beside the hooks that exist.
 ///
@@ -102,10 +103,9 @@ pub fn run(args: InstallArgs) -> CommandResult {
 
 fn parse_forge(name: &str) -> Result<Forge, String> {
     Forge::named(&name.to_lowercase()).ok_or_else(|| {
-        let names: Vec<_> = Forge::ALL.iter().map(|forge| forge.name()).collect();
         format!(
             "the gate runs on {}; other hosts need a landing account: git quorum watch --land",
-            names.join(", ")
+            with_commas(Forge::ALL.iter().map(|forge| forge.name()))
         )
     })
 }

@@ -6,9 +6,9 @@ use crate::charter::MemberName;
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
-use crate::cli::texts::proposal::names;
 use crate::cli::{CommandResult, shell, texts};
 use crate::client::setup::switch_ledger::{ContinuedRef, Succeed, Successor, succeed};
+use crate::wording::with_commas;
 
 /// Switch to a new ledger when too few members are left to decide anything.
 ///
@@ -68,7 +68,7 @@ fn text(successor: &Successor) -> Text {
         listed(&successor.staying)
     ));
     if !successor.leaving.is_empty() {
-        let leaving = format!("\n    WITHOUT A VOTE: {}", names(&successor.leaving));
+        let leaving = format!("\n    WITHOUT A VOTE: {}", with_commas(&successor.leaving));
         text = text.with(Role::Bad, leaving);
     }
     for change in &successor.changes {
@@ -87,7 +87,7 @@ fn listed(members: &BTreeSet<MemberName>) -> String {
     if members.is_empty() {
         "nobody".to_owned()
     } else {
-        names(members)
+        with_commas(members)
     }
 }
 

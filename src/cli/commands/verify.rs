@@ -10,7 +10,7 @@ use crate::client::SHOWN;
 use crate::client::evidence::verify::{AuditedDecision, Verified, Verify, verify};
 use crate::id::EntryId;
 use crate::quote;
-use crate::wording::override_clause;
+use crate::wording::{override_clause, with_commas};
 
 /// Verify that protected refs hold what was decided.
 ///
@@ -166,11 +166,6 @@ pub(super) fn ref_line(audit: &RefAudit) -> String {
 }
 
 fn decision_line(decision: &AuditedDecision) -> String {
-    let members: Vec<_> = decision
-        .precommits
-        .keys()
-        .map(ToString::to_string)
-        .collect();
     let unchecked = decision.unchecked.as_ref().map_or(String::new(), |why| {
         format!("; not compared with its commits: {}", quote::line(why))
     });
@@ -187,6 +182,6 @@ fn decision_line(decision: &AuditedDecision) -> String {
         decision.title,
         decision.proposer,
         decision.round,
-        members.join(", ")
+        with_commas(decision.precommits.keys())
     )
 }

@@ -11,6 +11,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, progress, texts};
 use crate::client::runtime::wait::{Wait, Waited, wait};
 use crate::quote;
+use crate::wording::with_commas;
 
 /// Wait until a proposal is settled.
 ///
@@ -66,7 +67,7 @@ fn waiting_line(waited: &Waited) -> String {
         "Waiting for {}: {} from {}{}",
         waited.proposal.change_id.short(),
         proposal.needs,
-        texts::proposal::names(&proposal.missing),
+        with_commas(&proposal.missing),
         objection(waited)
     )
 }
@@ -115,6 +116,6 @@ fn not_decided(waited: &Waited) -> String {
     format!(
         "Proposal {id} is not decided yet{objection}. It needs {} from {}.",
         proposal.needs,
-        texts::proposal::names(&proposal.missing)
+        with_commas(&proposal.missing)
     )
 }

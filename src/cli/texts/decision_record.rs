@@ -90,7 +90,7 @@ pub fn merge_words(fact: &MergeFact) -> String {
     for (check, by) in &fact.checks {
         text.push_str(&format!(
             "; check {check} passed on the result ({})",
-            texts::proposal::names(by)
+            with_commas(by)
         ));
     }
     if fact.checks.is_empty() {
@@ -184,8 +184,7 @@ pub fn signer(signer: &Signer) -> String {
 
 /// Members in a row.
 pub fn signers<'a>(signers: impl IntoIterator<Item = &'a Signer>) -> String {
-    let names: Vec<_> = signers.into_iter().map(|s| s.name.to_string()).collect();
-    names.join(", ")
+    with_commas(signers.into_iter().map(|signer| &signer.name))
 }
 
 fn review(fact: &ReviewFact, is_taken_back: bool) -> String {
@@ -220,7 +219,7 @@ fn condition_line(dossier: &Dossier, condition: &ConditionReport) -> String {
         Some(pass) if condition.satisfied && condition.kind == ConditionKind::Check => format!(
             "\n    check {}: satisfied on the batch by {}; AN AUTHOR COUNTED: {}",
             pass.name,
-            texts::proposal::names(&condition.by),
+            with_commas(&condition.by),
             signers(own.iter().map(|pass| &pass.member))
         ),
         _ => texts::proposal::conditions(std::slice::from_ref(condition)),

@@ -1,10 +1,10 @@
 //! A patch for a reviewer, with what it leaves out and what it cannot show.
 
-use super::proposal::{names, ref_value};
+use super::proposal::ref_value;
 use crate::client::changes::background::{Background, ContainedChange};
 use crate::repo::objects::patch::{Coverage, FileStat, visible};
 use crate::store::NamedCommit;
-use crate::wording::counted;
+use crate::wording::{counted, with_commas};
 
 /// The mode of an ordinary file.
 const USUAL_MODE: &str = "100644";
@@ -103,7 +103,7 @@ fn contained(change: &ContainedChange) -> String {
     if change.rejections.is_empty() {
         return format!("contains {id} ({state}), whose commits would land with it");
     }
-    let members = names(&change.rejections);
+    let members = with_commas(&change.rejections);
     format!("CONTAINS {id} ({state}), WHICH WAS REJECTED by {members}")
 }
 

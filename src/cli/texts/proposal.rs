@@ -1,8 +1,5 @@
 //! Proposals for people, in a line or two each.
 
-use std::collections::BTreeSet;
-
-use crate::charter::MemberName;
 use crate::cli::hints::{repeat_advice, withdraw_command};
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
@@ -52,7 +49,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
     }
     text.push_str(&approval_count(approvals.len(), proposal.quorum));
     if !approvals.is_empty() {
-        text.push_str(&format!(" ({})", names(approvals)));
+        text.push_str(&format!(" ({})", with_commas(approvals)));
     }
     if !status.overridden_by.is_empty() {
         text.push_str(&format!(
@@ -61,7 +58,7 @@ pub fn lines_with(proposal: &ProposalView, end: &str) -> Text {
         ));
     }
     if !rejections.is_empty() {
-        text.push_str(&format!(", rejected by {}", names(rejections)));
+        text.push_str(&format!(", rejected by {}", with_commas(rejections)));
     }
     for FailedCheck { check, member } in &proposal.failures {
         text.push_str(&format!(", {check} failed (reported by {member})"));
@@ -115,7 +112,7 @@ pub fn objection_line(objection: &ObjectionView) -> String {
             let missing = needed.saturating_sub(overruled_by.len());
             format!(
                 " (to overrule: {missing} more, from {})",
-                names(may_overrule)
+                with_commas(may_overrule)
             )
         }
         _ => " (cannot be overruled)".to_owned(),
@@ -163,7 +160,11 @@ pub fn waits_for(proposal: &ProposalView) -> Option<String> {
     if proposal.missing.is_empty() {
         return None;
     }
-    let needs = format!("needs {} from {}", proposal.needs, names(&proposal.missing));
+    let needs = format!(
+        "needs {} from {}",
+        proposal.needs,
+        with_commas(&proposal.missing)
+    );
     Some(match status.open_batch {
         Some(batch) => format!("in the batch {}, which {needs}", batch.short()),
         None => needs,
@@ -191,14 +192,14 @@ fn condition_line(condition: &ConditionReport) -> String {
         .as_ref()
         .map_or(String::new(), |name| format!(" {name}"));
     let state = match (condition.satisfied, condition.missing.is_empty()) {
-        (true, _) => format!("satisfied by {}", names(&condition.by)),
-        (false, false) => format!("missing, possible from {}", names(&condition.missing)),
+        (true, _) => format!("satisfied by {}", with_commas(&condition.by)),
+        (false, false) => format!("missing, possible from {}", with_commas(&condition.missing)),
         (false, true) => "missing, and nobody is left who could satisfy it".to_owned(),
     };
     let taken_back = if condition.taken_back.is_empty() {
         String::new()
     } else {
-        format!("; retracted by {}", names(&condition.taken_back))
+        format!("; retracted by {}", with_commas(&condition.taken_back))
     };
     format!("\n    {kind}{name}: {state}{taken_back}")
 }
@@ -221,7 +222,7 @@ pub fn votes(own: EntryId, rounds: &Bounded<RoundReport>) -> String {
                 } else {
                     format!(" for rival {}", proposal.short())
                 };
-                let (round, members) = (round.round, names(members));
+                let (round, members) = (round.round, with_commas(members));
                 text.push_str(&format!("\n    round {round}: {phase}{rival} by {members}"));
             }
         }
@@ -249,7 +250,7 @@ pub fn lost(lost: &Bounded<LostProposal>) -> Vec<Text> {
 
 fn lost_line(lost: &LostProposal) -> Text {
     let id = lost.change_id.short();
-    let against = names(&lost.rejections);
+    let against = with_commas(&lost.rejections);
     let why = match &lost.winner {
         _ if !against.is_empty() => format!("was rejected by {against} ({})", lost.reason),
         _ if !lost.reason.is_empty() => format!("cannot be decided ({})", lost.reason),
@@ -279,11 +280,6 @@ fn lost_line(lost: &LostProposal) -> Text {
 pub fn ids(ids: &Bounded<EntryId>) -> String {
     let shown: Vec<_> = ids.shown.iter().map(EntryId::short).collect();
     shown.join(", ") + &and_more(ids.more)
-}
-
-/// Names in a row.
-pub fn names(names: &BTreeSet<MemberName>) -> String {
-    with_commas(names)
 }
 
 #[cfg(test)]

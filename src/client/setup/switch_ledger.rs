@@ -19,7 +19,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{GenesisPayload, LedgerRefs, Succession, parse};
 use crate::repo::{RefEdit, Repo};
 use crate::store::{RefUpdate, is_genesis_name, push_own};
-use crate::wording::charter_changes;
+use crate::wording::{charter_changes, with_commas};
 
 /// Where a successor's genesis waits until somebody accepts it. The gate takes such a ref like any
 /// other, and no tool follows it.
@@ -243,11 +243,10 @@ fn check_succession(session: &Session, succession: &Succession, charter: &Charte
             &format!("does not start {name} where it was decided last"),
         ),
         NotASuccessor::QuorumRemains(members) => {
-            let names: Vec<_> = members.iter().map(MemberName::as_str).collect();
             let message = format!(
                 "{} keep their votes, and they are a quorum. So the ledger can go on with another \
                  charter.",
-                names.join(", ")
+                with_commas(members)
             );
             Error::new(Code::QuorumRemains, message).next(NextStep::ShowCharter)
         }

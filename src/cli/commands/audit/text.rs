@@ -16,7 +16,7 @@ use crate::client::evidence::audit::report::{
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::quote;
-use crate::wording::{and_more, counted};
+use crate::wording::{and_more, counted, with_commas};
 
 /// How many ids a line names.
 const IDS_SHOWN: usize = 6;
@@ -187,7 +187,6 @@ fn approvals(pair: &ApprovalPair) -> Text {
 }
 
 pub fn period_text(period: &CharterPeriod) -> Text {
-    let members: Vec<_> = period.members.iter().map(|m| m.name.to_string()).collect();
     let title = period.title.as_deref().unwrap_or("the first charter");
     let mut text = Text::of(Role::Id, period.charter.short()).with(
         Role::Plain,
@@ -196,7 +195,7 @@ pub fn period_text(period: &CharterPeriod) -> Text {
             period.since,
             period.quorum,
             period.voters,
-            members.join(", ")
+            with_commas(period.members.iter().map(|member| &member.name))
         ),
     );
     for change in period.news() {

@@ -8,7 +8,7 @@ use super::parts::{Index, minute, said, scrolling, section};
 use super::timeline::Axis;
 use crate::charter::MemberName;
 use crate::client::evidence::audit::report::{CharterMember, CharterPeriod, Report};
-use crate::wording::kind_name;
+use crate::wording::{kind_name, with_commas};
 
 /// A member, and the consecutive charters that list it with the same properties.
 #[derive(Debug, PartialEq, Eq)]
@@ -94,7 +94,6 @@ pub fn charters(report: &Report, index: &Index<'_>, axis: Option<Axis>) -> Marku
 }
 
 fn charter(period: &CharterPeriod, place: usize, index: &Index<'_>) -> Markup {
-    let protects: Vec<_> = period.protects.iter().map(ToString::to_string).collect();
     html! {
         li id={ "c" (place) } {
             p {
@@ -104,7 +103,7 @@ fn charter(period: &CharterPeriod, place: usize, index: &Index<'_>) -> Markup {
             }
             p {
                 (period.quorum) " of " (period.voters) " members decide about "
-                (said(&protects.join(", "))) "."
+                (said(&with_commas(&period.protects))) "."
             }
             @if !period.news().is_empty() {
                 ul { @for change in period.news() { li { (said(change)) } } }
