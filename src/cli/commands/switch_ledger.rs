@@ -71,9 +71,7 @@ fn text(successor: &Successor) -> Text {
         let leaving = format!("\n    WITHOUT A VOTE: {}", with_commas(&successor.leaving));
         text = text.with(Role::Bad, leaving);
     }
-    for change in &successor.changes {
-        text.push_str(&format!("\n    {change}"));
-    }
+    text.push_str(&texts::patch::indented(&successor.changes));
     for continued in &successor.refs {
         text.push_str(&continued_text(continued));
     }

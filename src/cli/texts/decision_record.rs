@@ -60,10 +60,7 @@ pub fn lines(dossier: &Dossier) -> Text {
 
 /// What a tool merged, in one further line for each change.
 pub fn merge_lines(merges: &[MergeFact]) -> String {
-    merges
-        .iter()
-        .map(|fact| format!("\n    {}", merge_words(fact)))
-        .collect()
+    texts::patch::indented(&Vec::from_iter(merges.iter().map(merge_words)))
 }
 
 /// What a tool merged, who approved the change, and which checks passed on the result.

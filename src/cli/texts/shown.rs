@@ -193,9 +193,7 @@ impl Page {
 
 fn what_changes(about: &AboutProposal) -> String {
     let mut text = patch::indented(&patch::background(&about.background));
-    for change in &about.charter_changes {
-        text += &format!("\n    {change}");
-    }
+    text += &patch::indented(&about.charter_changes);
     text += &question::cited(&about.because);
     for part in &about.parts {
         let (id, title, by) = (part.id.short(), &part.title, &part.proposer);
