@@ -57,17 +57,10 @@ pub fn report_text(report: &Report) -> Text {
             .filter(|row| sample.drawn.contains(&row.dossier.proposal));
         lines.extend(rows.map(|row| texts::decision_record::lines(&row.dossier)));
     }
-    let limits: Vec<_> = report
-        .not_shown
-        .iter()
-        .map(|limit| (*limit).to_owned())
-        .collect();
-    section(
-        &mut lines,
-        "What this report cannot show",
-        &limits,
-        |limit| Text::from(limit.as_str()),
-    );
+    let heading = "What this report cannot show";
+    section(&mut lines, heading, &report.not_shown, |limit| {
+        Text::from(*limit)
+    });
     Text::lines(lines)
 }
 
