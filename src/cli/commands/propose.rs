@@ -22,6 +22,7 @@ use crate::client::{Answer, Code, Context, NextStep, Outcome, WriteOptions, Writ
 use crate::quote;
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
+use crate::wording::counted;
 
 /// How many changed files the output names.
 const FILES_NAMED: usize = 3;
@@ -258,19 +259,13 @@ fn commit_text(proposed: &Proposed) -> String {
     let files = &proposed.files;
     let count = files.shown.len() + files.more;
     let names = quote::paths(files.shown.iter().take(FILES_NAMED));
-    let (noun, more) = match count {
-        1 => ("file", ""),
-        2..=FILES_NAMED => ("files", ""),
-        _ => ("files", ", …"),
-    };
+    let more = if count > FILES_NAMED { ", …" } else { "" };
     let names = match count {
         0 => String::new(),
         _ => format!(": {names}{more}"),
     };
-    format!(
-        "\n    commit {} changes {count} {noun}{names}",
-        commit.short()
-    )
+    let files = counted(count, "file");
+    format!("\n    commit {} changes {files}{names}", commit.short())
 }
 
 /// A proposal that was made, as text.

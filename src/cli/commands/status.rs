@@ -149,12 +149,10 @@ fn pending_line(owed: &Owed) -> Text {
         OwedKind::Vote => "vote",
         OwedKind::Renewal => "renewal",
     };
-    let minutes = owed.seconds / 60;
-    let time = match minutes {
-        0 => "under 1 min".to_owned(),
-        1..120 => format!("{minutes} min"),
-        120..2880 => format!("{} h", minutes / 60),
-        _ => format!("{} days", minutes / 1440),
+    let time = match owed.seconds {
+        0..60 => "under 1 min".to_owned(),
+        60..120 => "1 min".to_owned(),
+        seconds => texts::health::duration(seconds),
     };
     let others = and_more(owed.others);
     let (member, id) = (&owed.member, owed.change_id.short());
