@@ -4,10 +4,12 @@ use std::io::Write as _;
 use std::path::Path;
 
 use serde::Serialize;
+use sha2::{Digest as _, Sha256};
 
 use super::error::{Error, Result};
 use super::{Code, NextStep};
 use crate::audit::proof::PROOF_BYTES;
+use crate::id::Digest;
 use crate::quote;
 use crate::reader::{ReadError, read_bytes, read_text};
 
@@ -67,6 +69,14 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<()> {
     file.write_all(bytes).map_err(failed)?;
     file.persist(path).map_err(|it| failed(it.error))?;
     Ok(())
+}
+
+/// Returns the SHA-256 of a file and its size in bytes, without holding the file in memory.
+pub(crate) fn digest_and_size(path: &Path) -> Result<(Digest, u64)> {
+    let mut hash = Sha256::new();
+    let copied = std::fs::File::open(path).and_then(|mut file| std::io::copy(&mut file, &mut hash));
+    let bytes = copied.map_err(|error| Error::file(path, error))?;
+    Ok((Digest::new(hash.finalize().into()), bytes))
 }
 
 /// Removes a file, unless it is missing.

@@ -6,8 +6,6 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use sha2::{Digest as _, Sha256};
-
 use crate::charter::MemberName;
 use crate::cli::output::note_if_possible;
 use crate::cli::quoted_output::QuotedOutput;
@@ -27,11 +25,11 @@ use crate::client::changes::no_result::announce_no_result;
 use crate::client::changes::response::ProposalAnswer;
 use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
+use crate::client::file::digest_and_size;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
 use crate::client::{Answer, Code, Error, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
-use crate::id::Digest;
 use crate::ledger::{CheckReport, limits};
 use crate::quote;
 
@@ -160,7 +158,9 @@ pub fn run(args: CheckArgs) -> CommandResult {
     if args.pass || args.fail {
         let session = writer.session();
         let (_, charter) = session.charter()?;
-        report.log = args.log.as_deref().map(digest_of).transpose()?;
+        if let Some(path) = &args.log {
+            report.log = Some(digest_and_size(path)?.0);
+        }
         mark_if_by_hand(charter, &mut report, &[]);
         if !is_waiver(charter, writer.member(), &report) {
             check_is_tested(session, session.proposal(&args.id)?, &report)?;
@@ -327,12 +327,4 @@ fn text_of(answer: &ProposalAnswer, name: &MemberName, passed: bool) -> Text {
 
 fn create(path: &Path) -> Result<File, Error> {
     File::create(path).map_err(|error| Error::file(path, error))
-}
-
-/// Reads the file in pieces, because a log can be larger than the memory.
-fn digest_of(path: &Path) -> Result<Digest, Failure> {
-    let mut file = File::open(path).map_err(|error| Error::file(path, error))?;
-    let mut hash = Sha256::new();
-    std::io::copy(&mut file, &mut hash).map_err(|error| Error::file(path, error))?;
-    Ok(Digest::new(hash.finalize().into()))
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::StateFile;
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
-use crate::client::file::{directory_of, json_line};
+use crate::client::file::{digest_and_size, directory_of, json_line};
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::consensus::dsse_encoding;
@@ -47,11 +47,6 @@ impl TryFrom<Envelope> for SignedSettings {
     }
 }
 
-fn digest_of(file: &Path) -> Result<Digest> {
-    let bytes = std::fs::read(file).map_err(|error| Error::file(file, error))?;
-    Ok(Digest::of(&bytes))
-}
-
 impl SignedSettings {
     /// Signs `text` as the content of the settings file `file`, with the present content of `files`.
     pub fn write(
@@ -66,7 +61,7 @@ impl SignedSettings {
             files: BTreeMap::new(),
         };
         for path in files {
-            let digest = digest_of(&path)?;
+            let (digest, _) = digest_and_size(&path)?;
             payload.files.insert(path, digest);
         }
         let body = json_line(&payload)?;
@@ -109,7 +104,7 @@ impl SignedSettings {
             return Err(unsigned("The owner has not signed the panel's settings"));
         }
         for (file, digest) in &self.payload.files {
-            if digest_of(file).ok() != Some(*digest) {
+            if !digest_and_size(file).is_ok_and(|(found, _)| found == *digest) {
                 let file = quote::path(file);
                 return Err(unsigned(&format!("{file} is not what the owner signed")));
             }

@@ -6,11 +6,10 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use sha2::{Digest as _, Sha256};
 use tempfile::TempDir;
 
 use crate::client::error::{Error, Result};
-use crate::client::file::directory_of;
+use crate::client::file::{digest_and_size, directory_of};
 use crate::client::{Code, NextStep};
 use crate::id::Digest;
 
@@ -75,12 +74,8 @@ impl NewDirectory {
     ) -> Result<()> {
         let path = self.staging.path().join(name);
         write(&path)?;
-        let mut hash = Sha256::new();
-        let copied = File::open(&path).and_then(|mut file| std::io::copy(&mut file, &mut hash));
-        let file = FileDigest {
-            bytes: copied.map_err(|error| Error::file(&path, error))?,
-            sha256: Digest::new(hash.finalize().into()),
-        };
+        let (sha256, bytes) = digest_and_size(&path)?;
+        let file = FileDigest { bytes, sha256 };
         self.files.insert(name.to_owned(), file);
         Ok(())
     }
