@@ -70,12 +70,11 @@ pub fn missing_entry(loaded: &Loaded) -> Result<Option<&LaneProblem>, RepoError>
 
 /// Returns the values of refs here and those fetched from remotes together with the lanes.
 fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedValue>, RepoError> {
-    let tally = &loaded.tally;
-    let Some(in_force) = tally.dag().charter(tally.charter_in_force()) else {
+    let Some(in_force) = loaded.charter() else {
         return Ok(Vec::new());
     };
     // A repository can have very many ordinary branches.
-    let protected = in_force.charter.protected().iter();
+    let protected = in_force.protected().iter();
     let mut places: Vec<_> = protected.map(name_or_directory).collect();
     places.push(loaded.refs.prefix());
     let mut found = Vec::new();
@@ -90,7 +89,7 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
         let Ok(name) = name.parse::<RefName>() else {
             continue;
         };
-        if in_force.charter.protects(&name) {
+        if in_force.protects(&name) {
             found.push(ProtectedValue {
                 name,
                 place,

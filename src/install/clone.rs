@@ -127,11 +127,11 @@ fn protected(repo: &Repo) -> Result<(EntryId, Vec<RefPattern>), InstallError> {
         LoadError::NoLedger => InstallError::NoLedger,
         error => InstallError::Ledger(error.to_string()),
     })?;
-    let Some(node) = loaded.tally.dag().charter(loaded.tally.charter_in_force()) else {
+    let Some(charter) = loaded.charter() else {
         let why = "the charter in force is unknown";
         return Err(InstallError::Ledger(why.to_owned()));
     };
-    Ok((ledger, node.charter.protected().to_vec()))
+    Ok((ledger, charter.protected().to_vec()))
 }
 
 fn plan<'a>(

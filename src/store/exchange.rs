@@ -16,7 +16,6 @@ use super::loaded::{Loaded, note_moves};
 use super::set_back::{Shown, keep_set_back};
 use super::tracking::{ShownRefs, Untracked, track};
 use crate::charter::RefPattern;
-use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
@@ -91,7 +90,7 @@ fn fetch_and_adopt(
     loaded: &mut Loaded,
     remote: &str,
 ) -> Result<Exchange, ExchangeError> {
-    let protect = protected_patterns(&loaded.tally);
+    let protect = protected_patterns(loaded);
     let mut found = list_remote(repo, &loaded.refs, &protect, remote)?;
     // Only a remote that answers can take the place of a former one.
     let mut before = repo.list(&[loaded.refs.prefix()])?;
@@ -136,11 +135,9 @@ fn fetch_and_adopt(
 }
 
 /// Returns the patterns of refs that the charter in force protects.
-fn protected_patterns(tally: &Tally) -> Vec<RefPattern> {
-    match tally.dag().charter(tally.charter_in_force()) {
-        Some(node) => node.charter.protected().to_vec(),
-        None => Vec::new(),
-    }
+fn protected_patterns(loaded: &Loaded) -> Vec<RefPattern> {
+    let charter = loaded.charter();
+    charter.map_or(Vec::new(), |it| it.protected().to_vec())
 }
 
 /// Adopts the fetched lanes of all members. Returns edits of refs that keep the new entries.
@@ -210,7 +207,7 @@ pub fn shown_refs(
     loaded: &Loaded,
     remote: &str,
 ) -> Result<BTreeMap<String, Oid>, TransportError> {
-    let protect = protected_patterns(&loaded.tally);
+    let protect = protected_patterns(loaded);
     poll(repo, &loaded.refs, &protect, remote)
 }
 

@@ -83,8 +83,7 @@ pub(super) fn first_versions_to_push(
 /// before its first push, and whoever lands it needs its commit.
 fn is_decided_alone(loaded: &Loaded, remote_refs: &BTreeMap<String, Oid>, id: EntryId) -> bool {
     let tally = &loaded.tally;
-    let in_force = tally.dag().charter(tally.charter_in_force());
-    if in_force.is_none_or(|node| node.charter.threshold().q > 1) {
+    if loaded.charter().is_none_or(|it| it.threshold().q > 1) {
         return false;
     }
     let Some(change) = tally.ref_change(id) else {

@@ -103,8 +103,8 @@ impl Loaded {
     ) -> BTreeSet<EntryId> {
         let (tally, objects) = (&self.tally, self.objects());
         let mut found = BTreeSet::new();
-        let charter = tally.dag().charter(tally.charter_in_force());
-        if charter.is_none_or(|it| it.charter.policy().history != History::Linear) {
+        let charter = self.charter();
+        if charter.is_none_or(|it| it.policy().history != History::Linear) {
             return found;
         }
         let Some(change) = tally.ref_change(id).filter(|it| it.from.is_some()) else {

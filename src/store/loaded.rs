@@ -6,6 +6,7 @@ use super::budget::{Budget, Measure};
 use super::cache::{Trust, VerifiedCache};
 use super::snapshot::{self, Snapshot, Stored};
 use super::spill::Spilled;
+use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, Reject};
@@ -106,6 +107,12 @@ impl Loaded {
     /// Returns the object database that the ledger was read from.
     pub fn objects(&self) -> &Objects {
         &self.objects
+    }
+
+    /// Returns the charter in force.
+    pub(crate) fn charter(&self) -> Option<&Charter> {
+        let node = self.tally.dag().charter(self.tally.charter_in_force())?;
+        Some(&node.charter)
     }
 
     /// Moves refs of the ledger in one transaction, and notes their new values.

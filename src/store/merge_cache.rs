@@ -104,11 +104,7 @@ impl Loaded {
 
     /// `None` if no renewal under the charter reads lines. Then findings are cheap.
     fn findings_path(&self) -> Option<PathBuf> {
-        let charter = &self
-            .tally
-            .dag()
-            .charter(self.tally.charter_in_force())?
-            .charter;
+        let charter = self.charter()?;
         if charter.workflow().lines.is_empty() && !charter.version().merges_equal_edits {
             return None;
         }

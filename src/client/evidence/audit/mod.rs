@@ -162,7 +162,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         not_shown.push(UNPINNED);
     }
     let mut found = exceptions.iter();
-    if has_no_person(tally)
+    if has_no_person(session.charter()?.1)
         && found.any(|found| found.question == AgentsOnly && !found.decisions.is_empty())
     {
         not_shown.push(NO_PERSON);
@@ -215,12 +215,9 @@ fn belongs_to(period: &Period, moment: Option<Moment>) -> bool {
 }
 
 /// Whether the charter in force calls none of its members a person.
-fn has_no_person(tally: &Tally) -> bool {
-    let charter = tally.dag().charter(tally.charter_in_force());
-    charter.is_some_and(|node| {
-        let mut members = node.charter.members().iter();
-        members.all(|member| member.kind != MemberKind::Human)
-    })
+fn has_no_person(charter: &Charter) -> bool {
+    let mut members = charter.members().iter();
+    members.all(|member| member.kind != MemberKind::Human)
 }
 
 /// Verifies the whole ledger and all known values, as `verify` does without arguments.
