@@ -163,10 +163,7 @@ fn check_for_single_hook(
     if forge.is_some() && repo.is_on("remote.origin.mirror")? {
         return Err(InstallError::PullMirror);
     }
-    if HookFile::new(layout, "proc-receive")
-        .active_script()
-        .is_some()
-    {
+    if has_gate(layout) {
         return Err(InstallError::OtherGate);
     }
     if forge != Some(Forge::GitLab) && layout.own_hooks_are_elsewhere() {
@@ -204,9 +201,7 @@ pub fn install_server(
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
 
-    let is_first_install = HookFile::new(&layout, "proc-receive")
-        .active_script()
-        .is_none();
+    let is_first_install = !has_gate(&layout);
     let mut changes = Vec::new();
     let plan = ServerPlan {
         options,
@@ -356,11 +351,7 @@ fn take_settings_away(
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
     let mut made = recorded_settings(layout)?;
-    if made.is_empty()
-        && HookFile::new(layout, "proc-receive")
-            .active_script()
-            .is_some()
-    {
+    if made.is_empty() && has_gate(layout) {
         // An installation from before settings were recorded. The pin stays, since it may be
         // somebody else's.
         made = [
@@ -379,6 +370,11 @@ fn take_settings_away(
         }
     }
     script::remove(&layout.made_settings()).map(drop)
+}
+
+fn has_gate(layout: &InstallLayout) -> bool {
+    let hook = HookFile::new(layout, "proc-receive");
+    hook.active_script().is_some()
 }
 
 fn check_repository(repo: &Repo) -> Result<(), InstallError> {
