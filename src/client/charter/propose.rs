@@ -11,7 +11,7 @@ use super::file::{CharterFile, in_version};
 use super::flow::refuse_dead_steps;
 use super::policy::note_on_lists;
 use super::warnings::all_charter_warnings;
-use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal};
+use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshold};
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
@@ -62,6 +62,14 @@ pub struct CharterPlan {
     pub q: usize,
 }
 
+impl CharterPlan {
+    pub(super) fn between(in_force: &Charter, next: &Charter) -> Self {
+        let Threshold { n, f, q, .. } = next.threshold();
+        let changes = charter_changes(in_force, next);
+        Self { changes, n, f, q }
+    }
+}
+
 /// A charter to propose.
 #[derive(Debug)]
 pub struct ProposeCharter {
@@ -79,13 +87,7 @@ pub struct ProposeCharter {
 pub fn plan_charter(session: &Session, next: &NextCharter) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
     let charter = next_charter(session, next)?;
-    let threshold = charter.threshold();
-    let plan = CharterPlan {
-        changes: charter_changes(in_force, &charter),
-        n: threshold.n,
-        f: threshold.f,
-        q: threshold.q,
-    };
+    let plan = CharterPlan::between(in_force, &charter);
     let notes = notes_about(session, next, &charter)?;
     Ok(Answer::yes(plan).notes(notes))
 }

@@ -35,14 +35,8 @@ pub fn plan_upgrade(session: &Session) -> Result<Answer<CharterPlan>> {
 pub fn plan_upgrade_towards(session: &Session, goal: Version) -> Result<Answer<CharterPlan>> {
     let (_, in_force) = session.charter()?;
     let charter = next_step(in_force, goal)?;
-    let threshold = in_force.threshold();
-    Ok(Answer::yes(CharterPlan {
-        changes: charter_changes(in_force, &charter),
-        n: threshold.n,
-        f: threshold.f,
-        q: threshold.q,
-    })
-    .notes(what_follows(charter.version(), goal)))
+    let plan = CharterPlan::between(in_force, &charter);
+    Ok(Answer::yes(plan).notes(what_follows(charter.version(), goal)))
 }
 
 /// Probes the gate, proposes the upgrade to [`Version::LATEST`], approves it, and pushes. The same
