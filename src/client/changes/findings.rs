@@ -102,9 +102,18 @@ impl Session {
 
     /// Returns the findings in the standing rejections of a change, the blocking ones first.
     pub(crate) fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
+        self.findings_in(id, |verdict| verdict == Verdict::Reject)
+    }
+
+    /// The same for the latest reviews with any wanted verdict.
+    pub(crate) fn findings_in(
+        &self,
+        id: EntryId,
+        is_wanted: fn(Verdict) -> bool,
+    ) -> Vec<SignedFinding> {
         let mut found = Vec::new();
         for (member, review) in self.latest_reviews(id) {
-            if review.verdict == Verdict::Reject {
+            if is_wanted(review.verdict) {
                 for finding in review.text.lines().filter_map(Finding::parse) {
                     let member = member.clone();
                     found.push(SignedFinding { member, finding });

@@ -7,7 +7,7 @@ use crate::charter::MemberName;
 use crate::client::changes::attention::{Need, need_of_change, owner_of};
 use crate::client::changes::background::Background;
 use crate::client::changes::diff::patch_of;
-use crate::client::changes::findings::{Finding, SignedFinding};
+use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
 use crate::client::evidence::decision_record::{Dossier, dossier};
@@ -65,7 +65,7 @@ impl Reader {
             record,
             need,
             comments: self.comments(view.id),
-            findings: self.findings(view.id),
+            findings: self.session.findings_in(view.id, |_| true),
             background: Background::of(session, &view)?,
             content: self.content(&view),
             transcripts: self.transcripts(&view)?,
@@ -83,18 +83,6 @@ impl Reader {
             text: comment.text.clone(),
         })
         .collect()
-    }
-
-    fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
-        let mut found = Vec::new();
-        for (member, review) in self.session.latest_reviews(id) {
-            for finding in review.text.lines().filter_map(Finding::parse) {
-                let member = member.clone();
-                found.push(SignedFinding { member, finding });
-            }
-        }
-        found.sort_by_key(|signed| !signed.finding.blocking);
-        found
     }
 
     fn content(&self, view: &ProposalView) -> Content {
