@@ -56,6 +56,7 @@ impl TesterSettings {
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
+    use std::fs;
     use std::process::Command;
 
     use super::*;
