@@ -188,9 +188,6 @@ mod tests {
         let (home, host) = (&home, &host);
         let error = wait(&Service { home, host }, &home.draft("x"), limit, None).unwrap_err();
         assert!(error.message.contains("has not tried"), "{error:?}");
-        assert!(
-            format!("{error:?}").contains("git quorum stop"),
-            "{error:?}"
-        );
+        assert_eq!(error.next.as_deref(), Some(&NextStep::StopService));
     }
 }

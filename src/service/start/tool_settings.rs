@@ -280,7 +280,7 @@ mod tests {
             ),
             (
                 ".config/pip/pip.conf",
-                "[global]\nextra-index-url =\n  https://me:sesame@a.test\nfind-links =\n  sesame\n",
+                "[global]\nextra-index-url =\n  https://me:sesame@a.test\nclient-cert =\n  sesame\n",
                 "[global]\nextra-index-url =\n  https://a.test\n",
             ),
             (
