@@ -58,6 +58,11 @@ impl Repo {
         Some(if is_revert { "revert" } else { "cherry-pick" })
     }
 
+    /// Returns whether `git am` is under way here.
+    pub(crate) fn is_applying_patches(&self) -> bool {
+        self.own_dir.join("rebase-apply/applying").exists()
+    }
+
     /// Returns whether `git commit PATH` runs here, which commits from an index of its own.
     pub(crate) fn is_committing_paths(&self) -> bool {
         let mut files = self.own_dir.read_dir().into_iter().flatten().flatten();
@@ -86,10 +91,13 @@ impl Repo {
             Some(branch) => format!("--force-create={branch}"),
             None => "--detach".to_owned(),
         };
-        self.git("switch")
-            .args(["--quiet", "--no-overwrite-ignore", &place])
-            .arg(to.to_string())
-            .run()?;
-        Ok(())
+        let switch = self
+            .git("switch")
+            .args(["--quiet", "--no-overwrite-ignore", &place]);
+        match switch.arg(to.to_string()).run() {
+            // Git also fails after the move, with the status of a `post-checkout` hook.
+            Err(error) if self.resolve("HEAD")? != Some(to) => Err(error.into()),
+            _ => Ok(()),
+        }
     }
 }

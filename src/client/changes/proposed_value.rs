@@ -269,6 +269,12 @@ fn squash_into(
     if squash.is_needless()? {
         return Ok(());
     }
+    if squash.has_subtree() {
+        // The next `git subtree pull` would take the squash for upstream, and delete her own edits.
+        let message = "The branch has commits of git subtree, which must not become one commit.";
+        let next = NextStep::Do("run the same command with --keep-commits".to_owned());
+        return Err(Error::new(Code::BadInput, message).next(next));
+    }
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
     }

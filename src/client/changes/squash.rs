@@ -82,6 +82,13 @@ impl<'a> Squash<'a> {
         compose(title, description, &messages, &co_authors)
     }
 
+    /// Returns whether `git subtree` has made one of the commits.
+    pub fn has_subtree(&self) -> bool {
+        self.commits
+            .iter()
+            .any(|it| it.message.contains("\ngit-subtree-dir: "))
+    }
+
     /// Returns whether the tip can be proposed as it is.
     pub fn is_needless(&self) -> Result<bool> {
         let (objects, tip) = (self.session.loaded.objects(), self.branch.tip);

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::forge;
 use super::protected_list;
-use super::recovery::{keeping_command, with_undo_hint};
+use super::recovery::{is_amend, keeping_command, with_undo_hint};
 use super::rule;
 use super::state::{
     CloneState, Protected, ledger_remote, may_be_protected, read_and_update_list, read_values,
@@ -178,12 +178,16 @@ fn for_a_clone(
     repo: &Repo,
     scene: &Scene<'_>,
     refusal: Refusal,
-    PushedRef { name, new, .. }: &PushedRef,
+    moved: &PushedRef,
 ) -> Result<Refusal, Refusal> {
+    let PushedRef { name, new, .. } = moved;
     let refusal = match (refusal.code, new) {
         (RefusalCode::NoProposal, None) => refusal
             .with_help("propose the deletion")
             .then(scene.propose_command(name, "--delete")),
+        (RefusalCode::NoProposal, _) if matches!(is_amend(repo, moved), Ok(true)) => refusal
+            .with_help("its commits cannot be amended; make a new one on a branch, and propose it")
+            .then("git switch -c NAME"),
         (RefusalCode::NoProposal, Some(commit)) => {
             let propose = scene.propose_command(name, "");
             let help =

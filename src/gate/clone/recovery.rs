@@ -3,9 +3,10 @@
 
 use super::state::unreadable;
 use super::transaction::{NewValue, Update};
+use crate::gate::commands::PushedRef;
 use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::id::Oid;
-use crate::repo::Repo;
+use crate::repo::{Repo, RepoError};
 
 /// Returns the command that puts a refused commit on a new branch.
 pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
@@ -15,6 +16,9 @@ pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<St
         Some(head) if head == name => {}
         None if repo.is_merging() => return Ok(format!("git rebase --abort && {switch}")),
         _ => return Ok(switch),
+    }
+    if repo.is_applying_patches() {
+        return Ok("git checkout -b NAME && git am --continue".to_owned());
     }
     // The files are those of the commit already, and Git would refuse to check them out. After a
     // cherry-pick or a revert it refuses `switch` too.
@@ -34,6 +38,16 @@ pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<St
         command += &format!(" && git {sequence} --continue");
     }
     Ok(command)
+}
+
+/// Returns whether a commit would take the place of the one that the checked-out branch has.
+pub(super) fn is_amend(repo: &Repo, moved: &PushedRef) -> Result<bool, RepoError> {
+    let (Some(old), Some(new)) = (moved.old, moved.new) else {
+        return Ok(false);
+    };
+    let objects = repo.objects()?;
+    Ok(repo.head()?.as_ref() == Some(&moved.name)
+        && objects.parents(old)? == objects.parents(new)?)
 }
 
 /// Adds how to put the files back, if Git may have changed them already: a fast-forward and a hard

@@ -325,3 +325,29 @@ fn git_lfs_that_comes_after_start_uploads_its_files() {
     );
     assert_ne!(solo.works("find ../app.git/lfs/objects -type f"), "");
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_commits_of_a_subtree_are_never_squashed() {
+    let solo = started_after("true");
+    solo.works(
+        "git switch -qc vendor && touch a && git add a && \
+         git commit -qm Library -m 'git-subtree-dir: lib' && git commit -q --allow-empty -m Patch",
+    );
+    assert_has(&solo.sh("git quorum propose --wait").err, "--keep-commits");
+    let tip = solo.app.git(&["rev-parse", "HEAD"]);
+    solo.works("git quorum propose --wait --keep-commits");
+    assert_eq!(solo.main(), tip);
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_post_checkout_hook_that_fails_does_not_hide_that_her_branch_has_moved() {
+    let solo = started_after("true");
+    solo.write("one", "fine\n");
+    solo.app.commit("two", "fine\n");
+    solo.world.script("app/.git/hooks/post-checkout", "exit 1");
+    let landed = solo.works("git quorum propose --wait");
+    assert!(!landed.contains("has not moved"), "{landed}");
+    assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
+}

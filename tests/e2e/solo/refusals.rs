@@ -108,6 +108,18 @@ fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
     );
     assert!(!solo.has("one") && !solo.has("two"));
 
+    solo.write("four", "fine\n");
+    solo.app.commit("five", "fine\n");
+    solo.works("git format-patch -2 --stdout >../patches");
+    follow("git switch -q main && git am ../patches", "patches");
+    assert!(solo.has("four") && solo.has("five"));
+
+    follow(
+        "git switch -q main && echo more >>five && git commit -a --amend --no-edit",
+        "more",
+    );
+    solo.works("git commit -qam More && git quorum propose --wait");
+
     solo.write("three", "fine\n");
     let commit = solo.works("git rev-parse HEAD");
     follow("git branch -M main", "saved");
