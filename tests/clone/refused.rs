@@ -125,7 +125,13 @@ fn only_a_decision_moves_the_protected_branch_that_is_checked_out(git: &Git) {
         "--output-directory",
         "../patches",
     ]);
-    desk.refused(&["am", &patch], none, &["am", "--abort"]);
+    let applying = &[
+        none[0],
+        none[1],
+        "git checkout -b NAME && git am --continue",
+        none[3],
+    ];
+    desk.refused(&["am", &patch], applying, &["am", "--abort"]);
     push_undecided(&team, "wild");
     desk.git(&["fetch", "-q"]);
     desk.refused(&["pull"], none, undo);

@@ -50,12 +50,10 @@ fn a_cut_patch_names_every_file_that_it_lacks_and_asks_for_no_verdict() {
         );
         assert_eq!(run.out.matches("\n    all of lock-").count(), 59);
         assert_has(&run.err, &["The patch is cut", "60 files"]);
+        let last = run.out.lines().last().unwrap();
         assert!(
-            run.out
-                .lines()
-                .last()
-                .unwrap()
-                .starts_with("next: read all of it")
+            last.starts_with("next: git quorum diff ") && last.contains(" --full"),
+            "{last}"
         );
     }
     let whole = bob.run(&["diff", &new, "--full"]);
@@ -136,7 +134,7 @@ fn paths_start_in_the_current_directory() {
     let unmatched = inside.run(&["diff", &proposal, "src"]);
     assert_has(
         &unmatched.out,
-        &["no file that matches", "next: read all of it"],
+        &["no file that matches", "next: git quorum diff ", " --full"],
     );
     assert_has(&unmatched.err, &["current directory"]);
     inside.no(2, "BAD_NAME", &["diff", &proposal, "../../x"]);

@@ -69,14 +69,11 @@ fn stopped(view: &Stopped) -> Text {
 fn removed(view: &Stopped) -> Text {
     let mut lines = vec!["The panel is removed. This clone keeps the ledger.".to_owned()];
     if let Some(directory) = &view.kept {
-        let (panel, copies) = (
-            quote::path(directory),
-            directory.with_file_name("../copies"),
-        );
+        let panel = quote::path(directory);
         lines.push(format!(
             "Keys, logins and another copy of the ledger stay in {panel}"
         ));
-        if let Ok(copies) = copies.canonicalize() {
+        if let Ok(copies) = directory.with_file_name("../copies").canonicalize() {
             lines.push(format!(
                 "Copies of your scripts and API keys stay in {}",
                 quote::path(copies)

@@ -73,7 +73,12 @@ pub fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
     let reason = quote::line(&need.reason);
     let details = quote::indented(&need.details.join("\n"));
     let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
-    for (index, command) in commands.iter().enumerate() {
+    for (index, (command, step)) in commands.iter().zip(&need.steps).enumerate() {
+        let command = match need.kind {
+            // Without their words, these commands would mislead.
+            NeedKind::Takeover | NeedKind::RedMain => &hints::step(step).text,
+            _ => command,
+        };
         let or = if index == 0 { "" } else { "or " };
         text = text.with(Role::Hint, format!("\n  {or}{command}"));
     }

@@ -80,7 +80,9 @@ pub(crate) fn log_in(
             continue;
         };
         let is_wanted = names.contains(name) || (names.is_empty() && is_new && !has_key);
-        if !is_wanted || reviewer.secrets.is_some() {
+        let mut secrets = reviewer.secrets.iter().flatten();
+        let has_copy_of_key = secrets.any(|(it, _)| Some(it) == reviewer.api_key_variable.as_ref());
+        if !is_wanted || has_copy_of_key {
             continue;
         }
         let program = Installation::of(command, settings.base(), &settings.host(host))?.program;

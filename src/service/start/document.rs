@@ -138,7 +138,10 @@ impl Document {
         let (Some(name), Some(person)) = (name, site.person) else {
             return Ok(());
         };
-        self.table(&["reviewers", reviewer])?.remove("secrets");
+        let table = self.table(&["reviewers", reviewer])?;
+        if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
+            secrets.remove(&name);
+        }
         let Some(key) = site.host.variable(&name).filter(|it| !it.is_empty()) else {
             return Ok(());
         };

@@ -178,7 +178,7 @@ fn the_history_has_what_landed_the_newest_first_and_says_why() {
             .page(&format!("{ledger}/landed/1"))
             .contains("approved by")
     );
-    assert!(text(&site.page(&site.home)).contains("Unlanded Decided"));
+    assert!(text(&site.page(&site.home)).contains("Unlanded Landing"));
 
     ann.ok(&["land"]);
     let page = site.until(&format!("{ledger}/change/{unlanded}"), "Unlanded Landed");

@@ -422,8 +422,9 @@ fn the_health_shows_a_missing_login_and_an_idle_panel_leaves_it_alone() {
     let _serve = panel.serve_with(&["--unconfined", "--interval", "1"]);
     let change = panel.propose("code", "fine");
     let need = panel.need("login");
-    assert_eq!(need["commands"][0], "git quorum start --login r1");
-    panel.run_command(&need, 1);
+    // `start --login` cannot log a program of her own in.
+    assert_eq!(need["commands"][0], "git quorum pause r1 --as owner");
+    panel.run_command(&need, 0);
     panel.wait(|| panel.health()["reviewers"]["r1"]["state"] == "paused");
 
     panel.before("r1", r#"while [ ! -e "$HOME/go" ]; do sleep 0.1; done"#);
