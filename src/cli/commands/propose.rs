@@ -42,10 +42,10 @@ const FILES_NAMED: usize = 3;
 /// With --replaces, the new proposal takes the place of an own one that was reviewed, rejected or
 /// overtaken. One entry withdraws the old proposal and makes the new one.
 ///
-/// With --wait, the command returns when the change has landed (exit status 0), when a member objects
-/// or a check fails (6), when the time is over (8), or when the change needs the owner (9). Run again,
-/// it waits for the same change, or replaces it if the branch has new commits. After the landing, a
-/// clean branch moves to the landed commit.
+/// With --wait, the command returns when the change has landed (exit status 0). It returns earlier if a
+/// member objects or a check fails (6), the time is over (8), or the change needs the owner (9). Run
+/// again, it waits for the same change, or replaces it if the branch has new commits. After the
+/// landing, a clean branch moves to the landed commit.
 #[derive(Debug, clap::Args)]
 pub struct ProposeArgs {
     /// The commit to propose.
