@@ -3,7 +3,7 @@
 use crate::charter::RefName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep, has_service};
+use crate::client::{Code, NextStep};
 use crate::id::Oid;
 use crate::quote;
 use crate::repo::{Ident, MergeOutcome, ObjectKind};
@@ -56,9 +56,7 @@ impl Merger<'_> {
         let (commit, onto) = (theirs, ours);
         let repo = &session.repo;
         let is_checked_out = repo.resolve("HEAD")? == Some(commit);
-        let next = if is_checked_out && has_service(repo) {
-            NextStep::CatchUp { onto, after: None }
-        } else if session.protects_several_branches()? {
+        let next = if session.protects_several_branches()? {
             let name = self.name.clone();
             NextStep::MergeByHandFor { commit, onto, name }
         } else {

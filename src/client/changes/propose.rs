@@ -19,12 +19,14 @@ use super::stacking::{close, find_own, propose_stacked, stack};
 use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
+use crate::client::has_service;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, SHOWN};
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
+use crate::repo::Repo;
 
 pub use crate::client::session::ref_choice::choose_ref;
 
@@ -174,8 +176,10 @@ pub fn propose_with(
         replaces: old.as_slice(),
         seconds: context.clock.entry_time(),
     };
-    let prepared = order.prepare(writer);
-    let prepared = prepared.map_err(|error| keep_replacing(error, old))?;
+    let prepared = order
+        .prepare(writer)
+        .map_err(|error| fit_conflict(error, &session.repo, &target))
+        .map_err(|error| keep_replacing(error, old))?;
     if let (Prepared::Ready(ready), Some(replaced)) = (&prepared, &replaced) {
         check_differs(replaced, &ready.wanted)?;
     }
@@ -188,6 +192,17 @@ pub fn propose_with(
     let mut answer = Proposed::of_change(writer, id, existing)?;
     answer.view.replaces = replaced.map(|replaced| replaced.id).or(old);
     Ok(answer.notes(notes))
+}
+
+/// In a clone of `start`, an author resolves a conflict on the branch that she has checked out.
+fn fit_conflict(mut error: Error, repo: &Repo, target: &Target) -> Error {
+    if let Target::Commit(revision) | Target::Merge(revision) = target
+        && has_service(repo)
+        && repo.resolve(revision).ok() == repo.resolve("HEAD").ok()
+    {
+        error.next = error.next.map(|step| Box::new(step.on_own_branch()));
+    }
+    error
 }
 
 /// Completes a request with what the replaced change had, and with the defaults.

@@ -321,10 +321,6 @@ fn squash_conflict(
             return Ok(error);
         }
     }
-    if let Some(NextStep::CatchUp { .. }) = error.next.as_deref() {
-        let after = Some(landed.commit);
-        return Ok(error.next(NextStep::CatchUp { onto, after }));
-    }
     Ok(error.next(NextStep::Rebase {
         commit,
         after: landed.commit,
