@@ -61,9 +61,9 @@ pub fn read(repo: &Repo) -> Option<PanelHealth> {
 }
 
 /// Fetches from the panel. Nothing else keeps the owner's clone up to date, and the panel is on this
-/// machine.
+/// machine. If the service does not answer, the health says so.
 pub fn catch_up(session: &mut Session, panel: Option<&PanelHealth>) -> Result<()> {
-    if panel.is_some_and(|it| it.state == PanelState::ServiceFrozen) {
+    if let Some(PanelState::ServiceDown | PanelState::ServiceFrozen) = panel.map(|it| &it.state) {
         return Ok(());
     }
     let polling = Session::open(session.repo.polling(), &shell::context())?;

@@ -13,7 +13,7 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
-use crate::service::health::{PanelHealth, PanelState};
+use crate::service::health::PanelHealth;
 use crate::wording::and_more;
 
 /// Show protected refs and open proposals, or the progress of one proposal.
@@ -72,10 +72,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
     let mut session = shell::open_session_to_read(&context)?;
     let panel = panel_health::read(&session.repo);
-    let is_running = panel
-        .as_ref()
-        .is_some_and(|it| it.state == PanelState::Running);
-    if is_running && has_service(&session.repo) {
+    if has_service(&session.repo) {
         panel_health::catch_up(&mut session, panel.as_ref())?;
     }
     if let Some(typed) = args.id {

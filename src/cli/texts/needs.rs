@@ -55,7 +55,7 @@ pub fn lines(needs: &Bounded<ListedNeed>) -> Text {
     Text::lines(lines)
 }
 
-pub fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
+pub fn need_lines(ListedNeed { need, .. }: &ListedNeed) -> Text {
     let title = quote::line(&start_of(&need.title, TITLE_CHARS));
     let (role, what) = match need.kind {
         NeedKind::Takeover | NeedKind::Stopped | NeedKind::Failure => (Role::Bad, title),
@@ -73,11 +73,11 @@ pub fn need_lines(ListedNeed { need, commands }: &ListedNeed) -> Text {
     let reason = quote::line(&need.reason);
     let details = quote::indented(&need.details.join("\n"));
     let mut text = Text::of(role, what).with(Role::Plain, format!(": {reason}{details}"));
-    for (index, (command, step)) in commands.iter().zip(&need.steps).enumerate() {
+    for (index, hint) in need.steps.iter().map(hints::step).enumerate() {
         let command = match need.kind {
             // Without their words, these commands would mislead.
-            NeedKind::Takeover | NeedKind::RedMain => &hints::step(step).text,
-            _ => command,
+            NeedKind::Takeover | NeedKind::RedMain => hint.text,
+            _ => hint.command.unwrap_or(hint.text),
         };
         let or = if index == 0 { "" } else { "or " };
         text = text.with(Role::Hint, format!("\n  {or}{command}"));

@@ -128,6 +128,7 @@ fn judge_update(
     let seen = state.seen(remote, name, values);
     state.with_scene(std::slice::from_ref(&moved), values, |scene| {
         judge_move(repo, scene, &moved, &seen)
+            .or_else(|refusal| Err(forge::for_owner(repo, refusal, &moved)?))
     })
 }
 
@@ -161,16 +162,14 @@ fn judge_move(
         );
         let help = "to return to that value, propose it again";
         let propose = scene.propose_command(name, &proposed_again(*new));
-        let refusal = Refusal::new(RefusalCode::WentBack, reason, help).then(propose);
-        return Err(forge::for_owner(repo, refusal, moved)?);
+        return Err(Refusal::new(RefusalCode::WentBack, reason, help).then(propose));
     }
     let ref_move = RefMove {
         from: *old,
         to: *new,
     };
     let refusal = not_backed(scene, parsed, &ref_chain, ref_move);
-    let refusal = for_a_clone(repo, scene, refusal, moved)?;
-    Err(forge::for_owner(repo, refusal, moved)?)
+    Err(for_a_clone(repo, scene, refusal, moved)?)
 }
 
 /// Replaces help that is meant for somebody who pushes with help for somebody who works here.

@@ -27,9 +27,9 @@ use crate::id::Oid;
 use crate::service::mirror::Mirror;
 use crate::service::reviewer::export::Exports;
 use crate::service::reviewer::program::Program;
+use crate::service::state::Health;
 use crate::service::state::directory::{Directory, home_in};
 use crate::service::state::memory::Memory;
-use crate::service::state::{Health, ReviewerHealth};
 use crate::store::LedgerStamps;
 
 /// How often a panel looks at its own repository although no push has come. Somebody may have
@@ -310,16 +310,7 @@ impl<'a> Panel<'a> {
 
         let mut reviewers = BTreeMap::new();
         for name in &self.roster.reviewers {
-            let health = self.planner.reviewer_health(&situation, name);
-            let settings = self.settings.reviewers.get(name);
-            let has_login = settings.is_some_and(|it| it.login_args.is_some());
-            reviewers.insert(
-                name.clone(),
-                ReviewerHealth {
-                    has_login,
-                    ..health
-                },
-            );
+            reviewers.insert(name.clone(), self.planner.reviewer_health(&situation, name));
         }
         for id in &plan.end {
             self.jobs.end(id);
@@ -329,6 +320,8 @@ impl<'a> Panel<'a> {
         }
         self.publisher.publish(link, around.events);
         for (name, health) in &mut reviewers {
+            let settings = self.settings.reviewers.get(name);
+            health.has_login = settings.is_some_and(|it| it.login_args.is_some());
             health.today = self.memory.usage_today(name, date(clock));
         }
         let health = Health {

@@ -125,6 +125,7 @@ impl Attempts {
         });
     }
 
+    /// The executor adds what only it knows: the use of today, and whether there is a login.
     pub fn health(&self, situation: &Situation<'_>, name: &MemberName) -> ReviewerHealth {
         let outage = self.outages.get(name);
         let mut running = self.attempts.iter().filter(|(_, it)| it.is_running);
