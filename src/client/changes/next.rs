@@ -17,6 +17,7 @@ pub use crate::client::excerpt::start_of;
 use crate::client::input::known_author;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
+use crate::client::session::service::step_to_a_member;
 use crate::client::{Code, NextStep};
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::EntryId;
@@ -116,7 +117,7 @@ pub fn next(session: &Session, asked: Option<&str>, limit: usize) -> Result<Answ
 pub(crate) fn own_name(session: &Session) -> Result<MemberName> {
     session.member()?.ok_or_else(|| {
         let message = "This clone is not set up for a member, and none was named.";
-        Error::new(Code::NoMember, message).next(NextStep::Join)
+        Error::new(Code::NoMember, message).next(step_to_a_member(&session.repo))
     })
 }
 

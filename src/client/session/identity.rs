@@ -3,6 +3,7 @@
 
 use std::path::{Path, PathBuf};
 
+use super::service::step_to_a_member;
 use crate::charter::{Charter, MemberName, PublicKey};
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
@@ -55,7 +56,7 @@ impl Identity {
                 Code::NoMember,
                 "This clone does not say which member writes here.",
             )
-            .next(NextStep::Join)
+            .next(step_to_a_member(repo))
         })?;
         let member = parse_name(&name)?;
         if configured_owner(repo)?.as_ref() == Some(&member) {

@@ -9,6 +9,18 @@ use crate::repo::Repo;
 /// The member that proposes the merges of commits from the forge.
 pub(crate) const FORGE_MEMBER: &str = "forge";
 
+/// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
+/// write there.
+pub(crate) const AUTHORS: &str = "quorum-author";
+
+/// Returns how a clone gets a member. After `stop --remove`, the author's key is still there.
+pub(crate) fn step_to_a_member(repo: &Repo) -> NextStep {
+    if repo.git_dir().join(AUTHORS).exists() {
+        return NextStep::Do("to protect this clone: git quorum start".to_owned());
+    }
+    NextStep::Join
+}
+
 /// Returns whether `start` has set up a clone.
 pub(crate) fn has_service(repo: &Repo) -> bool {
     matches!(repo.config(PANEL_KEY), Ok(Some(_)))

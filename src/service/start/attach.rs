@@ -12,7 +12,7 @@ use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey, RefName};
 use crate::client::error::path_setting;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
-use crate::client::session::service::PANEL_KEY;
+use crate::client::session::service::{AUTHORS, PANEL_KEY};
 use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
 use crate::client::setup::install::{Install, Uninstall, install, uninstall};
 use crate::client::setup::join::{Join, join};
@@ -22,10 +22,6 @@ use crate::id::EntryId;
 use crate::quote;
 use crate::repo::{Repo, lfs_address, remove_all, skip_lfs_key};
 use crate::service::state::Address;
-
-/// Where the keys and the sign state of authors are, in the git directory. Sandboxes of agents can
-/// write there.
-const AUTHORS: &str = "quorum-author";
 
 /// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.
 const NEW_KEYS: &str = "new";

@@ -70,6 +70,8 @@ fn removal_undoes_start_and_keeps_the_ledger() {
     solo.app.git(&["push", "-q"]);
     let why = solo.app.run(&["why", "one"]);
     assert!(why.out.contains("author"), "{why:?}");
+    let next = solo.app.run(&["next"]);
+    assert!(next.err.contains("git quorum start"), "{next:?}");
     // Only the owner brings it back.
     solo.app.no(2, "NOT_CONFIRMED", &["start"]);
     solo.start(&[]);
