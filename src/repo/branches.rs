@@ -77,18 +77,27 @@ impl Repo {
             return self.fast_forward(branch, to);
         };
         match self.working_tree_at(&top)? {
-            Some(tree) if !tree.is_merging() && !tree.has_edits()? => tree.fast_forward(branch, to),
+            Some(tree) if !tree.is_merging() && !tree.has_edits(to)? => {
+                tree.fast_forward(branch, to)
+            }
             _ => Ok(false),
         }
     }
 
     /// Returns whether tracked files differ from `HEAD`. A submodule does not count: it lags after
-    /// each landing that moves it.
-    fn has_edits(&self) -> Result<bool, RepoError> {
+    /// each landing that moves it. Nor do the files of `goal`, which Git leaves if it cannot lock `HEAD`.
+    pub(crate) fn has_edits(&self, goal: Oid) -> Result<bool, RepoError> {
         let changed = self.uncommitted()?.changed;
-        Ok(changed
+        if changed
             .iter()
-            .any(|it| !self.work_dir().join(it).join(".git").exists()))
+            .all(|it| self.work_dir().join(it).join(".git").exists())
+        {
+            return Ok(false);
+        }
+        let diff = self
+            .git("diff-index")
+            .args(["--quiet", &goal.to_string(), "--"]);
+        Ok(!diff.output()?.status.success())
     }
 
     /// Returns the short names of the tags that `tip` contains and `other` does not, and whether
@@ -108,6 +117,21 @@ impl Repo {
         Ok(rows
             .map(|(kind, name)| (name.to_owned(), kind == "tag"))
             .collect())
+    }
+
+    /// Returns a remote's default branch, or its branch of this name, that contains a commit.
+    pub(crate) fn main_line_with(
+        &self,
+        commit: Oid,
+        branch: &str,
+    ) -> Result<Option<String>, RepoError> {
+        let output = self
+            .git("for-each-ref")
+            .args(["--format=%(refname:short)", &format!("--contains={commit}")])
+            .args(["HEAD", branch].map(|it| format!("refs/remotes/*/{it}")))
+            .run()?;
+        let text = String::from_utf8_lossy(&output.stdout);
+        Ok(text.lines().last().map(str::to_owned))
     }
 
     /// Returns the subject of the latest commit in `from..to` that changes the first of these paths.

@@ -93,6 +93,8 @@ impl Repo {
         };
         let switch = self
             .git("switch")
+            // `git switch -` would take Git's own words for a visit of this branch.
+            .env("GIT_REFLOG_ACTION", "git-quorum: landed")
             .args(["--quiet", "--no-overwrite-ignore", &place]);
         match switch.arg(to.to_string()).run() {
             // Git also fails after the move, with the status of a `post-checkout` hook.

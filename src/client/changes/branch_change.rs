@@ -9,6 +9,7 @@ use super::proposal::{ProposalState, ProposalView};
 use super::propose::{Propose, ProposeOptions, Target, implied_ref, propose_with};
 use super::proposed_value::override_own;
 use super::squash::title_of;
+use super::squash_text::without_skip_ci;
 use super::stack_files::{BranchRecord, StackFiles};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
@@ -305,7 +306,10 @@ impl<'a> Search<'a> {
             }
             None => tip,
         };
-        let commit = CommitText::read(session.loaded.objects(), first)?;
+        let mut commit = CommitText::read(session.loaded.objects(), first)?;
+        if first != tip {
+            commit.message = without_skip_ci(commit.message);
+        }
         Ok(title_of(&commit))
     }
 }

@@ -269,9 +269,10 @@ fn squash_into(
     if squash.is_needless()? {
         return Ok(());
     }
-    if squash.has_subtree() {
-        // The next `git subtree pull` would take the squash for upstream, and delete her own edits.
-        let message = "The branch has commits of git subtree, which must not become one commit.";
+    if let Some(upstream) = squash.upstream(name)? {
+        // The next pull from there would conflict with its own work, or delete her edits.
+        let message =
+            format!("The branch has commits of {upstream}, which must not become one commit.");
         let next = NextStep::Do("run the same command with --keep-commits".to_owned());
         return Err(Error::new(Code::BadInput, message).next(next));
     }

@@ -3,8 +3,8 @@
 //! The commit depends on no clock and no setting, so the same command makes the same commit.
 
 use super::branch::Branch;
-use super::squash_text::{Message, compose};
-use crate::charter::MemberName;
+use super::squash_text::{Message, compose, without_skip_ci};
+use crate::charter::{MemberName, RefName};
 use crate::client::error::Result;
 use crate::client::excerpt::start_of;
 use crate::client::session::Session;
@@ -44,6 +44,9 @@ impl<'a> Squash<'a> {
                 add_or_reword(&mut commits, CommitText::read(objects, commit)?);
             }
         }
+        for earlier in commits.iter_mut().rev().skip(1) {
+            earlier.message = without_skip_ci(std::mem::take(&mut earlier.message));
+        }
         if commits.is_empty() {
             commits.push(CommitText::read(objects, branch.tip)?);
         }
@@ -82,11 +85,25 @@ impl<'a> Squash<'a> {
         compose(title, description, &messages, &co_authors)
     }
 
-    /// Returns whether `git subtree` has made one of the commits.
-    pub fn has_subtree(&self) -> bool {
-        self.commits
+    /// Returns whose commits the branch has merged, if later merges of theirs need those commits.
+    pub fn upstream(&self, protected: &RefName) -> Result<Option<String>> {
+        let (repo, objects) = (&self.session.repo, self.session.loaded.objects());
+        if self
+            .commits
             .iter()
             .any(|it| it.message.contains("\ngit-subtree-dir: "))
+        {
+            return Ok(Some("git subtree".to_owned()));
+        }
+        for &commit in &self.branch.commits {
+            if let [_, merged] = *objects.parents(commit)?
+                && self.branch.commits.contains(&merged)
+                && let Some(name) = repo.main_line_with(merged, protected.short())?
+            {
+                return Ok(Some(name));
+            }
+        }
+        Ok(None)
     }
 
     /// Returns whether the tip can be proposed as it is.
@@ -151,7 +168,7 @@ impl<'a> Squash<'a> {
 
 /// Returns the subject of a commit, cut to the length of a title.
 pub(super) fn title_of(commit: &CommitText) -> String {
-    let subject = commit.message.lines().next().unwrap_or_default();
+    let subject = Message::parse(&commit.message).subject;
     // A character has at most four bytes.
     let most = if subject.len() > limits::TITLE_BYTES {
         limits::TITLE_BYTES / 4

@@ -1,11 +1,21 @@
 //! The text of a proposal under linear history. It becomes the body of the commit that lands.
 
 use crate::client::excerpt::clipped;
-use crate::ledger::limits::TEXT_BYTES;
+use crate::ledger::limits::{TEXT_BYTES, TITLE_BYTES};
+
+/// The words with which a message keeps forges from running their CI.
+const SKIP_CI: [&str; 5] = [
+    "[skip ci]",
+    "[ci skip]",
+    "[no ci]",
+    "[skip actions]",
+    "[actions skip]",
+];
 
 /// The message of a commit, in its parts.
 pub(super) struct Message {
-    subject: String,
+    /// The first paragraph as one line, as Git shows it.
+    pub subject: String,
     prose: String,
     trailers: Vec<String>,
 }
@@ -14,10 +24,10 @@ impl Message {
     pub fn parse(message: &str) -> Self {
         let clean = message.replace(|c: char| c.is_control() && c != '\n' && c != '\t', "");
         let whole = clean.trim();
-        let (subject, body) = whole.split_once('\n').unwrap_or((whole, ""));
+        let (subject, body) = whole.split_once("\n\n").unwrap_or((whole, ""));
         let (prose, trailers) = split_trailers(body.trim_start_matches('\n'));
         Self {
-            subject: subject.to_owned(),
+            subject: Vec::from_iter(subject.lines().map(str::trim)).join(" "),
             prose: prose.to_owned(),
             trailers,
         }
@@ -57,9 +67,21 @@ pub(super) fn compose(
     paragraphs([prose.trim_end(), &trailers.join("\n")])
 }
 
-/// The body of one commit, or a list of several commits.
+/// Returns the message of a commit that is not the last one. It must not turn CI off for the others.
+pub(super) fn without_skip_ci(mut message: String) -> String {
+    for marker in SKIP_CI {
+        while let Some(start) = message.to_ascii_lowercase().find(marker) {
+            message.replace_range(start..start + marker.len(), "");
+        }
+    }
+    message
+}
+
+/// The body of one commit, or a list of several commits. That also keeps a subject that no title holds.
 fn prose_of(title: &str, messages: &[Message]) -> String {
-    if let [only] = messages {
+    if let [only] = messages
+        && only.subject.len() <= TITLE_BYTES
+    {
         return only.prose.clone();
     }
     let mut parts = Vec::new();
@@ -123,6 +145,14 @@ mod tests {
         let body = format!("    code\n\nWhy: it\nhelps.\n\nSee: a\n b\n{SIGNED}");
         assert_eq!(text(None, &[&format!("Title\n\n{body}\n")]), body);
         assert_eq!(text(None, &["Title\r\n"]), "");
+    }
+
+    #[test]
+    fn a_subject_is_the_first_paragraph_and_one_that_no_title_holds_stays_in_the_body() {
+        assert_eq!(Message::parse("One\r\ntwo\r\n\r\nBody.").subject, "One two");
+        assert_eq!(text(None, &["One\ntwo\n\nBody."]), "Body.");
+        let long = "x".repeat(TITLE_BYTES + 1);
+        assert_eq!(text(None, &[&long]), format!("* {long}"));
     }
 
     #[test]

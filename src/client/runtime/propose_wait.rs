@@ -210,7 +210,7 @@ fn catch_up(session: &Session, proposed: &Head, view: &mut Awaited) -> Result<()
         // The author may have gone on while this command waited.
         && Head::read(repo, "HEAD")?.as_ref() == Some(proposed)
     {
-        if !files.changed.is_empty() || repo.is_merging() {
+        if repo.is_merging() || (!files.changed.is_empty() && repo.has_edits(landed)?) {
             view.not_moved = Some("it has uncommitted changes".to_owned());
         } else if let Err(error) = repo.move_head(landed) {
             view.not_moved = Some(error.to_string());

@@ -99,14 +99,25 @@ pub(super) fn judge_push(repo: &Repo, pushed: &[PushedRef]) -> Result<(), Refusa
     let (state, remote) = (state?, ledger_remote(repo)?);
     let tracked = moves.iter().filter_map(|it| tracking(&remote, &it.name));
     let values = read_values(repo, &BTreeSet::from_iter(tracked))?;
+    let head = repo.resolve("HEAD").map_err(unreadable)?;
     state.with_scene(&moves, &BTreeMap::new(), |scene| {
         moves.iter().try_for_each(|moved| {
-            judge_move(scene, moved, &state.seen(&remote, &moved.name, &values))
+            judge_move(
+                scene,
+                moved,
+                &state.seen(&remote, &moved.name, &values),
+                head,
+            )
         })
     })
 }
 
-fn judge_move(scene: &Scene<'_>, moved: &PushedRef, seen: &[Oid]) -> Result<(), Refusal> {
+fn judge_move(
+    scene: &Scene<'_>,
+    moved: &PushedRef,
+    seen: &[Oid],
+    head: Option<Oid>,
+) -> Result<(), Refusal> {
     let PushedRef { name, old, new } = moved;
     let chain = name.parse().ok().and_then(|parsed| scene.chain(&parsed));
     let decisions = chain.map_or(Vec::new(), |chain| steps(&chain.proposals));
@@ -120,5 +131,11 @@ fn judge_move(scene: &Scene<'_>, moved: &PushedRef, seen: &[Oid]) -> Result<(), 
     let reason = format!("{name} is protected, also on the forge, and {what}");
     let help = "propose it; the panel pushes to the forge what has landed";
     let refusal = Refusal::new(RefusalCode::NoProposal, reason, help);
-    Err(refusal.then(scene.propose_command(name, &proposed(*new))))
+    // Without a commit, the command also moves her branch after the landing.
+    let target = if *new == head {
+        String::new()
+    } else {
+        proposed(*new)
+    };
+    Err(refusal.then(scene.propose_command(name, &target)))
 }

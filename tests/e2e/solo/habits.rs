@@ -351,3 +351,51 @@ fn a_post_checkout_hook_that_fails_does_not_hide_that_her_branch_has_moved() {
     assert!(!landed.contains("has not moved"), "{landed}");
     assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_merge_of_upstream_is_never_squashed_and_one_of_a_topic_is() {
+    let solo = started_after("git tag first");
+    solo.works(
+        "git switch -qc side && touch s && git add s && git commit -qm Side && \
+         git switch -qc topic main && git merge -q --no-ff --no-edit side && git quorum propose --wait",
+    );
+    solo.works(
+        "git switch -qc theirs first && touch u && git add u && git commit -qm Theirs && \
+         git update-ref refs/remotes/up/main HEAD && git switch -q topic && git merge -q --no-edit up/main",
+    );
+    let refused = solo.sh("git quorum propose --wait").err;
+    assert_has(&refused, "commits of up/main");
+    solo.works(
+        "git quorum propose --wait --keep-commits && git merge-base --is-ancestor up/main main",
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_squash_skips_no_ci_and_leaves_her_previous_branch() {
+    let solo = started_after("true");
+    solo.works(
+        "git switch -qc work && touch a && git add a && git commit -qm 'Notes [Skip CI]' && \
+         touch b && git add b && git commit -qm 'Two\nlines' && git quorum propose --wait",
+    );
+    let message = solo.app.git(&["log", "-1", "--format=%B", "main"]);
+    assert_eq!(message.trim(), "Notes\n\n* Two lines");
+    assert_eq!(
+        solo.app.git(&["rev-parse", "--abbrev-ref", "@{-1}"]),
+        "main"
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
+    let solo = started_after("true");
+    solo.works(
+        "git worktree add -qb work ../work && touch .git/HEAD.lock && cd ../work && \
+         touch a && git add a && git commit -qm A && git quorum propose --wait",
+    );
+    assert_eq!(solo.works("git status --short").trim(), "A  a");
+    solo.works("rm .git/HEAD.lock && git quorum sync");
+    assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
+}
