@@ -28,7 +28,9 @@ pub fn lines(health: &PanelHealth, now: u64) -> Text {
     if let Some((_, step)) = health.state.obstacle() {
         details.push(hints::step(&step).text);
     }
-    let details = details.iter().map(|it| format!("\n  {}", quote::line(it)));
+    let details = details
+        .iter()
+        .map(|it| format!("\n  {}", quote::continued(it)));
     Text::of(role, state(&health.state)).with(Role::Plain, String::from_iter(details))
 }
 

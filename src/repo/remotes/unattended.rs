@@ -18,6 +18,17 @@ const TOKEN_HELPER: &str = r#"!token() {
     printf 'username=%s\npassword=%s\n' "${line%%:*}" "${line#*:}"
 }; token"#;
 
+/// A credential helper that asks the user's own ones, but never lets them erase a login. Git would
+/// do that after each refusal, also after a passing one. The command leaves out our last two settings.
+const HER_HELPERS: &str = r#"!hers() {
+    export GIT_CONFIG_COUNT=$((GIT_CONFIG_COUNT - 2))
+    case $1 in get) git credential fill ;; store) git credential approve ;; esac
+}; hers"#;
+
+/// The setting of a panel's clone that holds the `GIT_SSH_COMMAND` of its owner, or is empty. The
+/// variable of the service may come from the shell of another project.
+const SSH_KEY: &str = "quorum.sshCommand";
+
 /// Variables that keep git, ssh and Git Credential Manager from asking.
 const NO_PROMPTS: [(&str, &str); 4] = [
     ("GIT_TERMINAL_PROMPT", "0"),
@@ -46,16 +57,18 @@ impl Repo {
             ("core.hooksPath".to_owned(), "/dev/null".to_owned()),
             ("credential.interactive".to_owned(), "false".to_owned()),
             ("push.gpgSign".to_owned(), "false".to_owned()),
+            ("credential.helper".to_owned(), String::new()),
         ];
         match login {
-            Login::OfUser => {}
+            Login::OfUser => {
+                settings.push(("credential.helper".to_owned(), HER_HELPERS.to_owned()))
+            }
             Login::SshKey(file) => {
                 let only = "-o IdentitiesOnly=yes -o IdentityAgent=none";
                 ssh = format!("{ssh} {only} -i {}", shell_path(file));
             }
             Login::Token(file) => {
                 // The user's helpers would store the token. A host that `url` redirects to gets none.
-                settings.push(("credential.helper".to_owned(), String::new()));
                 let helper = format!("{TOKEN_HELPER} {}", shell_path(file));
                 settings.push((format!("credential.{}.helper", site_of(url)), helper));
             }
@@ -77,10 +90,22 @@ impl Repo {
         })
     }
 
+    /// Makes [`Repo::unattended`] use the present `GIT_SSH_COMMAND` from now on, or none.
+    pub(crate) fn keep_ssh_command(&self) -> Result<(), RepoError> {
+        let command = self.env.get("GIT_SSH_COMMAND").unwrap_or_default();
+        self.set_config(SSH_KEY, &command.to_string_lossy())
+    }
+
     /// Returns the shell command with which the user's git starts ssh.
     fn ssh_command(&self) -> Result<String, RepoError> {
-        if let Some(command) = self.env.get("GIT_SSH_COMMAND") {
-            return Ok(command.to_string_lossy().into_owned());
+        let variable = self
+            .env
+            .get("GIT_SSH_COMMAND")
+            .map(|it| it.to_string_lossy().into_owned());
+        if let Some(command) = self.config(SSH_KEY)?.or(variable)
+            && !command.is_empty()
+        {
+            return Ok(command);
         }
         let program = self.env.get("GIT_SSH").unwrap_or("ssh".as_ref());
         let configured = self.config("core.sshCommand")?;
@@ -104,6 +129,47 @@ mod tests {
         let output = fill.input(format!("url={url}\n").into_bytes()).run().ok()?;
         let printed = String::from_utf8(output.stdout).unwrap();
         Some(Vec::from_iter(printed.lines().skip(2)).join(" "))
+    }
+
+    #[test]
+    fn her_helpers_give_and_store_a_login_and_never_erase_it() {
+        let sandbox = Sandbox::new();
+        let (repo, log) = (sandbox.bare("here"), sandbox.path().join("log"));
+        let helper = format!(
+            "!f() {{ echo $1 >>{}; echo username=her; echo password=hers; }}; f",
+            shell_path(&log)
+        );
+        repo.set_config("credential.https://forge.invalid.helper", &helper)
+            .unwrap();
+        let url = "https://forge.invalid/a.git";
+        let unattended = repo.unattended(url, Login::OfUser).unwrap();
+        assert_eq!(
+            credential(&unattended, url).as_deref(),
+            Some("username=her password=hers")
+        );
+        for action in ["reject", "approve"] {
+            let login = format!("url={url}\nusername=her\npassword=hers\n");
+            unattended
+                .git("credential")
+                .arg(action)
+                .input(login.into_bytes())
+                .run()
+                .unwrap();
+        }
+        assert_eq!(std::fs::read_to_string(&log).unwrap(), "get\nstore\n");
+    }
+
+    #[test]
+    fn the_ssh_command_of_another_shell_does_not_replace_the_kept_one() {
+        let sandbox = Sandbox::new();
+        let mut repo = sandbox.bare("here");
+        repo.set_config("core.sshCommand", "ssh -i home").unwrap();
+        repo.keep_ssh_command().unwrap();
+        repo.env.set("GIT_SSH_COMMAND", "ssh -i work");
+        assert_eq!(repo.ssh_command().unwrap(), "ssh -i home");
+        repo.keep_ssh_command().unwrap();
+        repo.env.set("GIT_SSH_COMMAND", "ssh -i third");
+        assert_eq!(repo.ssh_command().unwrap(), "ssh -i work");
     }
 
     #[test]

@@ -22,7 +22,7 @@ use crate::client::{Answer, Code, Error, NextStep, Note, Result, check_whole};
 use crate::id::EntryId;
 use crate::quote;
 use crate::service::daemon::Manager;
-use crate::service::mirror::{DryPush, ForgeBranch, MirrorState};
+use crate::service::mirror::{DryPush, ForgeBranch, MirrorCondition, MirrorState};
 use crate::service::panel::{Proof, Report, Trial, TriedNow, ssh_agent};
 use crate::service::state::{PanelHome, StateFile};
 use crate::wording::with_and;
@@ -153,6 +153,12 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         updated
             .notes
             .extend(note_on_logins(site, &updated.document)?);
+    }
+    if let Some(state) = MirrorState::read(&panel.0)?
+        && matches!(state.condition, MirrorCondition::Refused { .. })
+    {
+        let warning = "The mirror is stuck: the forge has refused its last push. For the way out: git quorum next";
+        updated.notes.push(Note::Install(warning.to_owned()));
     }
     if let Some(mirror) = updated.document.mirror() {
         updated

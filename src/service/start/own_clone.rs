@@ -25,6 +25,10 @@ pub(super) fn ensure(
     remote: &str,
 ) -> Result<()> {
     let (path, draft) = (panel.clone_directory(), panel.0.join("clone.new"));
+    if panel.repository().exists() {
+        // A backup of files drops this directory while it is empty. Git needs it.
+        create_private_directory(&panel.repository().join("refs"))?;
+    }
     // Without a whole `.git`, Git finds any repository above the directory.
     let session = site
         .open(&path)
@@ -78,6 +82,9 @@ fn configure(site: &Site<'_>, panel: &PanelHome, clone: &Repo) -> Result<()> {
     let is_local = panel.repository().exists();
     if is_local {
         site.open(&panel.repository())?.set_own_settings(true)?;
+    }
+    if site.has_owner() {
+        clone.keep_ssh_command()?;
     }
     clone.include_settings_of(site.repo)?;
     Ok(clone.set_own_settings(is_local)?)

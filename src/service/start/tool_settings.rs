@@ -252,6 +252,7 @@ mod tests {
             ("NODE_AUTH_TOKEN", "sesame"),
             ("NPM_TOKEN", "sesame"),
             ("OTHER", "sesame"),
+            ("TEST_DATABASE_URL", "postgres://a.test"),
         ];
         let found = read(&variables, &[]);
         assert_eq!(
@@ -260,7 +261,7 @@ mod tests {
         );
         assert_eq!(
             Vec::from_iter(found.left_out).join(" "),
-            "ALL_PROXY NODE_AUTH_TOKEN PIP_INDEX_URL UV_INDEX UV_INDEX_URL"
+            "ALL_PROXY NODE_AUTH_TOKEN PIP_INDEX_URL TEST_DATABASE_URL UV_INDEX UV_INDEX_URL"
         );
     }
 
