@@ -99,6 +99,14 @@ mod tests {
     }
 
     #[test]
+    fn what_maven_has_installed_does_not_stay_among_its_downloads() {
+        let line = r#"cd ~/.m2/repository; mkdir own other; touch own/maven-metadata-local.xml
+                      sh -c "$NEXT_JOB" sh -- ls"#;
+        let script = [("NEXT_JOB", include_str!("job_environment.sh"))];
+        assert_eq!(printed("ci = true", &script, line), "other\n");
+    }
+
+    #[test]
     fn task_runners_repeat_no_cached_pass() {
         let tester: TesterSettings = toml::from_str("key = 'k'\nci = true").unwrap();
         let variables = tester.environment(&Host::with_variables(&[])).unwrap();

@@ -46,6 +46,10 @@ printf '[user]\n\tname = git-quorum\n\temail = tests@git-quorum.invalid\n' >"$HO
 mkdir -p "$HOME/.m2" "$XDG_CACHE_HOME/maven/repository" "$XDG_CACHE_HOME/maven/wrapper" \
     "$XDG_CACHE_HOME/cargo" "$XDG_CACHE_HOME/gradle"
 ln -sf "$XDG_CACHE_HOME/maven/repository" "$XDG_CACHE_HOME/maven/wrapper" "$HOME/.m2"
+# What `mvn install` has put among them is no download. It would stand in for a removed module.
+# `sort` lets the search end before the removal begins.
+find "$XDG_CACHE_HOME/maven/repository" -name maven-metadata-local.xml | sort |
+    while read -r list; do rm -rf "${list%/*}"; done
 ln -sfn "$XDG_CACHE_HOME/cargo" "$HOME/.cargo"
 ln -sfn "$XDG_CACHE_HOME/gradle" "$HOME/.gradle"
 rm -f "$HOME/.cargo/config.toml" "$HOME/.gradle/gradle.properties"

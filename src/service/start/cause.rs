@@ -224,6 +224,13 @@ mod tests {
             ),
             (&[".env"], "KeyError: 'SECRET_KEY'", "--check-file"),
             (&[".env"], "1 failed", "--check-file"),
+            (&[], "reason: self-signed certificate", "PIP_CERT"),
+            (&[], "No toolchain found for type jdk", "toolchains.xml"),
+            (
+                &[],
+                "'m' requires a different Python",
+                "in place of python3",
+            ),
             (&[".env"], "KeyError: 'API_TOKEN'", "--env API_TOKEN"),
             (
                 &[],

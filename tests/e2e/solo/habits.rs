@@ -201,6 +201,7 @@ fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_propose
         shown = solo.works("git quorum next");
         shown.contains("--rewrite")
     });
+    assert_has(&solo.works("git quorum start"), "The mirror is stuck");
     solo.works(command_in(&shown, "git fetch"));
     solo.wait(|| {
         shown = solo.works("git quorum next");

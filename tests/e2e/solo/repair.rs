@@ -216,6 +216,12 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
     let object = objects.join(&tree[..2]).join(&tree[2..]);
     fs::remove_file(&object).unwrap();
     fs::write(&object, "").unwrap();
+    // A backup of files drops empty directories.
+    let home = solo.panel().join("repo.git");
+    solo.works(&format!(
+        "cd '{}' && git pack-refs --all && find refs -type d -empty -delete",
+        home.display()
+    ));
     solo.app.run(&["start"]);
     solo.write("two", "fine\n");
     solo.app.ok(&["propose", "-m", "Work"]);

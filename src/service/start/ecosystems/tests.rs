@@ -297,5 +297,36 @@ fn maven_packages_modules_if_ci_does() {
         ("a/src/test/A.java", ""),
         (CI, "run: mvn -B verify"),
     ];
-    assert_finds(&files, "", "mvn --batch-mode verify");
+    assert_finds(&files, "", "mvn --batch-mode clean verify");
+}
+
+#[test]
+fn what_a_project_or_its_ci_says_beside_the_manifest_reaches_the_commands() {
+    let workspace = r#"{"workspaces": ["b"], "scripts": {"test": "node t.js"}}"#;
+    let generates = r#"{"scripts": {"test": "node t.js", "preinstall": "node g.js"}}"#;
+    for (files, part) in [
+        (
+            &[
+                ("Cargo.toml", ""),
+                ("Cargo.lock", ""),
+                (CI, "cargo test --locked"),
+            ][..],
+            "--workspace --locked",
+        ),
+        (
+            &[("package.json", workspace), (CI, "npm test --workspaces")],
+            "test && npm run test --workspaces",
+        ),
+        (&[("package.json", generates)], "[npm install]"),
+        (
+            &[("go.mod", ""), ("a_test.go", ""), ("c/x.h", "")],
+            "CGO_CPPFLAGS=",
+        ),
+        (&[("Pipfile", "pytest = '*'")], "pipenv install --dev"),
+        (&[("pytest.ini", ""), (".gitmodules", "")], "--ignore="),
+    ] {
+        let (setup, check) = found(files);
+        let both = format!("[{setup}] {check}");
+        assert!(both.contains(part), "{both}");
+    }
 }
