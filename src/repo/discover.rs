@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use super::error::RepoError;
 use super::process::cause::Cause;
 use super::process::git::{self, GitCommand, Output};
-use super::text::clean_text;
+use super::text::{clean_text, os_string};
 use crate::id::ObjectFormat;
 
 /// Where a repository is.
@@ -53,9 +53,10 @@ pub(super) fn find(rev_parse: GitCommand, start: &Path) -> Result<Found, RepoErr
         // An older git repeats the options that it does not know.
         _ => return Err(git::unreadable("rev-parse", &output.stdout).into()),
     };
-    let (common_dir, own_dir) = (path(common_dir)?, path(own_dir)?);
+    let common_dir = PathBuf::from(os_string(common_dir));
+    let own_dir = PathBuf::from(os_string(own_dir));
     let top = match way_up {
-        Some(way_up) => start.join(path(way_up)?).canonicalize().ok(),
+        Some(way_up) => start.join(os_string(way_up)).canonicalize().ok(),
         None => None,
     };
     let format_name = String::from_utf8_lossy(format);
@@ -117,18 +118,6 @@ fn not_found(output: &Output, start: &Path) -> RepoError {
         return RepoError::NotSafe { dir, message };
     }
     git::failed("rev-parse", output).into()
-}
-
-#[cfg(unix)]
-fn path(bytes: &[u8]) -> Result<PathBuf, RepoError> {
-    use std::os::unix::ffi::OsStrExt as _;
-    Ok(PathBuf::from(std::ffi::OsStr::from_bytes(bytes)))
-}
-
-#[cfg(not(unix))]
-fn path(bytes: &[u8]) -> Result<PathBuf, RepoError> {
-    let text = std::str::from_utf8(bytes).map_err(|_| git::unreadable("rev-parse", bytes))?;
-    Ok(PathBuf::from(text))
 }
 
 /// Returns the top of the working tree if the git directory shows where that is, as in an ordinary

@@ -120,11 +120,8 @@ impl Carry<'_> {
             return Ok(Some(after));
         }
         let raw = [before, after, onto].map(|tree| match tree {
-            // Git need not store the empty tree.
-            Some(tree) if tree != tree.format().empty_tree() => {
-                self.objects.expect(tree, ObjectKind::Tree)
-            }
-            _ => Ok(Vec::new()),
+            Some(tree) => self.objects.raw_tree(tree),
+            None => Ok(Vec::new()),
         });
         let [raw_before, raw_after, raw_onto] = raw;
         let (raw_before, raw_after, raw_onto) = (raw_before?, raw_after?, raw_onto?);

@@ -235,7 +235,7 @@ impl Objects {
             "--literally",
             "--stdin",
             "-t",
-            git_name(kind),
+            raw_kind(kind).str(),
         ]);
         let output = command.input(raw.to_vec()).run()?;
         Ok(parse_oid("hash-object", output.stdout.trim_ascii())?)
@@ -350,15 +350,6 @@ fn raw_kind(kind: ObjectKind) -> ObjectType {
         ObjectKind::Tree => ObjectType::Tree,
         ObjectKind::Commit => ObjectType::Commit,
         ObjectKind::Tag => ObjectType::Tag,
-    }
-}
-
-fn git_name(kind: ObjectKind) -> &'static str {
-    match kind {
-        ObjectKind::Blob => "blob",
-        ObjectKind::Tree => "tree",
-        ObjectKind::Commit => "commit",
-        ObjectKind::Tag => "tag",
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::git::{self, GitCommand, GitError};
+use super::git::{GitCommand, GitError};
 
 /// Runs `git check-ignore`, and returns the ignored paths as they were given. Neither the index nor
 /// the user's own list has an effect.
@@ -15,15 +15,12 @@ pub(in crate::repo) fn ignored<P: AsRef<[u8]>>(
         input.extend_from_slice(path.as_ref());
         input.push(0);
     }
-    let output = check_ignore
+    let printed = check_ignore
         .config("core.excludesFile", "/dev/null")
         .args(["--no-index", "-z", "--stdin"])
         .input(input)
-        .output()?;
-    // Status 1 means that no path is ignored.
-    if !matches!(output.status.code(), Some(0 | 1)) {
-        return Err(git::failed("check-ignore", &output));
-    }
-    let lines = output.stdout.split(|byte| *byte == 0);
+        .look_up()?
+        .unwrap_or_default();
+    let lines = printed.split(|byte| *byte == 0);
     Ok(lines.map(<[u8]>::to_vec).collect())
 }

@@ -82,7 +82,7 @@ impl Repo {
                     if let Some(target) = read_file(&path)? {
                         found.insert(name, target);
                     }
-                } else if is_link(&path) {
+                } else if path.is_symlink() {
                     // A linked directory gives one file two names.
                     found.insert(name, None);
                 } else {
@@ -187,15 +187,10 @@ impl Directories {
         if let Some(known) = self.0.get(directory) {
             return *known;
         }
-        let is_link = is_link(directory);
+        let is_link = directory.is_symlink();
         self.0.insert(directory.to_owned(), is_link);
         is_link
     }
-}
-
-fn is_link(path: &Path) -> bool {
-    path.symlink_metadata()
-        .is_ok_and(|meta| meta.file_type().is_symlink())
 }
 
 /// Lists a directory. An absent directory is empty.

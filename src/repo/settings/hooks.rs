@@ -3,16 +3,13 @@
 use std::io::Write as _;
 use std::path::PathBuf;
 
-use crate::repo::process::git::{self, GitCommand};
+use crate::repo::process::git::GitCommand;
 use crate::repo::sharing::{FileKind, Sharing};
 use crate::repo::text::os_string;
 use crate::repo::{Repo, RepoError, list_directory};
 
 /// The setting that names another directory for hooks.
 pub const HOOKS_PATH: &str = "core.hooksPath";
-
-/// The exit status of `git config` if a setting has no value.
-const NO_VALUE: i32 = 1;
 
 impl Repo {
     /// Returns whether the installed Git supports hooks in its settings, as Git 2.54 and newer do.
@@ -113,20 +110,15 @@ impl Repo {
 }
 
 fn paths(command: GitCommand) -> Result<Vec<PathBuf>, RepoError> {
-    let output = command
-        .args(["--null", "--type=path", "--get-all", HOOKS_PATH])
-        .output()?;
-    match output.status.code() {
-        Some(0) => {
-            let values = output.stdout.strip_suffix(b"\0").unwrap_or_default();
-            Ok(values
-                .split(|b| *b == 0)
-                .map(|it| os_string(it).into())
-                .collect())
-        }
-        Some(NO_VALUE) => Ok(Vec::new()),
-        _ => Err(git::failed("config", &output).into()),
-    }
+    let options = ["--null", "--type=path", "--get-all", HOOKS_PATH];
+    let Some(printed) = command.args(options).look_up()? else {
+        return Ok(Vec::new());
+    };
+    let values = printed.strip_suffix(b"\0").unwrap_or_default();
+    Ok(values
+        .split(|b| *b == 0)
+        .map(|it| os_string(it).into())
+        .collect())
 }
 
 /// Returns the hooks in the output of `git hook list`. A disabled hook has a word and a tab before

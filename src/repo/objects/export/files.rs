@@ -108,9 +108,7 @@ impl Objects {
                 special.budget.take_submodule()?;
                 special.submodules.push((path, entry.oid));
             } else {
-                let header = self.read_header(entry.oid)?;
-                let (_, size) = header.ok_or(RepoError::Missing(entry.oid))?;
-                special.budget.take_bytes(size)?;
+                special.budget.take_bytes(self.size_of(entry.oid)?)?;
                 special.has_attributes |= entry.name == b".gitattributes";
                 if let Some(pointer) = self.export_file(&entry, &path)? {
                     special.pointers.push(pointer);
