@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::process::cause::reports_failed_write;
 use super::process::git::{self, GitError};
+use super::text::clean_text;
 use crate::id::Oid;
 use crate::quote::shell_path;
 
@@ -182,6 +183,12 @@ impl RepoError {
             Self::Io { source, .. } | Self::Settings { source, .. } => git::is_failed_write(source),
             _ => false,
         }
+    }
+
+    /// Returns the error for a name that is not allowed. `what` says what the name is for.
+    pub(super) fn bad_name(what: &'static str, name: &str) -> Self {
+        let name = clean_text(name);
+        Self::Name { what, name }
     }
 
     /// Returns a function for `map_err` that adds the path to an error of the system.

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use crate::id::Oid;
 use crate::repo::process::git::{self, parse_oid};
-use crate::repo::text::clean_text;
 use crate::repo::{Repo, RepoError};
 
 /// The largest number of refs that git is asked for by name. To look up more, all refs are listed.
@@ -53,7 +52,7 @@ impl Repo {
             let name = prefix.strip_suffix('/').unwrap_or(prefix);
             let is_valid = name == "refs" || valid_ref_name(name);
             if !is_valid {
-                return Err(bad_name(prefix));
+                return Err(RepoError::bad_name("the ref name", prefix));
             }
         }
         match self.list_from_files(prefixes) {
@@ -85,9 +84,7 @@ impl Repo {
     /// Returns the value of a ref, with the target of a symbolic ref. Returns `None` if there is no
     /// such ref.
     pub fn read_value(&self, name: &str) -> Result<Option<RefValue>, RepoError> {
-        if !valid_ref_name(name) {
-            return Err(bad_name(name));
-        }
+        check_ref_name(name)?;
         Ok(self.list_values(&[name])?.remove(name))
     }
 
@@ -103,11 +100,8 @@ impl Repo {
 
     /// Makes `name` a symbolic ref with the given target, which need not exist.
     pub fn set_symbolic(&self, name: &str, target: &str) -> Result<(), RepoError> {
-        for checked in [name, target] {
-            if !valid_ref_name(checked) {
-                return Err(bad_name(checked));
-            }
-        }
+        check_ref_name(name)?;
+        check_ref_name(target)?;
         self.git("symbolic-ref")
             .args(["-m", "git-quorum", name, target])
             .run()?;
@@ -116,9 +110,7 @@ impl Repo {
 
     /// Deletes a symbolic ref, and keeps its target.
     pub fn delete_symbolic(&self, name: &str) -> Result<(), RepoError> {
-        if !valid_ref_name(name) {
-            return Err(bad_name(name));
-        }
+        check_ref_name(name)?;
         self.git("symbolic-ref").args(["--delete", name]).run()?;
         Ok(())
     }
@@ -139,11 +131,12 @@ fn parse_line(line: &str) -> Result<(String, RefValue), RepoError> {
     Ok((name.to_owned(), RefValue { oid, symbolic }))
 }
 
-pub(super) fn bad_name(name: &str) -> RepoError {
-    RepoError::Name {
-        what: "the ref name",
-        name: clean_text(name),
+/// Fails unless a name is a full ref name.
+pub(in crate::repo) fn check_ref_name(name: &str) -> Result<(), RepoError> {
+    if !valid_ref_name(name) {
+        return Err(RepoError::bad_name("the ref name", name));
     }
+    Ok(())
 }
 
 /// Returns whether a name is a full ref name (`refs/...`) that `git check-ref-format` accepts.

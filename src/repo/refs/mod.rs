@@ -11,4 +11,5 @@ pub(super) mod symbolic;
 mod tables;
 pub(super) mod transaction;
 
+pub(super) use list::check_ref_name;
 pub use list::{RefValue, valid_ref_name};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::list::{bad_name, valid_ref_name};
+use super::list::check_ref_name;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
@@ -214,9 +214,7 @@ impl Repo {
     pub(super) fn preparation(&self, edits: &[RefEdit]) -> Result<Vec<u8>, RepoError> {
         let mut input = "start\0".to_owned();
         for edit in edits {
-            if !valid_ref_name(&edit.name) {
-                return Err(bad_name(&edit.name));
-            }
+            check_ref_name(&edit.name)?;
             input.push_str(&command(edit, self.object_format()));
         }
         input.push_str("prepare\0");

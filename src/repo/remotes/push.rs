@@ -9,10 +9,9 @@ use std::fs::File;
 
 use crate::id::Oid;
 use crate::repo::process::cause::reports_large_push;
+use crate::repo::refs::check_ref_name;
 use crate::repo::refs::lookup::full_names_that_find;
 use crate::repo::refs::transaction::{Expect, RefEdit};
-use crate::repo::refs::valid_ref_name;
-use crate::repo::text::clean_text;
 use crate::repo::{PushReport, PushStatus, Repo, RepoError, TransportError};
 
 /// A ref that a push moves on the remote.
@@ -71,7 +70,9 @@ impl Repo {
         if refs.is_empty() {
             return Ok(PushReport::default());
         }
-        check_names(refs)?;
+        for pushed in refs {
+            check_ref_name(&pushed.name)?;
+        }
         let mut options: Vec<_> = refs.iter().filter_map(RefPush::lease).collect();
         if atomic {
             options.push("--atomic".to_owned());
@@ -105,7 +106,7 @@ impl Repo {
         pushed: &RefPush,
         atomic: bool,
     ) -> Result<PushReport, TransportError> {
-        check_names(std::slice::from_ref(pushed))?;
+        check_ref_name(&pushed.name)?;
         let mut options = vec![
             "--no-verify".to_owned(),
             format!("--receive-pack={receive_pack}"),
@@ -227,16 +228,6 @@ impl Drop for Outgoing<'_> {
     fn drop(&mut self) {
         // The next push of this kind removes the refs if this fails.
         let _ = self.clear();
-    }
-}
-
-fn check_names(refs: &[RefPush]) -> Result<(), RepoError> {
-    match refs.iter().find(|pushed| !valid_ref_name(&pushed.name)) {
-        Some(pushed) => Err(RepoError::Name {
-            what: "the ref name",
-            name: clean_text(&pushed.name),
-        }),
-        None => Ok(()),
     }
 }
 

@@ -12,7 +12,7 @@ use crate::repo::process::cause::{
     Cause, RemoteCause, is_stopped_by_hook, reports_bad_ref, reports_forbidden,
 };
 use crate::repo::process::git::{self, GitCommand, GitError, Output, parse_oid};
-use crate::repo::text::{clean_text, quoted_lines};
+use crate::repo::text::quoted_lines;
 use crate::repo::{PushReport, RefPush, Repo, RepoError, TransportError};
 
 impl Repo {
@@ -355,23 +355,18 @@ fn without_colours(mut command: GitCommand) -> GitCommand {
 
 /// Refuses the name or address of a remote that git could take for an option.
 pub(super) fn checked(remote: &str) -> Result<&str, RepoError> {
-    if remote.is_empty() || remote.starts_with('-') || remote.contains(char::is_control) {
-        return Err(RepoError::Name {
-            what: "the remote",
-            name: clean_text(remote),
-        });
-    }
-    Ok(remote)
+    checked_argument("the remote", remote)
 }
 
 fn checked_refspec(refspec: &str) -> Result<&str, RepoError> {
-    if refspec.is_empty() || refspec.starts_with('-') || refspec.contains(char::is_control) {
-        return Err(RepoError::Name {
-            what: "the refspec",
-            name: clean_text(refspec),
-        });
+    checked_argument("the refspec", refspec)
+}
+
+fn checked_argument<'a>(what: &'static str, text: &'a str) -> Result<&'a str, RepoError> {
+    if text.is_empty() || text.starts_with('-') || text.contains(char::is_control) {
+        return Err(RepoError::bad_name(what, text));
     }
-    Ok(refspec)
+    Ok(text)
 }
 
 fn parse_remote_ref(line: &str) -> Result<(String, Oid), TransportError> {

@@ -10,7 +10,6 @@ use super::cache::Listing;
 use crate::fault;
 use crate::repo::process::git::{self, GitCommand};
 use crate::repo::refs::transaction::PAUSES;
-use crate::repo::text::clean_text;
 use crate::repo::{GitError, Repo, RepoError, list_directory};
 
 /// The exit status of `git config` if there is nothing to unset.
@@ -252,10 +251,7 @@ fn checked(key: &str) -> Result<&str, RepoError> {
     {
         return Ok(key);
     }
-    Err(RepoError::Name {
-        what: "the configuration key",
-        name: clean_text(key),
-    })
+    Err(RepoError::bad_name("the configuration key", key))
 }
 
 fn is_word(text: &str) -> bool {

@@ -7,7 +7,6 @@ use crate::id::Oid;
 use crate::repo::objects::change::{ChangedFile, TreeFile};
 use crate::repo::objects::database::{ObjectKind, Objects};
 use crate::repo::process::git::{self, GitCommand};
-use crate::repo::text::clean_text;
 use crate::repo::{Repo, RepoError};
 
 /// The options of `git diff-tree`. They overrule every setting that affects its list of files.
@@ -86,10 +85,8 @@ impl Repo {
         }
         let message = output.message();
         if BAD_PATHSPEC.iter().any(|words| message.contains(words)) {
-            return Err(RepoError::Name {
-                what: "the pathspec",
-                name: clean_text(&pathspecs.patterns.join(" ")),
-            });
+            let patterns = pathspecs.patterns.join(" ");
+            return Err(RepoError::bad_name("the pathspec", &patterns));
         }
         Err(git::failed("diff-tree", &output).into())
     }
