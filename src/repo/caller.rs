@@ -30,43 +30,39 @@ const WORK_TREE: &str = "GIT_WORK_TREE";
 /// The variable in which git passes on the settings of `git -c`.
 const PARAMETERS: &str = "GIT_CONFIG_PARAMETERS";
 
-/// The effect of a setting that the user makes for one command.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Use {
-    /// The command respects the setting.
-    Respected,
-    /// The setting has no effect, and a note says so.
-    SetAside,
-}
-
-/// What becomes of the settings that matter here. Each line has the start of a key, in lower case.
+/// The settings that a command respects. Each line has the start of a key, in lower case.
 ///
-/// All other settings, such as `diff.*`, mean nothing to commands of this program.
-const USES: [(&str, Use); 18] = [
+/// Settings that are neither here nor in [`SET_ASIDE`], such as `diff.*`, mean nothing to commands
+/// of this program.
+const RESPECTED: [&str; 15] = [
     // This program's own settings.
-    ("quorum.", Use::Respected),
-    ("color.", Use::Respected),
-    ("core.editor", Use::Respected),
+    "quorum.",
+    "color.",
+    "core.editor",
     // Whether git opens the repository.
-    ("safe.", Use::Respected),
+    "safe.",
     // How git reaches remotes, and what it checks there.
-    ("core.askpass", Use::Respected),
-    ("core.gitproxy", Use::Respected),
-    ("core.sshcommand", Use::Respected),
-    ("credential.", Use::Respected),
-    ("fetch.", Use::Respected),
-    ("http.", Use::Respected),
-    ("protocol.", Use::Respected),
-    ("remote.", Use::Respected),
-    ("ssh.", Use::Respected),
-    ("transfer.", Use::Respected),
-    ("url.", Use::Respected),
+    "core.askpass",
+    "core.gitproxy",
+    "core.sshcommand",
+    "credential.",
+    "fetch.",
+    "http.",
+    "protocol.",
+    "remote.",
+    "ssh.",
+    "transfer.",
+    "url.",
+];
+
+/// The settings that have no effect. A note says so.
+const SET_ASIDE: [&str; 3] = [
     // The hooks of a repository protect its refs, so no single command brings its own or skips
     // them.
-    ("core.hookspath", Use::SetAside),
-    ("hook.", Use::SetAside),
+    "core.hookspath",
+    "hook.",
     // Each command knows what to push.
-    ("push.", Use::SetAside),
+    "push.",
 ];
 
 /// A setting that the user made for one command.
@@ -90,18 +86,13 @@ impl Repo {
             .filter_map(|name| Some((*name, env.dropped(name)?.to_owned())))
             .collect();
         let settings = settings_of_user(start, &env, &locators)?;
-        let (respected, set_aside): (Vec<_>, Vec<_>) = settings
-            .into_iter()
-            .filter_map(|setting| Some((use_of(&setting.key)?, setting)))
-            .partition(|(used, _)| *used == Use::Respected);
-        if !respected.is_empty() {
-            let words: Vec<_> = respected
-                .iter()
-                .map(|(_, setting)| setting.quoted())
-                .collect();
+        let respected = settings.iter().filter(|it| it.is_among(&RESPECTED));
+        let words: Vec<_> = respected.map(Setting::quoted).collect();
+        if !words.is_empty() {
             env.set(PARAMETERS, os_string(&words.join(&b' ')));
         }
-        env.set_aside(set_aside.iter().map(|(_, setting)| setting.name()));
+        let set_aside = settings.iter().filter(|it| it.is_among(&SET_ASIDE));
+        env.set_aside(set_aside.map(Setting::name));
 
         // Nearly every command needs the settings too. So git lists them at the same time.
         let config = with_variables(GitCommand::new(&env, start, "config"), &locators);
@@ -223,15 +214,6 @@ fn with_variables(mut command: GitCommand, variables: &[(&str, OsString)]) -> Gi
     command
 }
 
-/// Returns what becomes of a setting. Returns `None` if it means nothing to commands of this
-/// program.
-fn use_of(key: &[u8]) -> Option<Use> {
-    let found = USES
-        .iter()
-        .find(|(start, _)| key.starts_with(start.as_bytes()));
-    found.map(|(_, used)| *used)
-}
-
 impl Setting {
     /// Parses a key, and a value after a line feed.
     fn parse(text: &[u8]) -> Self {
@@ -240,6 +222,11 @@ impl Setting {
             key: parts.next().unwrap_or_default().to_vec(),
             value: parts.next().map(<[u8]>::to_vec),
         }
+    }
+
+    /// Returns whether the key begins with one of these texts.
+    fn is_among(&self, starts: &[&str]) -> bool {
+        starts.iter().any(|it| self.key.starts_with(it.as_bytes()))
     }
 
     /// Returns the key for people.

@@ -59,13 +59,6 @@ pub struct ChangedFile {
     pub new: Option<TreeFile>,
 }
 
-/// A changed path, with both sides. A side is `None` if the path does not exist there.
-struct PathChange<'a> {
-    path: &'a [u8],
-    old: Option<TreeFile>,
-    new: Option<TreeFile>,
-}
-
 impl Objects {
     /// Returns the digest of the change between the trees of two commits.
     ///
@@ -137,7 +130,7 @@ impl Objects {
     ) -> Result<Vec<Vec<u8>>, RepoError> {
         let mut paths = Vec::new();
         self.each_change(from, to, &mut |change| {
-            paths.push(change.path.to_vec());
+            paths.push(change.path);
             Ok(())
         })?;
         Ok(paths)
@@ -159,12 +152,8 @@ impl Objects {
         new: Option<Oid>,
     ) -> Result<Vec<ChangedFile>, RepoError> {
         let mut files = Vec::new();
-        self.walk_trees(old, new, &mut |PathChange { path, old, new }| {
-            files.push(ChangedFile {
-                path: path.to_vec(),
-                old,
-                new,
-            });
+        self.walk_trees(old, new, &mut |file| {
+            files.push(file);
             Ok(())
         })?;
         Ok(files)
@@ -208,7 +197,7 @@ impl Objects {
 }
 
 /// A function that receives changed paths.
-type Sink<'a> = &'a mut dyn FnMut(PathChange<'_>) -> Result<(), RepoError>;
+type Sink<'a> = &'a mut dyn FnMut(ChangedFile) -> Result<(), RepoError>;
 
 /// A walk through two trees at once.
 ///
@@ -280,8 +269,8 @@ impl Walk<'_> {
             check_limit(entry.oid, self.paths, MAX_PATHS, "changed paths")?;
             let unit = "bytes of changed paths";
             check_limit(entry.oid, self.bytes, MAX_PATH_BYTES, unit)?;
-            (self.sink)(PathChange {
-                path: &self.path,
+            (self.sink)(ChangedFile {
+                path: self.path.clone(),
                 old: old.map(item),
                 new: new.map(item),
             })?;

@@ -4,7 +4,7 @@
 //! Knows nothing of what the transactions are for.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::process::{Child, ChildStdin};
+use std::process::Child;
 
 use super::transaction::{RefEdit, RefError};
 use crate::repo::Repo;
@@ -14,7 +14,6 @@ use crate::repo::process::git::Output;
 #[derive(Debug)]
 pub struct Held {
     child: Child,
-    stdin: Option<ChildStdin>,
 }
 
 impl Repo {
@@ -27,8 +26,7 @@ impl Repo {
             .git("update-ref")
             .args(["--no-deref", "--stdin", "-z"])
             .start()?;
-        let mut stdin = child.stdin.take();
-        if let Some(stdin) = &mut stdin {
+        if let Some(stdin) = &mut child.stdin {
             // If git has given up already, its messages below say why.
             let _ = stdin.write_all(&input).and_then(|()| stdin.flush());
         }
@@ -37,13 +35,13 @@ impl Repo {
         while let Some(answers) = &mut answers {
             match answers.read_until(b'\n', &mut stdout) {
                 Ok(read) if read > 0 && stdout.ends_with(b"prepare: ok\n") => {
-                    return Ok(Held { child, stdin });
+                    return Ok(Held { child });
                 }
                 Ok(read) if read > 0 => {}
                 _ => break,
             }
         }
-        drop(stdin);
+        drop(child.stdin.take());
         let mut stderr = Vec::new();
         if let Some(mut pipe) = child.stderr.take() {
             // A failed read only shortens the message of an error.
@@ -67,7 +65,7 @@ impl Repo {
 
 impl Drop for Held {
     fn drop(&mut self) {
-        if let Some(mut stdin) = self.stdin.take() {
+        if let Some(mut stdin) = self.child.stdin.take() {
             // Git also aborts when its input ends, so errors change nothing.
             let _ = stdin.write_all(b"abort\0");
         }

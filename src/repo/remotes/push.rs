@@ -139,7 +139,13 @@ impl Repo {
         if matches!(&pushed, Ok(report) if reports_every_ref(report, refs)) {
             return pushed;
         }
-        for InTheWay { wanted, found } in self.in_the_way(remote, refs)? {
+        // Looks for a ref of the remote that git can take for a pushed ref.
+        for found in self.ls_remote(remote, &[])?.into_keys() {
+            let wanted = full_names_that_find(&found)
+                .find(|name| refs.iter().any(|pushed| pushed.name == *name));
+            let Some(wanted) = wanted else {
+                continue;
+            };
             let is_cause = match &pushed {
                 Ok(_) => true,
                 Err(error) => is_ambiguous(error) || error.to_string().contains(&found),
@@ -147,37 +153,13 @@ impl Repo {
             if is_cause {
                 return Err(TransportError::Misled {
                     remote: remote.to_owned(),
-                    wanted,
+                    wanted: wanted.to_owned(),
                     found,
                 });
             }
         }
         pushed
     }
-
-    /// Returns the refs of the remote that git can take for a pushed ref.
-    fn in_the_way(&self, remote: &str, refs: &[RefPush]) -> Result<Vec<InTheWay>, TransportError> {
-        let mut in_the_way = Vec::new();
-        for found in self.ls_remote(remote, &[])?.into_keys() {
-            let wanted = full_names_that_find(&found)
-                .find(|name| refs.iter().any(|pushed| pushed.name == *name));
-            if let Some(wanted) = wanted {
-                in_the_way.push(InTheWay {
-                    wanted: wanted.to_owned(),
-                    found,
-                });
-            }
-        }
-        Ok(in_the_way)
-    }
-}
-
-/// A ref of a remote that git finds in place of another one.
-struct InTheWay {
-    /// The ref that was pushed.
-    wanted: String,
-    /// The ref that git found.
-    found: String,
 }
 
 /// Refs that a push with a pattern sends. Dropping the value removes them.
