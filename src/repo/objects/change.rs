@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use sha2::{Digest as _, Sha256};
 
-use super::database::Objects;
+use super::database::{Objects, check_limit};
 use super::tree::{self, TreeEntry};
 use crate::id::{Digest, Oid};
 use crate::repo::RepoError;
@@ -294,17 +294,6 @@ impl Walk<'_> {
     fn raw(&self, tree: Option<Oid>) -> Result<Vec<u8>, RepoError> {
         tree.map_or(Ok(Vec::new()), |oid| self.objects.raw_tree(oid))
     }
-}
-
-/// Refuses a count above the limit, at the object where it was exceeded.
-fn check_limit(oid: Oid, count: usize, limit: usize, unit: &str) -> Result<(), RepoError> {
-    if count <= limit {
-        return Ok(());
-    }
-    Err(RepoError::TooLarge {
-        oid,
-        what: format!("at most {limit} {unit}"),
-    })
 }
 
 fn item(entry: TreeEntry<'_>) -> TreeFile {

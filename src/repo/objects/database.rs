@@ -155,13 +155,7 @@ impl Objects {
     /// The limit protects the memory of this process: a few compressed bytes of a push can become
     /// a huge object.
     pub fn read_whole(&self, oid: Oid) -> Result<Object, RepoError> {
-        let (_, size) = self.read_header(oid)?.ok_or(RepoError::Missing(oid))?;
-        if size > MAX_BYTES {
-            return Err(RepoError::TooLarge {
-                oid,
-                what: format!("at most {MAX_BYTES} bytes"),
-            });
-        }
+        check_limit(oid, self.size_of(oid)?, MAX_BYTES, "bytes")?;
         self.read(oid)?.ok_or(RepoError::Missing(oid))
     }
 
@@ -271,6 +265,22 @@ impl Objects {
             Err(error) => Err(database(&format!("{action} {oid}"), &error)),
         }
     }
+}
+
+/// Refuses a count above the limit, at the object where it was exceeded.
+pub(super) fn check_limit<N: Ord + std::fmt::Display>(
+    oid: Oid,
+    count: N,
+    limit: N,
+    unit: &str,
+) -> Result<(), RepoError> {
+    if count <= limit {
+        return Ok(());
+    }
+    Err(RepoError::TooLarge {
+        oid,
+        what: format!("at most {limit} {unit}"),
+    })
 }
 
 /// Opens a database to read from.

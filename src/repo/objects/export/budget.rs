@@ -5,6 +5,7 @@
 
 use crate::id::Oid;
 use crate::repo::RepoError;
+use crate::repo::objects::database::check_limit;
 
 /// The most files, directories and links.
 const MOST_PATHS: u64 = 2_000_000;
@@ -28,17 +29,20 @@ pub(super) struct Budget {
 pub(super) struct Allowance {
     pub most: u64,
     used: u64,
+    /// What is counted, as an error names it.
+    unit: &'static str,
 }
 
 impl Allowance {
-    const fn of(most: u64) -> Self {
-        Self { most, used: 0 }
+    const fn of(most: u64, unit: &'static str) -> Self {
+        let used = 0;
+        Self { most, used, unit }
     }
 
-    /// Counts `amount` as used. Returns whether the total is still within the limit.
-    fn take(&mut self, amount: u64) -> bool {
+    /// Counts `amount` as used. Fails if the export of `commit` then exceeds the limit.
+    fn take(&mut self, amount: u64, commit: Oid) -> Result<(), RepoError> {
         self.used = self.used.saturating_add(amount);
-        self.used <= self.most
+        check_limit(commit, self.used, self.most, self.unit)
     }
 }
 
@@ -47,49 +51,30 @@ impl Budget {
     pub fn new(commit: Oid) -> Self {
         Self {
             commit,
-            paths: Allowance::of(MOST_PATHS),
-            submodules: Allowance::of(MOST_SUBMODULES),
-            bytes: Allowance::of(MOST_BYTES),
+            paths: Allowance::of(
+                MOST_PATHS,
+                "files and directories, with those of submodules",
+            ),
+            submodules: Allowance::of(MOST_SUBMODULES, "submodules, with those inside of others"),
+            bytes: Allowance::of(
+                MOST_BYTES,
+                "bytes in all files, with submodules and Git LFS",
+            ),
         }
     }
 
     /// Counts a path that is about to be written.
     pub fn take_path(&mut self) -> Result<(), RepoError> {
-        if self.paths.take(1) {
-            return Ok(());
-        }
-        Err(self.exceeded(
-            self.paths.most,
-            "files and directories, with those of submodules",
-        ))
+        self.paths.take(1, self.commit)
     }
 
     /// Counts a submodule.
     pub fn take_submodule(&mut self) -> Result<(), RepoError> {
-        if self.submodules.take(1) {
-            return Ok(());
-        }
-        Err(self.exceeded(
-            self.submodules.most,
-            "submodules, with those inside of others",
-        ))
+        self.submodules.take(1, self.commit)
     }
 
     /// Counts the bytes of a file that is about to be written.
     pub fn take_bytes(&mut self, count: u64) -> Result<(), RepoError> {
-        if self.bytes.take(count) {
-            return Ok(());
-        }
-        Err(self.exceeded(
-            self.bytes.most,
-            "bytes in all files, with submodules and Git LFS",
-        ))
-    }
-
-    fn exceeded(&self, most: u64, what: &str) -> RepoError {
-        RepoError::TooLarge {
-            oid: self.commit,
-            what: format!("at most {most} {what}"),
-        }
+        self.bytes.take(count, self.commit)
     }
 }

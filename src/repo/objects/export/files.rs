@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use super::budget::Budget;
 use super::lfs::{POINTER_BYTES, Pointer};
 use crate::id::Oid;
+use crate::repo::objects::database::check_limit;
 use crate::repo::objects::tree::{self, GITLINK, TreeEntry};
 use crate::repo::objects::{ObjectKind, Objects};
 use crate::repo::text::os_string;
@@ -86,10 +87,7 @@ impl Objects {
         depth: usize,
         special: &mut Special,
     ) -> Result<(), RepoError> {
-        if depth > change::MAX_DEPTH {
-            let what = format!("at most {} components in a path", change::MAX_DEPTH);
-            return Err(RepoError::TooLarge { oid, what });
-        }
+        check_limit(oid, depth, change::MAX_DEPTH, "components in a path")?;
         let raw = self.raw_tree(oid)?;
         for entry in tree::entries(oid, &raw)? {
             let path = path_below(directory, entry.name);
