@@ -226,13 +226,7 @@ impl Repo {
         }
         let option = format!("--disambiguate={text}");
         let output = self.git("rev-parse").arg(option).output()?;
-        let mut ids = Vec::new();
-        for word in output.stdout.split(u8::is_ascii_whitespace) {
-            if !word.is_empty() {
-                ids.push(parse_oid("rev-parse", word)?);
-            }
-        }
-        Ok(ids)
+        Ok(git::parse_oids("rev-parse", &output.stdout)?)
     }
 
     /// Returns the commit or the annotated tag that a revision names. The tag is not peeled.

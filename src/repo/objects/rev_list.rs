@@ -1,7 +1,7 @@
 //! Lists commits with `git rev-list`, which takes far less time than reading them.
 
 use crate::id::Oid;
-use crate::repo::process::git::parse_oid;
+use crate::repo::process::git::{parse_oid, parse_oids};
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
@@ -37,11 +37,7 @@ impl Repo {
             .args(["--topo-order", "--stdin"])
             .input(format!("{tip}\n{excluded}").into_bytes())
             .run()?;
-        let mut listed = Vec::new();
-        for line in String::from_utf8_lossy(&output.stdout).lines() {
-            listed.push(parse_oid("rev-list", line.as_bytes())?);
-        }
-        Ok(listed)
+        Ok(parse_oids("rev-list", &output.stdout)?)
     }
 
     /// Returns whether two commits have a common ancestor.
@@ -72,13 +68,7 @@ impl Repo {
             .config("core.deltaBaseCacheLimit", "16m")
             .args(["--topo-order", "--reverse", "--stdin"]);
         let output = command.input(starts.into_bytes()).run()?;
-        let mut listed = Vec::new();
-        for line in output.stdout.split(|byte| *byte == b'\n') {
-            if !line.is_empty() {
-                listed.push(parse_oid("rev-list", line)?);
-            }
-        }
-        Ok(listed)
+        Ok(parse_oids("rev-list", &output.stdout)?)
     }
 }
 

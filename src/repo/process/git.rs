@@ -500,6 +500,16 @@ pub(in crate::repo) fn unreadable(command: &'static str, answer: &[u8]) -> GitEr
     }
 }
 
+/// Parses the output of a git command that lists object ids.
+pub(in crate::repo) fn parse_oids(
+    command: &'static str,
+    text: &[u8],
+) -> Result<Vec<Oid>, GitError> {
+    let words = text.split(u8::is_ascii_whitespace);
+    let ids = words.filter(|word| !word.is_empty());
+    ids.map(|id| parse_oid(command, id)).collect()
+}
+
 /// Parses an object id in the output of a git command.
 pub(in crate::repo) fn parse_oid(command: &'static str, text: &[u8]) -> Result<Oid, GitError> {
     match std::str::from_utf8(text).map(str::parse) {
