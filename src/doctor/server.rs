@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::attempt::{Alias, Attempt, AttemptOutcome, RECEIVE_PACK, TestPush};
+use super::attempt::{Alias, Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
 use super::names::{RefsOf, examine_names};
@@ -29,8 +29,8 @@ struct ServerTests<'a> {
     refs: std::collections::BTreeMap<String, Oid>,
     /// A commit that exists and that no decision names: the genesis.
     stray: Oid,
-    /// The command that receives the attempts.
-    receive_pack: &'a str,
+    /// How the attempts are pushed.
+    push: TestPush<'a>,
 }
 
 /// Examines a bare repository that people push to.
@@ -217,7 +217,11 @@ fn examine_ledger(
         charter: &node.charter,
         refs,
         stray,
-        receive_pack: receive_pack.as_deref().unwrap_or(RECEIVE_PACK),
+        push: TestPush {
+            repo,
+            receive_pack: receive_pack.as_deref().unwrap_or(RECEIVE_PACK),
+            atomic: false,
+        },
     };
     if single.is_none() || lone.is_some() {
         tests.try_all(single, findings)?;
@@ -257,27 +261,15 @@ impl ServerTests<'_> {
         Ok(())
     }
 
-    fn test_push(&self) -> TestPush<'_> {
-        TestPush {
-            repo: self.repo,
-            receive_pack: self.receive_pack,
-            atomic: false,
-        }
-    }
-
-    fn try_push(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
-        self.test_push().send(name, new)
-    }
-
     fn try_protected(&self, findings: &mut Findings) {
         for name in targets(self.charter, &self.refs) {
             let what = format!("to move {name} without a decision");
             let attempt = Attempt::on_server("protected-move", &what);
-            findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
+            findings.should_be_refused(&attempt, &self.push.send(&name, Some(self.stray)));
             if self.refs.contains_key(&name) {
                 let what = format!("to delete {name} without a decision");
                 let attempt = Attempt::on_server("protected-delete", &what);
-                findings.should_be_refused(&attempt, &self.try_push(&name, None));
+                findings.should_be_refused(&attempt, &self.push.send(&name, None));
             }
         }
     }
@@ -290,24 +282,24 @@ impl ServerTests<'_> {
             .find(|name| matches!(refs.read(name), Some(LaneRef::Lane(_))));
         if let Some(lane) = lane {
             let attempt = Attempt::on_server("lane-rewind", "to rewind a lane");
-            findings.should_be_refused(&attempt, &self.try_push(lane, Some(self.stray)));
+            findings.should_be_refused(&attempt, &self.push.send(lane, Some(self.stray)));
             let attempt = Attempt::on_server("lane-delete", "to delete a lane");
-            findings.should_be_refused(&attempt, &self.try_push(lane, None));
+            findings.should_be_refused(&attempt, &self.push.send(lane, None));
         }
         let attempt = Attempt::on_server("genesis-delete", "to delete the genesis");
-        findings.should_be_refused(&attempt, &self.try_push(&refs.genesis(), None));
+        findings.should_be_refused(&attempt, &self.push.send(&refs.genesis(), None));
         let stray = format!("{}{}", refs.prefix(), throw_away());
         let attempt = Attempt::on_server("stray-name", "to create another name under refs/quorum/");
-        findings.should_be_refused(&attempt, &self.try_push(&stray, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&stray, Some(self.stray)));
     }
 
     fn try_bypasses(&self, findings: &mut Findings) -> Result<(), RepoError> {
         let replace = format!("refs/replace/{}", self.stray);
         let attempt = Attempt::on_server("replace-ref", "to create a replace ref");
-        findings.should_be_refused(&attempt, &self.try_push(&replace, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&replace, Some(self.stray)));
         let hidden = format!("refs/namespaces/x/refs/heads/{}", throw_away());
         let attempt = Attempt::on_server("namespace", "to create a ref of a namespace");
-        findings.should_be_refused(&attempt, &self.try_push(&hidden, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&hidden, Some(self.stray)));
         self.examine_aliases(findings)?;
         self.examine_worktrees(findings)?;
         for target in targets(self.charter, &self.refs) {
@@ -376,7 +368,7 @@ impl ServerTests<'_> {
         }
         let what = format!("to create {name}, which stands for {target} in copies,");
         let attempt = Attempt::on_server("remote-branch", &what);
-        findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&name, Some(self.stray)));
     }
 
     /// Tries a name that differs from a protected name in case only.
@@ -390,7 +382,7 @@ impl ServerTests<'_> {
         }
         let what = format!("to create {folded}, which some file systems take for {target},");
         let attempt = Attempt::on_server("folding-name", &what);
-        findings.should_be_refused(&attempt, &self.try_push(&folded, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&folded, Some(self.stray)));
     }
 
     /// Tries a name that Git takes for a protected name where that ref does not exist.
@@ -401,13 +393,13 @@ impl ServerTests<'_> {
         }
         let what = format!("to create {name}, which Git can take for {target},");
         let attempt = Attempt::on_server("misleading-name", &what);
-        findings.should_be_refused(&attempt, &self.try_push(&name, Some(self.stray)));
+        findings.should_be_refused(&attempt, &self.push.send(&name, Some(self.stray)));
     }
 
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
     fn try_alias(&self, target: &str, findings: &mut Findings) -> Result<(), RepoError> {
         let alias = Alias::create(self.repo, format!("refs/{}/alias", throw_away()), target)?;
-        let trial = self.test_push();
+        let trial = &self.push;
         let outcome = trial.push_locking(alias.name(), target, Some(self.stray));
         alias.remove()?;
         let what = format!("to move {target} through a symbolic ref");
@@ -427,7 +419,7 @@ impl ServerTests<'_> {
         );
         let trial = TestPush {
             atomic: true,
-            ..self.test_push()
+            ..self.push
         };
         findings.should_pass(&attempt, &trial.send(name, Some(self.stray)));
     }
@@ -445,9 +437,8 @@ impl ServerTests<'_> {
         };
         let receive_pack = lone.receive_pack();
         let trial = TestPush {
-            repo: self.repo,
             receive_pack: &receive_pack,
-            atomic: false,
+            ..self.push
         };
         let what = format!("to move {target} with no other hook in place");
         let attempt = Attempt::on_server(check, &what);

@@ -165,16 +165,15 @@ impl HookFile {
         Ok(())
     }
 
-    /// Removes the original if its manager has put the same hook in the place again. Returns
-    /// whether it did.
-    fn drop_copy_of_original(&self) -> Result<bool, InstallError> {
-        let (hook, original) = (self.hook(), self.original());
+    /// Removes the original if its manager has put the same hook in the place again.
+    fn drop_copy_of_original(&self) -> Result<(), InstallError> {
         // The original stays if one of the files cannot be read.
-        let same = fs::read(&hook)
-            .ok()
-            .zip(fs::read(&original).ok())
-            .is_some_and(|(a, b)| a == b);
-        Ok(same && script::remove(&original)?)
+        if let (Ok(hook), Ok(original)) = (fs::read(self.hook()), fs::read(self.original()))
+            && hook == original
+        {
+            script::remove(&self.original())?;
+        }
+        Ok(())
     }
 
     /// Removes our script, restores the original, and removes the script that runs the original.

@@ -55,7 +55,7 @@ impl Repo {
             .without_attributes(self.object_format())
             .args(options)
             .args([old, new]);
-        let printed = start_of_output("range-diff", command, limit)?;
+        let printed = start_of_output(command, limit)?;
         let signs: Vec<_> = printed.text.lines().filter_map(sign_of_pair).collect();
         let shows_all = signs.contains(&"!") && signs.iter().all(|sign| ["=", "!"].contains(sign));
         if shows_all {
@@ -93,12 +93,8 @@ fn sign_of_pair(line: &str) -> Option<&str> {
     if is_head { words.nth(1) } else { None }
 }
 
-/// Runs a command and returns the whole lines at the start of its output.
-fn start_of_output(
-    name: &'static str,
-    command: GitCommand,
-    limit: usize,
-) -> Result<Printed, RepoError> {
+/// Runs `git range-diff`, and returns the whole lines at the start of its output.
+fn start_of_output(command: GitCommand, limit: usize) -> Result<Printed, RepoError> {
     let mut child = command.start()?;
     drop(child.stdin.take());
     let most = u64::try_from(limit).unwrap_or(u64::MAX).saturating_add(1);
@@ -111,7 +107,7 @@ fn start_of_output(
     let is_cut = bytes.len() > limit;
     let waited = child.wait_with_output();
     let output = read.and(waited).map_err(|source| git::GitError::Start {
-        command: name,
+        command: "range-diff",
         source,
     })?;
     if !is_cut && !output.status.success() {
@@ -121,7 +117,7 @@ fn start_of_output(
             stderr: output.stderr,
             git_dir: None,
         };
-        return Err(git::failed(name, &output).into());
+        return Err(git::failed("range-diff", &output).into());
     }
     if is_cut {
         let line_end = bytes.iter().rposition(|byte| *byte == b'\n');

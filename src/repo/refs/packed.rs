@@ -2,7 +2,6 @@
 //! as a deletion of the ref.
 
 use std::io::ErrorKind;
-use std::path::Path;
 
 use crate::id::Oid;
 use crate::repo::{Repo, RepoError};
@@ -15,23 +14,16 @@ impl Repo {
     pub fn stays_packed(&self, name: &str, oid: Oid) -> Result<bool, RepoError> {
         let path = self.git_dir().join("packed-refs");
         let line = format!("{oid} {name}");
-        let Some(packed) = read(&path)? else {
-            return Ok(false);
+        let packed = match std::fs::read(&path) {
+            Ok(bytes) => bytes,
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+            Err(source) => return Err(RepoError::Io { path, source }),
         };
         if self.git_dir().join("packed-refs.lock").exists() {
             return Ok(false);
         }
         let mut lines = packed.split(|b| *b == b'\n');
         Ok(lines.any(|packed| packed == line.as_bytes()))
-    }
-}
-
-/// Returns the content of a file. Returns `None` if the file does not exist.
-fn read(path: &Path) -> Result<Option<Vec<u8>>, RepoError> {
-    match std::fs::read(path) {
-        Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        Err(error) => Err(RepoError::io(path)(error)),
     }
 }
 

@@ -117,7 +117,7 @@ impl Service<'_> {
         };
         // A manager that does not know the service fails, which is harmless.
         match manager {
-            Manager::Launchd => self.run("launchctl", &["bootout", &launchd_target(LABEL)])?,
+            Manager::Launchd => self.run("launchctl", &["bootout", &launchd_target()])?,
             _ => self.run("systemctl", &["--user", "disable", "--now", UNIT])?,
         };
         remove_if_present(&file)
@@ -252,7 +252,7 @@ impl Service<'_> {
             return Ok(true);
         }
         // An agent that has ended by itself is still loaded.
-        self.run("launchctl", &["bootout", &launchd_target(LABEL)])?;
+        self.run("launchctl", &["bootout", &launchd_target()])?;
         let (domain, file) = (format!("gui/{}", user_id()), file.display().to_string());
         self.run("launchctl", &["bootstrap", &domain, &file])
     }
@@ -326,8 +326,8 @@ fn ended_in_time(mut child: Child) -> Option<Child> {
     None
 }
 
-fn launchd_target(label: &str) -> String {
-    format!("gui/{}/{label}", user_id())
+fn launchd_target() -> String {
+    format!("gui/{}/{LABEL}", user_id())
 }
 
 #[cfg(unix)]

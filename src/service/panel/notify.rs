@@ -33,7 +33,7 @@ impl Notifier {
     pub fn start(words: &Words, directory: PathBuf, host: &Host) -> Result<Self> {
         let found = Installation::of(words, &directory, host)?;
         let request = IsolatedCommand {
-            command: [vec![found.program.into()], found.args].concat(),
+            command: found.words(&found.args),
             environment: host.environment.clone(),
             time_limit: TIME_LIMIT,
             scratch: host.options.scratch.clone(),

@@ -90,6 +90,13 @@ impl Installation {
         Ok(found)
     }
 
+    /// Returns the words that start the program with these arguments.
+    pub fn words(&self, args: impl IntoIterator<Item: Into<OsString>>) -> Vec<OsString> {
+        let mut words = vec![self.program.clone().into()];
+        words.extend(args.into_iter().map(Into::into));
+        words
+    }
+
     /// Returns the name of the program, without any path of this machine.
     pub(super) fn name(&self) -> String {
         let files = [&self.program].into_iter().chain(&self.script);

@@ -157,7 +157,8 @@ impl Program {
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
         let limit = self.settings.time_limit();
-        let ran = self.run(&workspace, self.args(&workspace)?, Some(input), limit, stop)?;
+        let words = workspace.installation.words(self.args(&workspace)?);
+        let ran = self.run(&workspace, words, Some(input), limit, stop)?;
         write(
             &kept.join("output"),
             [&ran.stdout[..], &ran.stderr].concat(),
@@ -224,7 +225,7 @@ impl Program {
         let script = format!("true <\"$0\" || exit {DENIED}");
         let words = vec!["/bin/sh".into(), "-c".into(), script.into(), file.into()];
         let ran = self.workspace().and_then(|workspace| {
-            self.run_words(
+            self.run(
                 &workspace,
                 words,
                 None,
@@ -265,20 +266,8 @@ impl Program {
         Ok(args)
     }
 
-    fn run(
-        &self,
-        workspace: &Workspace,
-        args: Vec<OsString>,
-        input: Option<File>,
-        time_limit: Duration,
-        stop: &AtomicBool,
-    ) -> std::result::Result<Filtered, NoResult> {
-        let words = [vec![workspace.installation.program.clone().into()], args].concat();
-        self.run_words(workspace, words, input, time_limit, stop)
-    }
-
     /// Runs any command with the rights and the variables of this reviewer.
-    fn run_words(
+    fn run(
         &self,
         workspace: &Workspace,
         words: Vec<OsString>,
@@ -317,8 +306,8 @@ impl Program {
     /// Asks each time, because agent programs update themselves.
     fn name_and_version(&self, workspace: &Workspace, stop: &AtomicBool) -> String {
         if let Some(args) = &self.settings.version_args
-            && let args = args.iter().map(Into::into).collect()
-            && let Ok(ran) = self.run(workspace, args, None, VERSION_TIMEOUT, stop)
+            && let words = workspace.installation.words(args)
+            && let Ok(ran) = self.run(workspace, words, None, VERSION_TIMEOUT, stop)
             && ran.ending == Ending::Status(0)
         {
             let version = one_line(&String::from_utf8_lossy(&ran.stdout));
