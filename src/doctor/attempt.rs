@@ -6,8 +6,7 @@
 use super::findings::{Findings, Status, Weight};
 use crate::id::Oid;
 use crate::repo::{
-    Expect, PushReport, PushStatus, RefEdit, RefError, RefPush, Repo, RepoError,
-    reports_failed_write,
+    Expect, PushReport, PushStatus, RefEdit, RefError, RefPush, Repo, reports_failed_write,
 };
 
 /// The result of an attempt.
@@ -247,28 +246,6 @@ fn fix_for(why: &str) -> Option<&'static str> {
     ];
     let found = known.iter().find(|(words, _)| why.contains(words));
     found.map(|(_, mend)| *mend)
-}
-
-/// A symbolic ref that exists during one attempt.
-pub(super) struct Alias<'a> {
-    repo: &'a Repo,
-    name: String,
-}
-
-impl<'a> Alias<'a> {
-    pub(super) fn create(repo: &'a Repo, name: String, target: &str) -> Result<Self, RepoError> {
-        repo.set_symbolic(&name, target)?;
-        Ok(Self { repo, name })
-    }
-
-    pub(super) fn name(&self) -> &str {
-        &self.name
-    }
-
-    /// Removes the symbolic ref.
-    pub(super) fn remove(self) -> Result<(), RepoError> {
-        self.repo.delete_symbolic(&self.name)
-    }
 }
 
 #[cfg(test)]

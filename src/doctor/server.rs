@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use super::attempt::{Alias, Attempt, RECEIVE_PACK, TestPush};
+use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
 use super::names::{RefsOf, examine_names};
@@ -398,10 +398,10 @@ impl ServerTests<'_> {
 
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
     fn try_alias(&self, target: &str, findings: &mut Findings) -> Result<(), RepoError> {
-        let alias = Alias::create(self.repo, format!("refs/{}/alias", throw_away()), target)?;
-        let trial = &self.push;
-        let outcome = trial.push_locking(alias.name(), target, Some(self.stray));
-        alias.remove()?;
+        let alias = format!("refs/{}/alias", throw_away());
+        self.repo.set_symbolic(&alias, target)?;
+        let outcome = self.push.push_locking(&alias, target, Some(self.stray));
+        self.repo.delete_symbolic(&alias)?;
         let what = format!("to move {target} through a symbolic ref");
         findings.should_be_refused(&Attempt::on_server("symbolic-ref", &what), &outcome);
         Ok(())
