@@ -23,27 +23,10 @@ use crate::ledger::LedgerRefs;
 use crate::repo::{FileKind, HOOKS_PATH, Repo, RepoError, is_executable};
 use crate::store::{LoadError, Trust, find_ledgers, load};
 
-/// A hook of a server.
-struct ServerHook {
-    event: &'static str,
-    script: &'static str,
-    /// Whether a hook that exists already can run after ours.
-    shared: bool,
-}
-
-/// The hooks of the server gate. Git speaks a protocol with `proc-receive`, so there can be only
-/// one.
-const HOOKS: [ServerHook; 2] = [
-    ServerHook {
-        event: "proc-receive",
-        script: include_str!("../../hooks/proc-receive"),
-        shared: false,
-    },
-    ServerHook {
-        event: "pre-receive",
-        script: include_str!("../../hooks/pre-receive"),
-        shared: true,
-    },
+/// The hooks of the server gate, with their scripts.
+const HOOKS: [(&str, &str); 2] = [
+    ("proc-receive", include_str!("../../hooks/proc-receive")),
+    ("pre-receive", include_str!("../../hooks/pre-receive")),
 ];
 /// The setting that says for which refs Git asks `proc-receive`.
 const REFS_KEY: &str = "receive.procReceiveRefs";
@@ -192,11 +175,10 @@ pub fn install_server(
         return Err(InstallError::LinkedHooks(layout.own_hooks()));
     }
     let override_path = check_hooks_path(repo, &layout)?;
-    for hook in HOOKS.iter().filter(|hook| !hook.shared) {
-        let file = HookFile::new(&layout, hook.event);
-        if file.is_foreign() {
-            return Err(InstallError::ForeignHook(file.hook()));
-        }
+    // Git speaks a protocol with `proc-receive`, so no other one can run after ours.
+    let file = HookFile::new(&layout, "proc-receive");
+    if file.is_foreign() {
+        return Err(InstallError::ForeignHook(file.hook()));
     }
     let ledger = choose_ledger(repo, options.ledger)?;
     let founded = check_ledger(repo, ledger)?;
@@ -239,8 +221,8 @@ fn apply_plan(
     plan: &ServerPlan<'_>,
     changes: &mut Vec<String>,
 ) -> Result<(), InstallError> {
-    for hook in &HOOKS {
-        HookFile::new(layout, hook.event).put(hook.script, &plan.options.program, changes)?;
+    for (event, text) in HOOKS {
+        HookFile::new(layout, event).put(text, &plan.options.program, changes)?;
     }
     let mut settings = ServerSettings {
         repo,
@@ -277,8 +259,8 @@ pub fn uninstall_server(repo: &Repo) -> Result<Uninstalled, InstallError> {
     let mut changes = Vec::new();
     // The settings go first: with the setting and without the hook Git refuses every push.
     take_settings_away(repo, &layout, &mut changes)?;
-    for hook in &HOOKS {
-        HookFile::new(&layout, hook.event).restore(&mut changes)?;
+    for (event, _) in HOOKS {
+        HookFile::new(&layout, event).restore(&mut changes)?;
     }
     remove_from_forge(repo.git_dir(), &mut changes)?;
     uninstall::remove_directory(&layout.chained(), |_| true, &mut changes)?;
