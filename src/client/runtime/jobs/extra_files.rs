@@ -87,13 +87,10 @@ fn clear_way(top: &Path, target: &Path) -> io::Result<PathBuf> {
     while let Some(part) = parts.next() {
         path.push(part);
         let is_last = parts.peek().is_none();
-        match path.symlink_metadata() {
-            Ok(found) if found.is_dir() && !is_last => continue,
-            Ok(found) if found.is_dir() => remove_all(&path)?,
-            Ok(_) => fs::remove_file(&path)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error),
+        if !is_last && path.symlink_metadata().is_ok_and(|it| it.is_dir()) {
+            continue;
         }
+        remove_all(&path)?;
         if !is_last {
             fs::create_dir(&path)?;
         }
