@@ -29,6 +29,7 @@ const HAS_RUN_KEY: &str = "quorum.mirrored";
 const RECENT: Duration = Duration::from_secs(24 * 3600);
 
 /// What a mirror is made of.
+#[derive(Clone)]
 pub(super) struct Setup<'a> {
     pub settings: MirrorSettings,
     /// The directory of the panel.
@@ -40,9 +41,7 @@ pub(super) struct Setup<'a> {
 
 /// A mirror whose branch is known.
 pub(super) struct Tracker<'a> {
-    settings: MirrorSettings,
-    context: &'a Context,
-    directory: PathBuf,
+    setup: Setup<'a>,
     forge: ForgeRemote,
     merger: ForgeMerger<'a>,
     pub schedule: Schedule,
@@ -95,9 +94,7 @@ impl<'a> Tracker<'a> {
         }
         let (polls, pushes) = (settings.poll_interval(), settings.push_interval());
         Ok(Self {
-            settings: settings.clone(),
-            context,
-            directory: directory.clone(),
+            setup: setup.clone(),
             forge: ForgeRemote::new(&session.repo, settings)?,
             merger: ForgeMerger::new(context, settings.member.clone(), setup.options.clone()),
             schedule: Schedule::new(polls, pushes, last_push),
@@ -120,7 +117,7 @@ impl<'a> Tracker<'a> {
         alarm: &Alarm,
         publish: impl FnOnce(Event, Option<NextStep>),
     ) -> Result<()> {
-        let (before, now) = (self.state.condition.clone(), self.context.clock.now());
+        let (before, now) = (self.state.condition.clone(), self.setup.context.clock.now());
         if let Err(error) = self.update(session, now) {
             let words = error.to_string();
             self.state.condition = MirrorCondition::Failed { words };
@@ -166,11 +163,11 @@ impl<'a> Tracker<'a> {
 
     /// Returns how long it takes until the next visit is due. `None` if no timer leads to one.
     pub fn pause(&self) -> Option<Duration> {
-        if self.settings.paused || !self.landed.is_decided || self.visit.is_some() {
+        if self.setup.settings.paused || !self.landed.is_decided || self.visit.is_some() {
             return None;
         }
         let has_news = self.visited != Some(self.landed.commit);
-        let now = self.context.clock.now();
+        let now = self.setup.context.clock.now();
         Some(self.schedule.until_visit(now, has_news))
     }
 
@@ -182,7 +179,7 @@ impl<'a> Tracker<'a> {
             self.record(session, report, now)?;
         }
         has_news |= self.read_ledger(session)?;
-        if self.settings.paused {
+        if self.setup.settings.paused {
             self.state.condition = MirrorCondition::Paused;
         } else if !self.landed.is_decided {
             (self.state.condition, self.visited) = (MirrorCondition::Undecided, None);
@@ -205,7 +202,7 @@ impl<'a> Tracker<'a> {
         if is_unchanged || session.is_fetch_incomplete() {
             return Ok(false);
         }
-        self.landed = LandedBranch::read(session, &self.settings)?;
+        self.landed = LandedBranch::read(session, &self.setup.settings)?;
         (self.state.landed, self.entries) = (self.landed.commit, entries);
         Ok(true)
     }
@@ -305,7 +302,7 @@ impl<'a> Tracker<'a> {
 
     fn save(&mut self) -> Result<()> {
         if self.saved != self.state {
-            self.state.write(&self.directory)?;
+            self.state.write(&self.setup.directory)?;
             self.saved = self.state.clone();
         }
         Ok(())
