@@ -35,6 +35,15 @@ impl Repo {
         Ok(parse_oid("commit-tree", output.stdout.trim_ascii())?)
     }
 
+    /// Runs the `commit-msg` hooks on a message. Returns their output if they refuse it.
+    pub(crate) fn refusal_of_message(&self, message: &str) -> Result<Option<String>, RepoError> {
+        let file = self.worktree_git_dir().join("QUORUM_EDITMSG");
+        std::fs::write(&file, message).map_err(RepoError::io(&file))?;
+        let run = ["run", "--ignore-missing", "commit-msg", "--"];
+        let output = self.git("hook").args(run).arg(&file).output()?;
+        Ok((!output.status.success()).then(|| output.message()))
+    }
+
     /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
     pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {

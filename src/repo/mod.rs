@@ -77,7 +77,7 @@ pub use remotes::error::TransportError;
 pub(crate) use remotes::lfs::lfs_address;
 pub use remotes::push::RefPush;
 pub use remotes::push_report::{PushReport, PushStatus};
-pub(crate) use remotes::transport::skip_lfs_key;
+pub(crate) use remotes::transport::service_key;
 pub(crate) use remotes::unattended::Login;
 pub use repository::Repo;
 pub use settings::hooks::HOOKS_PATH;

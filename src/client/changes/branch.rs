@@ -22,7 +22,7 @@ pub(super) struct Branch {
     /// The changes that are open or stacked, the latest first.
     pub open: Vec<Lower>,
     /// The changes that were decided, or replaced by a decided one, and that the commits bring again.
-    pub repeated: Vec<EntryId>,
+    pub repeated: Vec<Lower>,
 }
 
 /// The changes whose last commit is this one.
@@ -65,7 +65,7 @@ impl Branch {
                 } else if squashes && has_landed {
                     branch.landed.push(Lower { id, commit });
                 } else if is_linear && was_decided(session, id) {
-                    branch.repeated.push(id);
+                    branch.repeated.push(Lower { id, commit });
                 }
             }
             for record in &waiting {
@@ -80,10 +80,7 @@ impl Branch {
             old.push(from);
             let commits = session.repo.commits_between(&old, tip)?;
             branch.open.retain(|it| commits.contains(&it.commit));
-            branch.repeated.retain(|id| {
-                let mut of_commits = commits.iter().filter_map(|commit| marks.get(commit));
-                of_commits.any(|ids| ids.contains(id))
-            });
+            branch.repeated.retain(|it| commits.contains(&it.commit));
             branch.commits = commits;
         }
         Ok(branch)

@@ -38,9 +38,7 @@ impl Head {
         };
         let named = format!("{BRANCHES}{}", RefName::shorten(revision));
         let name = if matches!(revision, "HEAD" | "@") {
-            let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
-            repo.head()?
-                .unwrap_or_else(|| format!("HEAD of {}", worktree.display()))
+            repo.head()?.unwrap_or_else(|| detached_name(repo))
         } else if crate::repo::valid_ref_name(&named) && repo.read(&named)? == Some(tip) {
             named
         } else {
@@ -73,13 +71,22 @@ impl Head {
         })
     }
 
-    /// Returns what was last proposed from here, also under an earlier name of the branch.
+    /// Returns what was last proposed from here, also under an earlier name of the branch, or none.
     fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
         let files = StackFiles::of(session);
         let mut record = files.branch(&self.name)?;
         if record.is_none() && !self.is_detached() {
             for name in session.repo.earlier_names(&self.name)? {
                 record = record.or(files.branch(&name)?);
+            }
+            if record.is_none()
+                && let Some(detached) = files.branch(&detached_name(&session.repo))?
+            {
+                // Git gives the first value of a branch for a time before its creation.
+                let first = session
+                    .repo
+                    .resolve(&format!("{}@{{1980-01-01}}", self.name))?;
+                record = (first == Some(detached.tip)).then_some(detached);
             }
         }
         Ok(record)
@@ -88,6 +95,11 @@ impl Head {
     fn is_detached(&self) -> bool {
         !self.name.starts_with(BRANCHES)
     }
+}
+
+fn detached_name(repo: &Repo) -> String {
+    let worktree = repo.worktree_git_dir().file_name().unwrap_or_default();
+    format!("HEAD of {}", worktree.display())
 }
 
 /// Makes sure that a branch is proposed as it is now, and returns the id of its change.

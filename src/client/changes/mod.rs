@@ -26,6 +26,7 @@ pub mod objection;
 pub mod open_steps;
 pub(crate) mod origins;
 pub(crate) mod overruling;
+mod own_hooks;
 mod own_merge;
 pub(crate) mod owners_override;
 pub(crate) mod pause;

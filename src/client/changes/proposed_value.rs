@@ -3,6 +3,7 @@
 use super::branch::Branch;
 use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
+use super::own_hooks;
 use super::own_merge::Merger;
 use super::propose_request::Target;
 use super::review::{ReviewOptions, review_with};
@@ -18,6 +19,7 @@ use crate::consensus::State;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Review, Statement, Verdict, Withdraw};
 use crate::quote::shell_word;
+use crate::store::commit_message;
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -171,7 +173,7 @@ impl Order<'_> {
         {
             return Ok(Some(Prepared::Waits { commit, lower }));
         }
-        let repeated = branch.repeated.iter().copied();
+        let repeated = branch.repeated.iter().map(|it| it.id);
         ready.notes.extend(repeated.map(Note::DecidedBefore));
         let merger = self.merger(writer);
         if let Some(squash) = squash {
@@ -276,6 +278,23 @@ fn squash_into(
         let next = NextStep::Do("run the same command with --keep-commits".to_owned());
         return Err(Error::new(Code::BadInput, message).next(next));
     }
+    if let Some(old) = branch.repeated.first()
+        && old.commit != tip
+        && has_service(&session.repo)
+    {
+        // What the author has taken out of that change would come back.
+        let message = format!(
+            "The branch is built on an old version of {}, whose revision has landed.",
+            old.id.short()
+        );
+        let next = NextStep::Rebase {
+            commit: tip,
+            after: old.commit,
+            onto: from,
+            replaces: None,
+        };
+        return Err(Error::new(Code::NotDescendant, message).next(next));
+    }
     if !objects.is_ancestor(from, tip)? && !session.repo.have_common_history(from, tip)? {
         return Err(not_descendant(session, name, from, tip)?);
     }
@@ -287,6 +306,9 @@ fn squash_into(
         return Err(contained(name, tip));
     }
     let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
+    if has_service(&session.repo) && !squash.has_subject(words.0) {
+        own_hooks::try_message(&session.repo, &commit_message(words.0, words.1))?;
+    }
     let made = squash.store(tree, words, merger.writer.member())?;
     ready.wanted.to = Some(made);
     ready.sources.push(tip);
@@ -389,6 +411,9 @@ impl Ready {
         if let Some(id) = find_existing(writer, &self.wanted) {
             withdraw_once(writer, withdraws)?;
             return Ok((id, true));
+        }
+        if let Some(commit) = self.wanted.to {
+            own_hooks::try_push(&writer.session().repo, commit, &self.wanted.name)?;
         }
         let proposal = bind(writer.session(), self.wanted)?;
         let withdrawal = withdraws.map(|proposal| Statement::Withdraw(Withdraw { proposal }));

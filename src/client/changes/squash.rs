@@ -66,6 +66,11 @@ impl<'a> Squash<'a> {
         }
     }
 
+    /// Returns whether a title is the subject of one of the commits.
+    pub fn has_subject(&self, title: &str) -> bool {
+        self.commits.iter().any(|it| title_of(it) == title)
+    }
+
     /// Returns the text of the proposal. It credits the authors of all commits but the first.
     pub fn text(&self, title: &str, description: Option<&str>) -> String {
         let (mut people, mut messages) = (Vec::<String>::new(), Vec::new());

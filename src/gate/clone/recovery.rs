@@ -6,11 +6,15 @@ use super::transaction::{NewValue, Update};
 use crate::gate::commands::PushedRef;
 use crate::gate::refusal::{Refusal, RefusalCode};
 use crate::id::Oid;
+use crate::quote::shell_word;
 use crate::repo::{Repo, RepoError};
+
+/// How many paths a command names at most.
+const NAMED_PATHS: usize = 20;
 
 /// Returns the command that puts a refused commit on a new branch.
 pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<String, Refusal> {
-    let commit = commit.short();
+    let (whole, commit) = (commit, commit.short());
     let switch = format!("git switch -c NAME {commit}");
     match repo.head().map_err(unreadable)? {
         Some(head) if head == name => {}
@@ -30,7 +34,7 @@ pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<St
     let mut command = format!("git {create} NAME && ");
     if repo.is_committing_paths() {
         // A plain reset would drop what else she has staged.
-        command += &format!("git read-tree -mi HEAD {commit} && git reset -q --soft {commit}");
+        command += &index_command(repo, whole).map_err(unreadable)?;
     } else {
         command += &format!("git reset -q {commit}");
     }
@@ -38,6 +42,28 @@ pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<St
         command += &format!(" && git {sequence} --continue");
     }
     Ok(command)
+}
+
+/// Returns the command that moves the branch to a commit, and the index only where that differs.
+fn index_command(repo: &Repo, commit: Oid) -> Result<String, RepoError> {
+    let paths = repo
+        .objects()?
+        .changed_paths(repo.resolve("HEAD")?, Some(commit))?;
+    let reset = format!("git reset -q --soft {}", commit.short());
+    if paths.is_empty() || paths.len() > NAMED_PATHS {
+        // This fails if she had staged another version of one of them.
+        return Ok(format!(
+            "git read-tree -mi HEAD {} && {reset}",
+            commit.short()
+        ));
+    }
+    let words = paths
+        .iter()
+        .map(|it| shell_word(&format!(":/{}", String::from_utf8_lossy(it))));
+    Ok(format!(
+        "{reset} && git reset -q -- {}",
+        Vec::from_iter(words).join(" ")
+    ))
 }
 
 /// Returns whether a commit would take the place of the one that the checked-out branch has.

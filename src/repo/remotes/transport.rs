@@ -155,6 +155,9 @@ impl Repo {
         options: &[String],
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
+        if self.is_service(remote)? {
+            command = command.arg("--no-verify");
+        }
         command = command
             .limited(self.time_limit(remote)?)
             .args(options)
@@ -178,8 +181,19 @@ impl Repo {
         for key in ["url", "pushurl"] {
             command = command.config(&format!("remote.{remote}.{key}"), &path);
         }
-        let command = command.args(["--dry-run", "--", remote, checked_refspec(refspec)?]);
+        let command = command.config("protocol.file.allow", "always").args([
+            "--dry-run",
+            "--",
+            remote,
+            checked_refspec(refspec)?,
+        ]);
         self.push_report(remote, &command.output()?)
+    }
+
+    /// Returns whether a remote is the user's own service. It serves no files of Git LFS. Her `pre-push`
+    /// hooks get a dry push of each proposed commit, and none of the ledger's entries.
+    pub(crate) fn is_service(&self, remote: &str) -> Result<bool, RepoError> {
+        Ok(self.remote_exists(remote)? && self.is_on(&service_key(remote))?)
     }
 
     fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
@@ -190,7 +204,7 @@ impl Repo {
             if self.config(&mirror)?.is_some() {
                 command = command.config(&mirror, "false");
             }
-            if self.is_on(&skip_lfs_key(remote))? {
+            if self.is_on(&service_key(remote))? {
                 command = command.env("GIT_LFS_SKIP_PUSH", "1");
             }
         }
@@ -322,9 +336,9 @@ fn plain_push(command: GitCommand) -> GitCommand {
         .config("push.gpgSign", "false")
 }
 
-/// Returns the setting that keeps the hook of Git LFS from uploading during our pushes to a remote.
-pub(crate) fn skip_lfs_key(remote: &str) -> String {
-    format!("remote.{remote}.quorumSkipLfs")
+/// Returns the setting that marks a remote for [`Repo::is_service`].
+pub(crate) fn service_key(remote: &str) -> String {
+    format!("remote.{remote}.quorumService")
 }
 
 pub(in crate::repo) fn fetch_options(command: GitCommand) -> GitCommand {

@@ -20,7 +20,7 @@ use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
 use crate::quote;
-use crate::repo::{Repo, lfs_address, remove_all, skip_lfs_key};
+use crate::repo::{Repo, lfs_address, remove_all, service_key};
 use crate::service::state::Address;
 
 /// Where the keys for a new ledger wait, below [`AUTHORS`], until the clone follows that ledger.
@@ -246,8 +246,7 @@ fn configure(site: &Site<'_>, link: &Link<'_>) -> Result<()> {
         (PANEL_KEY, link.ledger.to_string()),
         (&for_fetches, url.clone()),
         (&for_pushes, url.clone()),
-        // The service takes the files of Git LFS from this clone, and serves none.
-        (&skip_lfs_key(REMOTE), "true".to_owned()),
+        (&service_key(REMOTE), "true".to_owned()),
         // The service has no tags, so `fetch.pruneTags` would delete all of hers.
         (&format!("remote.{REMOTE}.pruneTags"), "false".to_owned()),
         (&url_key(), url),

@@ -28,7 +28,7 @@ use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
-use crate::client::{Context, Error, Result, SystemClock, parse_name};
+use crate::client::{Context, Error, Note, Result, SystemClock, parse_name};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::quote;
@@ -48,6 +48,8 @@ struct Plan {
     draft: PanelHome,
     document: Document,
     branch: RefPattern,
+    /// The warning that the mirror publishes commits of hers.
+    unpushed: Option<String>,
 }
 
 /// Creates the first ledger of a repository. Also returns where the line for agents went.
@@ -60,7 +62,12 @@ pub(super) fn first(site: &Site<'_>, request: &Start) -> Result<(EntryId, Instru
     let plan = Plan::agree(site, request.clone(), branch, commit)?;
     site.require_owner("create the ledger")?;
     let (owner, init) = plan.charter(site, (site.repo, commit))?;
-    let (first, instructed) = instructions::commit(site, plan.branch.as_str(), commit)?;
+    let (first, mut instructed) = instructions::commit(site, plan.branch.as_str(), commit)?;
+    if site.person.is_none() && plan.document.mirror().is_some() {
+        instructed
+            .notes
+            .extend(plan.unpushed.clone().map(Note::Install));
+    }
     let bare = plan.repository(site.repo, first, Vec::new())?;
     let clone = plan.own_clone(site)?;
     bare.remember_state_root(first, &[&clone, site.repo])?;
@@ -236,6 +243,7 @@ impl Plan {
             request,
             draft,
             document,
+            unpushed: detect::unpushed(site.repo, branch.as_str())?,
             branch,
         })
     }
@@ -257,6 +265,7 @@ impl Plan {
             lines.push(format!(
                 "{branch} is pushed to {forge} after the trial, and after each landing."
             ));
+            lines.extend(self.unpushed.clone());
         }
         lines.push(
             "A service of your user runs the reviewers. Each review uses your quota.".to_owned(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::ecosystems::Project;
 use super::names::REMOTE;
 use super::request::{Person, Site, Start, declined, usage};
-use crate::charter::RefPattern;
+use crate::charter::{RefName, RefPattern};
 use crate::client::Result;
 use crate::client::charter::file::parse_pattern;
 use crate::id::Oid;
@@ -13,6 +13,7 @@ use crate::quote;
 use crate::repo::{ObjectKind, Repo};
 use crate::service::reviewer::installation::{Installation, find_program};
 use crate::service::reviewer::preset::presets;
+use crate::wording::counted;
 
 /// The largest file that is read to find the tests, in bytes.
 const FILE_BYTES: u64 = 1 << 23;
@@ -97,6 +98,20 @@ pub(super) fn ask_for_tests(person: &dyn Person, request: &mut Start) -> Result<
 /// Returns the remote that is taken for the forge.
 pub(super) fn forge_remote(repo: &Repo) -> Result<Option<String>> {
     Ok(repo.usual_remote(REMOTE)?)
+}
+
+/// Returns a warning if the forge lacked commits of a branch at the last fetch.
+pub(super) fn unpushed(repo: &Repo, branch: &str) -> Result<Option<String>> {
+    let forge = forge_remote(repo)?.unwrap_or_else(|| "origin".to_owned());
+    let tracking = format!("refs/remotes/{forge}/{}", RefName::shorten(branch));
+    let (Some(theirs), Some(hers)) = (repo.read(&tracking)?, repo.read(branch)?) else {
+        return Ok(None);
+    };
+    let count = repo.commits_between(&[theirs], hers)?.len();
+    let commits = counted(count, "commit");
+    Ok((count > 0).then(|| {
+        format!("The mirror publishes {commits} that you have not pushed, without a review.")
+    }))
 }
 
 /// Returns the branch to protect, and the commit at which the ledger begins.

@@ -400,3 +400,71 @@ fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
     solo.works("rm .git/HEAD.lock && git quorum sync");
     assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
+    let solo = Solo::unstarted();
+    let of_branches = r#"while read _ new to _; do
+        case $to in refs/heads/*) ! git grep -q TOKEN "$new" || exit 1 ;; *) exit 1 ;; esac
+    done"#;
+    solo.world.script("app/.git/hooks/pre-push", of_branches);
+    solo.world
+        .script("app/.git/hooks/commit-msg", r#"! grep -q stuff "$1""#);
+    solo.start(&PANEL[..1]);
+    solo.write("settings", "TOKEN\n");
+    assert_has(
+        &solo.sh("git quorum propose --wait").err,
+        "pre-push hook refuses",
+    );
+    assert_eq!(
+        solo.app.ok(&["status"])["proposals"]["shown"],
+        serde_json::json!([])
+    );
+    solo.app.commit("settings", "none\n");
+    assert_has(
+        &solo.sh("git quorum propose --wait -m stuff").err,
+        "commit-msg hook refuses",
+    );
+    solo.works("git quorum propose --wait -m Settings");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_detached_change_goes_on_on_a_new_branch_and_its_old_version_lands_with_no_other() {
+    let solo = Solo::unstarted();
+    solo.start(&[PANEL[0], "--check=test ! -e bad"]);
+    solo.sh("git switch -q --detach && touch a bad && git add . && git commit -qm A && git quorum propose --wait");
+    solo.works(
+        "git switch -qc upper && touch b && git add b && git commit -qm B && git switch -qc lower HEAD~ && \
+         git rm -q bad && git commit -q --amend --no-edit && git quorum propose --wait",
+    );
+    assert_eq!(
+        solo.app.ok(&["status"])["proposals"]["shown"],
+        serde_json::json!([])
+    );
+    let refused = solo
+        .sh("git switch -q upper && git quorum propose --wait")
+        .err;
+    assert_has(&refused, "an old version");
+    solo.works(
+        command_in(&refused, "git rebase")
+            .split(';')
+            .next()
+            .unwrap(),
+    );
+    solo.works("git quorum propose --wait");
+    assert!(solo.has("b") && !solo.has("bad"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_plan_of_start_counts_the_commits_that_it_publishes() {
+    let solo = Solo::unstarted();
+    solo.app.commit("draft", "fine\n");
+    let words = shlex::try_join(solo.start_args(&PANEL[..1])).unwrap();
+    assert_has(
+        &solo.works(&format!("git quorum {words}")),
+        "publishes 1 commit ",
+    );
+}

@@ -94,7 +94,8 @@ fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
         let refusal = solo.sh(line).err;
         solo.works(&command_in(&refusal, "hint: git ")["hint: ".len()..].replace("NAME", name));
     };
-    solo.works("echo staged >new && git add new && echo later >new && echo fix >>readme");
+    solo.works("echo first >>readme && git add readme && echo fix >>readme");
+    solo.works("echo staged >new && git add new && echo later >new");
     follow("git commit -m Fix readme", "fix");
     assert_eq!(solo.works("git show :new"), "staged\n");
     assert!(!solo.has("new"));
