@@ -70,6 +70,11 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
             let why = quote::line(progress.reason.as_deref().unwrap_or_default());
             lines.push(format!("{id} needs the owner: {why}"));
         }
+        Stage::Objection if progress.complaints.iter().any(|it| !it.findings.is_empty()) => {
+            lines.push(format!(
+                "if a finding is wrong: git quorum comment {id} -m WHY"
+            ));
+        }
         Stage::Objection | Stage::FailedCheck if !progress.complaints.is_empty() => {}
         _ => {
             let stack = view.status.stack.as_ref();

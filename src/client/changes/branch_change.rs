@@ -71,7 +71,7 @@ impl Head {
         })
     }
 
-    /// Returns what was last proposed from here, also under an earlier name of the branch, or none.
+    /// Returns what was last proposed from here, also under an earlier name or before the branch was made.
     fn record(&self, session: &Session) -> Result<Option<BranchRecord>> {
         let files = StackFiles::of(session);
         let mut record = files.branch(&self.name)?;

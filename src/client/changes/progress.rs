@@ -219,7 +219,15 @@ fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
 
 fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {
     let mut found = Vec::new();
-    for (member, review) in session.latest_reviews(view.id) {
+    let mut reviews = session.latest_reviews(view.id);
+    // An objection passes on to a replacement, which nobody reads if its files are the same.
+    for objection in session.loaded.tally.objections(view.id) {
+        if reviews.iter().all(|it| it.0 != objection.member) {
+            let earlier = session.latest_reviews(objection.rejected).into_iter();
+            reviews.extend(earlier.filter(|it| it.0 == objection.member));
+        }
+    }
+    for (member, review) in reviews {
         if review.verdict == Verdict::Reject {
             let findings = review.text.lines().filter_map(Finding::parse);
             found.push(Complaint {

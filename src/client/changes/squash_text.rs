@@ -70,7 +70,7 @@ pub(super) fn compose(
 /// Returns the message of a commit that is not the last one. It must not turn CI off for the others.
 pub(super) fn without_skip_ci(mut message: String) -> String {
     for marker in SKIP_CI {
-        while let Some(start) = message.to_ascii_lowercase().find(marker) {
+        for (start, _) in message.to_ascii_lowercase().rmatch_indices(marker) {
             message.replace_range(start..start + marker.len(), "");
         }
     }

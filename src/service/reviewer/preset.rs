@@ -214,6 +214,24 @@ mod tests {
     }
 
     #[test]
+    fn a_limit_or_an_ended_plan_of_claude_is_not_tried_again_soon() {
+        for text in [
+            "API Error: 400 You have reached your specified API usage limits.",
+            "Claude Code can't use your Claude subscription",
+            "Your usage allocation has been disabled by your admin",
+            "Your seat type doesn't include usage credits",
+            "Your group's usage limit is set to $0",
+            "Your ANTHROPIC_API_KEY belongs to a disabled organization",
+        ] {
+            assert_ne!(
+                failure("claude", b"", text).reaction,
+                Reaction::RetrySoon,
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
     fn standard_error_counts_only_without_a_message() {
         let log = "ERROR failed to refresh available models: unexpected status 401 Unauthorized";
         let overload = failure("codex", recorded!("codex-overload"), log);

@@ -372,7 +372,8 @@ fn located_text(
         if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
             finding.file = inside.to_string_lossy().into_owned();
         }
-        if material.locate(finding)? {
+        // A remark on a whole file may ask for a new one, such as a test.
+        if material.locate(finding)? || (finding.line.is_none() && !finding.blocking) {
             continue;
         }
         if !answer.is_blocking() {

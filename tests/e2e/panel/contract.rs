@@ -141,6 +141,12 @@ fn a_reviewer_that_breaks_the_contract_signs_nothing() {
     assert!(proposal["approvals"][0].is_null() && proposal["rejections"][0].is_null());
 
     std::fs::write(panel.file(), settings).unwrap();
+    let other = panel.propose("other", "one line\n");
+    panel.before(
+        "rev-a",
+        &cites.replace(r#"code","line":2"#, r#"new-test","line":0"#),
+    );
+    assert_eq!(review(&panel, &other, &["--unconfined"]).code, 0);
     panel.before("rev-a", &cites.replace("false", "true"));
     let run = review(&panel, &change, &["--unconfined"]);
     assert!(run.out.contains("code:2: (no such line) x"), "{run:?}");

@@ -127,3 +127,17 @@ fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
     assert_eq!(solo.works("git rev-parse saved"), commit);
     assert_eq!(solo.works("git status --short"), "");
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_empty_fix_gets_the_finding_again_and_its_dispute_reaches_the_owner() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    solo.sh("git quorum propose --wait");
+    let again = solo
+        .sh("git commit -q --allow-empty -m Fix && git quorum propose --wait")
+        .out;
+    assert_has(&again, "It is a bug.");
+    solo.works(command_in(&again, "git quorum comment"));
+    assert_eq!(solo.sh("git quorum propose --wait").code, 9);
+}
