@@ -34,7 +34,7 @@ fn sentences(note: &Note) -> String {
         Note::TagLeft { tag, is_annotated, landed } => {
             let (tag, option) = (shell_word(tag), if *is_annotated { "-fa --cleanup=whitespace" } else { "-f" });
             format!(
-                "The tag {tag} names a commit that has landed as another one. To move it: \
+                "The tag {tag} names a commit that has landed as another one. To move it, unless you have pushed it: \
                  git tag {option} {tag} {}",
                 landed.short()
             )

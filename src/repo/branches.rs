@@ -35,13 +35,22 @@ impl Repo {
         Ok(parse_oid("commit-tree", output.stdout.trim_ascii())?)
     }
 
-    /// Runs the `commit-msg` hooks on a message. Returns their output if they refuse it.
-    pub(crate) fn refusal_of_message(&self, message: &str) -> Result<Option<String>, RepoError> {
-        let file = self.worktree_git_dir().join("QUORUM_EDITMSG");
+    /// Runs the `commit-msg` hooks on a message. Returns it with their edits, or their output if they refuse it.
+    pub(crate) fn message_after_hooks(
+        &self,
+        message: &str,
+    ) -> Result<Result<String, String>, RepoError> {
+        // Some hooks read this file, whichever one they are given.
+        let file = self.worktree_git_dir().join("COMMIT_EDITMSG");
         std::fs::write(&file, message).map_err(RepoError::io(&file))?;
         let run = ["run", "--ignore-missing", "commit-msg", "--"];
-        let output = self.git("hook").args(run).arg(&file).output()?;
-        Ok((!output.status.success()).then(|| output.message()))
+        let output = self.git("hook").args(run).arg(&file).shown().output()?;
+        if !output.status.success() {
+            return Ok(Err(output.message()));
+        }
+        Ok(Ok(
+            std::fs::read_to_string(&file).map_err(RepoError::io(&file))?
+        ))
     }
 
     /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
@@ -58,7 +67,7 @@ impl Repo {
                 .git("merge")
                 .args(["--quiet", "--ff-only"])
                 .args(careful);
-            let has_moved = merge.arg(to.to_string()).output()?.status.success();
+            let has_moved = merge.arg(to.to_string()).shown().output()?.status.success();
             if has_moved && self.is_on("submodule.recurse")? {
                 // As after `git pull`. If this fails, `git status` shows the submodule.
                 let update = ["update", "--quiet", "--recursive", "--checkout"];

@@ -96,7 +96,7 @@ impl Repo {
             // `git switch -` would take Git's own words for a visit of this branch.
             .env("GIT_REFLOG_ACTION", "git-quorum: landed")
             .args(["--quiet", "--no-overwrite-ignore", &place]);
-        match switch.arg(to.to_string()).run() {
+        match switch.arg(to.to_string()).shown().run() {
             // Git also fails after the move, with the status of a `post-checkout` hook.
             Err(error) if self.resolve("HEAD")? != Some(to) => Err(error.into()),
             _ => Ok(()),

@@ -7,6 +7,7 @@ use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::Participant;
 use crate::client::changes::pending::record_owed;
+use crate::client::has_service;
 use crate::client::runtime::sync::{Synced, WaitingView, sync};
 
 /// Fetch lanes, cast every vote that is due, and push.
@@ -42,15 +43,20 @@ pub fn run(args: SyncArgs) -> CommandResult {
         &*context.clock,
         &answer.view.proposals.shown,
     );
-    reply(answer, synced_text, incomplete)
+    let is_alone = has_service(&participant.session().repo);
+    reply(answer, |it| synced_text(it, is_alone), incomplete)
 }
 
-fn synced_text(synced: &Synced) -> Text {
-    let head = format!(
-        "{} entries known, {} appended",
-        synced.known,
-        synced.entries.len()
-    );
+fn synced_text(synced: &Synced, is_alone: bool) -> Text {
+    let head = if is_alone {
+        "synced with the panel".to_owned()
+    } else {
+        format!(
+            "{} entries known, {} appended",
+            synced.known,
+            synced.entries.len()
+        )
+    };
     let mut lines = vec![Text::from(head)];
     for renewal in &synced.renewed {
         let (id, title) = (renewal.change_id.short(), &renewal.title);

@@ -72,7 +72,7 @@ pub fn usual(code: Code) -> Hint {
             "there can be one proc-receive hook: move it away if it is not needed, or keep this ledger on another server",
         ),
         Code::HooksNotRun => Hint::words(
-            "nothing was changed; `git config --show-origin --get-all core.hooksPath` and `git config --show-origin --get-regexp '^hook[.]'` show what is in the way",
+            "nothing was changed; `git config --show-origin --get-all core.hooksPath` and `git config --show-origin --get-regexp '^hook[.]'` show what is in the way; if it is a setting of this worktree: git config --worktree --unset core.hooksPath",
         ),
         Code::HooksPath => Hint::words(
             "unset it for this repository, or set it to this repository's own hooks directory",

@@ -1,12 +1,14 @@
 //! Shows a proposal to the author's own hooks, in a clone of `start` (`ledger-spec/duties.md`,
 //! "Refused commits").
 
+use super::draft::Wanted;
 use crate::charter::RefName;
 use crate::client::session::REMOTE_KEY;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::Oid;
 use crate::quote;
-use crate::repo::{Repo, TransportError};
+use crate::repo::Repo;
+use crate::store::commit_message;
 
 /// Fails if her `pre-push` hooks refuse a commit as the push of a branch.
 pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<()> {
@@ -18,23 +20,24 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<
     }
     let branch = repo.head()?.filter(|it| it != protected.as_str());
     let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
-    match repo.dry_push(&remote, &format!("{commit}:{branch}")) {
-        Err(TransportError::Stopped { message, .. }) => Err(refused("pre-push", &message)),
-        pushed => Ok(pushed.map(drop)?),
-    }
-}
-
-/// Fails if her `commit-msg` hooks refuse the message of a squash.
-pub(super) fn try_message(repo: &Repo, message: &str) -> Result<()> {
-    match repo.refusal_of_message(message)? {
-        Some(words) => Err(refused("commit-msg", &words)),
+    match repo.refusal_of_push(&remote, &format!("{commit}:{branch}"))? {
+        Some(words) => Err(refused("pre-push", &words)),
         None => Ok(()),
     }
 }
 
+/// Lets her `commit-msg` hooks edit or refuse the message of a squash.
+pub(super) fn edit_message(repo: &Repo, wanted: &mut Wanted) -> Result<()> {
+    let edited = repo.message_after_hooks(&commit_message(&wanted.title, &wanted.text))?;
+    let edited = edited.map_err(|words| refused("commit-msg", &words))?;
+    let (title, text) = edited.split_once('\n').unwrap_or((&edited, ""));
+    (wanted.title, wanted.text) = (title.to_owned(), text.trim_matches('\n').to_owned());
+    Ok(())
+}
+
 fn refused(hook: &str, words: &str) -> Error {
     let words = quote::indented(words);
-    let message = format!("Your {hook} hook refuses the change, so nothing was proposed:{words}");
+    let message = format!("Your {hook} hook refuses the change, so nothing was proposed.{words}");
     let advice = "fix what the hook refuses, and run the command again";
     Error::new(Code::Transport, message).next(NextStep::Do(advice.to_owned()))
 }

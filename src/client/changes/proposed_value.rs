@@ -19,7 +19,6 @@ use crate::consensus::State;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Review, Statement, Verdict, Withdraw};
 use crate::quote::shell_word;
-use crate::store::commit_message;
 
 /// A request whose names are looked up.
 pub(super) struct Order<'a> {
@@ -305,10 +304,10 @@ fn squash_into(
     if tree == objects.tree_of(from)? {
         return Err(contained(name, tip));
     }
-    let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
-    if has_service(&session.repo) && !squash.has_subject(words.0) {
-        own_hooks::try_message(&session.repo, &commit_message(words.0, words.1))?;
+    if has_service(&session.repo) && !squash.has_subject(&ready.wanted.title) {
+        own_hooks::edit_message(&session.repo, &mut ready.wanted)?;
     }
+    let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
     let made = squash.store(tree, words, merger.writer.member())?;
     ready.wanted.to = Some(made);
     ready.sources.push(tip);

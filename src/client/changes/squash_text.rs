@@ -54,7 +54,7 @@ pub(super) fn compose(
         .chain(credits)
         .enumerate()
     {
-        let is_new = !trailers.iter().any(|it| it.eq_ignore_ascii_case(&trailer));
+        let is_new = !trailers.iter().any(|it| says_the_same(it, &trailer));
         if is_new && (trailer.len() < room || index < given.len()) {
             room = room.saturating_sub(trailer.len() + 1);
             trailers.push(trailer);
@@ -95,6 +95,11 @@ fn prose_of(title: &str, messages: &[Message]) -> String {
         parts.push(prose.clone());
     }
     paragraphs(parts.iter().map(String::as_str))
+}
+
+/// A commit has one `Change-Id` at most.
+fn says_the_same(a: &str, b: &str) -> bool {
+    a.eq_ignore_ascii_case(b) || (a.starts_with("Change-Id: ") && b.starts_with("Change-Id: "))
 }
 
 fn paragraphs<'a>(parts: impl IntoIterator<Item = &'a str>) -> String {
@@ -153,6 +158,12 @@ mod tests {
         assert_eq!(text(None, &["One\ntwo\n\nBody."]), "Body.");
         let long = "x".repeat(TITLE_BYTES + 1);
         assert_eq!(text(None, &[&long]), format!("* {long}"));
+    }
+
+    #[test]
+    fn the_first_change_id_is_the_only_one() {
+        let messages = ["Title\n\nChange-Id: I1", "Two\n\nChange-Id: I2"];
+        assert_eq!(text(None, &messages), "* Two\n\nChange-Id: I1");
     }
 
     #[test]

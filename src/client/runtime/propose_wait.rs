@@ -188,6 +188,8 @@ fn tags_left(session: &Session, change: EntryId, head: Option<Head>) -> Result<V
     let mut notes = Vec::new();
     if let (Some(landed), Some(head)) = (session.decided_value(change), head)
         && landed != head.tip
+        // The tag of a hotfix must not get what a later release has.
+        && session.repo.tags_between(head.tip, landed)?.is_empty()
     {
         for (tag, is_annotated) in session.repo.tags_between(landed, head.tip)? {
             notes.push(Note::TagLeft {

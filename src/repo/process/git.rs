@@ -217,6 +217,8 @@ pub struct GitCommand {
     watcher: Watcher,
     /// `None` if the command talks to no remote.
     limit: Option<TimeLimit>,
+    /// Whether its output goes to the terminal.
+    is_shown: bool,
 }
 
 impl GitCommand {
@@ -232,6 +234,7 @@ impl GitCommand {
             input: None,
             watcher: Watcher::default(),
             limit: None,
+            is_shown: false,
         }
     }
 
@@ -307,6 +310,12 @@ impl GitCommand {
             watcher: watcher.clone(),
             ..self.arg(flag)
         }
+    }
+
+    /// Gives the output of the command to the terminal, if there is one. The user's hooks may ask a question.
+    pub(in crate::repo) fn shown(mut self) -> Self {
+        self.is_shown = io::IsTerminal::is_terminal(&io::stderr());
+        self
     }
 
     /// Ends the command, with all processes that it starts, if it exceeds the limit.
@@ -438,7 +447,11 @@ impl GitCommand {
         } else {
             Stdio::null()
         });
-        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        if self.is_shown {
+            command.stdout(io::stderr());
+        } else {
+            command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        }
         command
     }
 }

@@ -4,7 +4,7 @@
 //! Knows nothing of what the refs are for.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::fault;
 use crate::id::Oid;
@@ -175,19 +175,44 @@ impl Repo {
     ///
     /// The remote need not be reachable, because an empty temporary repository takes its place.
     pub fn dry_push(&self, remote: &str, refspec: &str) -> Result<PushReport, TransportError> {
-        let folder = self.empty_repository()?;
-        let path = folder.path().to_string_lossy().into_owned();
-        let mut command = plain_push(self.push_command(checked(remote)?)?);
-        for key in ["url", "pushurl"] {
-            command = command.config(&format!("remote.{remote}.{key}"), &path);
-        }
-        let command = command.config("protocol.file.allow", "always").args([
-            "--dry-run",
+        let empty = self.empty_repository()?;
+        let command = self.dry_push_command(remote, empty.path())?;
+        let command = command.args(["--", remote, checked_refspec(refspec)?]);
+        self.push_report(remote, &command.output()?)
+    }
+
+    /// Runs the `pre-push` hooks as [`Repo::dry_push`] does, on the terminal if there is one. Returns their
+    /// other output if they refuse.
+    pub(crate) fn refusal_of_push(
+        &self,
+        remote: &str,
+        refspec: &str,
+    ) -> Result<Option<String>, TransportError> {
+        let empty = self.empty_repository()?;
+        let command = self.dry_push_command(remote, empty.path())?.shown();
+        let words = [
+            "--no-porcelain",
+            "--quiet",
             "--",
             remote,
             checked_refspec(refspec)?,
-        ]);
-        self.push_report(remote, &command.output()?)
+        ];
+        let output = command.args(words).output()?;
+        match output.status.code() {
+            Some(0) => Ok(None),
+            Some(1) => Ok(Some(hook_message(&output))),
+            _ => Err(self.failure("push", remote, &output)),
+        }
+    }
+
+    fn dry_push_command(&self, remote: &str, empty: &Path) -> Result<GitCommand, TransportError> {
+        let mut command = plain_push(self.push_command(checked(remote)?)?);
+        for key in ["url", "pushurl"] {
+            command = command.config(&format!("remote.{remote}.{key}"), &empty.to_string_lossy());
+        }
+        Ok(command
+            .config("protocol.file.allow", "always")
+            .arg("--dry-run"))
     }
 
     /// Returns whether a remote is the user's own service. It serves no files of Git LFS. Her `pre-push`

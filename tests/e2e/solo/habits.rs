@@ -409,8 +409,10 @@ fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
         case $to in refs/heads/*) ! git grep -q TOKEN "$new" || exit 1 ;; *) exit 1 ;; esac
     done"#;
     solo.world.script("app/.git/hooks/pre-push", of_branches);
-    solo.world
-        .script("app/.git/hooks/commit-msg", r#"! grep -q stuff "$1""#);
+    solo.world.script(
+        "app/.git/hooks/commit-msg",
+        r#"! grep -q stuff .git/COMMIT_EDITMSG && sed -i '1s/^/ABC-1 /' "$1""#,
+    );
     solo.start(&PANEL[..1]);
     solo.write("settings", "TOKEN\n");
     assert_has(
@@ -427,6 +429,10 @@ fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
         "commit-msg hook refuses",
     );
     solo.works("git quorum propose --wait -m Settings");
+    assert_eq!(
+        solo.app.git(&["log", "-1", "--format=%s", "main"]),
+        "ABC-1 Settings"
+    );
 }
 
 #[test]
@@ -467,4 +473,15 @@ fn the_plan_of_start_counts_the_commits_that_it_publishes() {
         &solo.works(&format!("git quorum {words}")),
         "publishes 1 commit ",
     );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_tag_of_a_hotfix_is_not_sent_after_a_later_release() {
+    let solo = started_after("git tag v1");
+    let landed = solo.works(
+        "git tag v2 && git switch -qc hotfix v1 && touch a && git add a && git commit -qm Fix && \
+         git tag v1.1 && git quorum propose --wait",
+    );
+    assert!(solo.has("a") && !landed.contains("git tag"), "{landed}");
 }

@@ -234,3 +234,21 @@ fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
     let shown = converse(&solo, "git quorum start --login codex", &answers);
     assert!(login.exists(), "{shown}");
 }
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_time)),
+    ignore = "needs script, and takes long: GIT_QUORUM_REQUIRE=long"
+)]
+fn her_hooks_can_ask_her_a_question() {
+    let solo = super::habits::started_after("true");
+    solo.write("one", "fine\n");
+    solo.app.commit("two", "fine\n");
+    for hook in ["pre-push", "post-checkout"] {
+        let asks = format!("printf '{hook}? '; read answer </dev/tty; test $answer = y");
+        solo.world.script(format!("app/.git/hooks/{hook}"), &asks);
+    }
+    let answers = [("pre-push? ", "y"), ("post-checkout? ", "y")];
+    let shown = converse(&solo, "git quorum propose --wait", &answers);
+    assert!(shown.contains("landed as"), "{shown}");
+}
