@@ -79,7 +79,7 @@ fn parse(args: &[OsString]) -> Result<Cli, clap::Error> {
 
 /// Chooses colours and progress. A hook shows neither, because it writes to whoever pushes.
 fn prepare_terminal(cli: &Cli) {
-    shell::choose_printer(cli.global.json);
+    shell::set_json(cli.global.json);
     style::choose(if cli.global.json {
         style::When::Never
     } else {

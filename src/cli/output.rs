@@ -235,26 +235,8 @@ pub fn note_if_possible(text: String) {
     let _ = note(text);
 }
 
-/// Prints lines while a command is still running.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Printer {
-    /// Prints each line to standard output.
-    Lines,
-    /// Prints nothing: standard output is for one JSON envelope.
-    Silent,
-}
-
-impl Printer {
-    /// Prints a line.
-    pub fn line(self, text: impl Into<Text>) -> std::io::Result<()> {
-        match self {
-            Printer::Lines => print_line(text),
-            Printer::Silent => Ok(()),
-        }
-    }
-}
-
-fn print_line(text: impl Into<Text>) -> std::io::Result<()> {
+/// Prints a line to standard output.
+pub fn print_line(text: impl Into<Text>) -> std::io::Result<()> {
     match writeln!(anstream::stdout().lock(), "{}", text.into().coloured()) {
         Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
         written => written,

@@ -4,15 +4,13 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use super::output::Printer;
 use super::{environment, shell};
 use crate::charter::MemberName;
 
 /// Asks which of these members are people. Returns an empty set if no prompt is possible, so that
 /// scripts never wait for input.
 pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
-    let is_for_programs = shell::printer() == Printer::Silent;
-    if members.is_empty() || is_for_programs || !may_ask() {
+    if members.is_empty() || shell::is_json() || !may_ask() {
         return BTreeSet::new();
     }
     let names: Vec<_> = members.iter().map(MemberName::as_str).collect();

@@ -5,7 +5,6 @@ use std::mem::ManuallyDrop;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use super::output::Printer;
 use super::{Failure, environment, progress, style};
 use crate::client::{Context, Session, SystemClock, WriteOptions, has_service, usual_remote};
 use crate::id::LedgerNonce;
@@ -77,28 +76,17 @@ pub fn new_nonce() -> Result<LedgerNonce, Failure> {
     Ok(signer::new_nonce()?)
 }
 
-/// How commands print lines while they run. Set once, from `--json`.
-static PRINTER: OnceLock<Printer> = OnceLock::new();
+/// The value of `--json`.
+static IS_JSON: OnceLock<bool> = OnceLock::new();
 
-/// Chooses how commands print lines while they run.
-pub fn choose_printer(json: bool) {
-    let printer = if json {
-        Printer::Silent
-    } else {
-        Printer::Lines
-    };
+pub fn set_json(json: bool) {
     // The first choice counts: a process runs one command.
-    let _ = PRINTER.set(printer);
-}
-
-/// The printer for lines of a command that is still running.
-pub fn printer() -> Printer {
-    PRINTER.get().copied().unwrap_or(Printer::Lines)
+    let _ = IS_JSON.set(json);
 }
 
 /// Whether the command prints JSON.
 pub fn is_json() -> bool {
-    printer() == Printer::Silent
+    IS_JSON.get() == Some(&true)
 }
 
 /// The repository that git would use: the one that `git --git-dir` names, or the one of the working

@@ -9,7 +9,6 @@ use clap_mangen::Man;
 use roff::{Roff, bold, roman};
 use serde_json::json;
 
-use crate::cli::output::Printer;
 use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply, help, shell};
 use crate::client::Code;
@@ -160,7 +159,7 @@ fn write_failed(path: &Path, e: std::io::Error) -> Failure {
 /// Says how to read the help, if `git quorum --help` finds no page. `cargo install` installs none,
 /// and Git handles that option itself. Returns `None` if a program asks, with `--json`.
 pub fn advice() -> Option<String> {
-    if matches!(shell::printer(), Printer::Silent) || installed_page().is_some() {
+    if shell::is_json() || installed_page().is_some() {
         return None;
     }
     Some(

@@ -6,7 +6,6 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::charter::MemberName;
-use crate::cli::output::Printer;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
@@ -209,11 +208,8 @@ pub fn run(args: NextArgs) -> CommandResult {
     let answer = Answer {
         view: listed,
         outcome: found.outcome,
-        next: match shell::printer() {
-            Printer::Silent => found.next,
-            // People see the command beside each task.
-            _ => None,
-        },
+        // People see the command beside each task.
+        next: if shell::is_json() { found.next } else { None },
         notes: found.notes,
     };
     let answer = WithPanel::answer(answer, panel);
@@ -277,7 +273,7 @@ fn wait(args: NextArgs) -> CommandResult {
     let mut next = found.next;
     // An idle member gets this output again and again, so it has one line.
     if listed.tasks.shown.is_empty()
-        && shell::printer() == Printer::Lines
+        && !shell::is_json()
         && let Some(step) = next.take()
     {
         text.push_str(&format!("; next: {}", hints::step(&step).text));

@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::cli::output::Printer;
 use crate::cli::panel_health::{self, WithPanel};
 use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
@@ -85,7 +84,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
     let mut answer = overview(&session, limit, args.mine)?;
     let owed = record_owed(&session, &*context.clock, &answer.view.proposals.shown);
     let lines = if has_service(&session.repo) && !has_trouble(&answer.view) {
-        if shell::printer() == Printer::Lines {
+        if !shell::is_json() {
             // `start` has said what the panel is worth.
             answer
                 .notes

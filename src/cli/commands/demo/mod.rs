@@ -101,7 +101,7 @@ fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, 
     let stage = Stage::set(directory.path().canonicalize().map_err(no_directory)?)?;
     let janitor = (!keep).then(|| Janitor::start(stage.program(), stage.directory()));
     let janitor = janitor.transpose().map_err(no_directory)?;
-    let mut play = Play::new(stage, shell::printer());
+    let mut play = Play::new(stage);
     let played = story(&mut play);
     if let Some(janitor) = janitor {
         directory

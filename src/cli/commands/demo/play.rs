@@ -9,8 +9,8 @@ use serde_json::Value;
 use super::cue::{Cue, Run, StoryStep};
 use super::failure::failed;
 use super::stage::{Ran, SERVER, Stage};
-use crate::cli::output::Printer;
-use crate::cli::{Failure, progress};
+use crate::cli::output::print_line;
+use crate::cli::{Failure, progress, shell};
 use crate::wording::fill_lines;
 
 /// The width of the printed text, in columns.
@@ -25,22 +25,24 @@ pub struct Play {
     pub stage: Stage,
     /// The steps so far.
     pub steps: Vec<StoryStep>,
-    printer: Printer,
 }
 
 impl Play {
-    /// Returns a play that prints its steps with this printer.
-    pub fn new(stage: Stage, printer: Printer) -> Play {
+    /// Returns a play without steps.
+    pub fn new(stage: Stage) -> Play {
         Play {
             stage,
             steps: Vec::new(),
-            printer,
         }
     }
 
     /// Prints a text. Lines are wrapped. `first` prefixes the first line, and `rest` the others.
     pub fn print(&self, first: &str, rest: &str, text: &str) -> Result<(), Failure> {
-        let printed = self.printer.line(wrap(first, rest, text));
+        // With `--json`, standard output is for one envelope.
+        if shell::is_json() {
+            return Ok(());
+        }
+        let printed = print_line(wrap(first, rest, text));
         printed.map_err(|e| failed(format!("cannot print: {e}")))
     }
 
@@ -52,7 +54,7 @@ impl Play {
             runs: Vec::new(),
             facts: BTreeMap::new(),
         });
-        if self.printer == Printer::Silent {
+        if shell::is_json() {
             progress::say(&format!("Step {}: {title}", self.steps.len()));
         }
         let number = format!("{:>2}. ", self.steps.len());
