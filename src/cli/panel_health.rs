@@ -6,8 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::output::note_if_possible;
-use super::style::Text;
-use super::{environment, shell, texts};
+use super::{environment, shell};
 use crate::client::{Answer, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
@@ -33,12 +32,6 @@ impl<V> WithPanel<V> {
             next: answer.next,
             notes: answer.notes,
         }
-    }
-
-    /// Returns the text of the view, and then the lines of the panel.
-    pub fn text_after(&self, view: Text) -> Text {
-        let lines = |health| texts::health::lines(health, now());
-        Text::lines([view].into_iter().chain(self.panel.as_ref().map(lines)))
     }
 }
 

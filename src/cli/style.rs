@@ -173,15 +173,12 @@ impl From<&str> for Text {
 
 /// Sets the choice for the process.
 pub fn choose(when: When) {
-    choice_of(when).write_global();
-}
-
-fn choice_of(when: When) -> ColorChoice {
-    match when {
+    let choice = match when {
         When::Auto => ColorChoice::Auto,
         When::Always => ColorChoice::Always,
         When::Never => ColorChoice::Never,
-    }
+    };
+    choice.write_global();
 }
 
 /// Reads the choice from arguments that are not parsed yet, because help and errors have colours

@@ -23,19 +23,14 @@ fn plain_text(text: &str) -> String {
     plain
 }
 
-/// Returns a text of one line, in the form that an entry can hold: tabs become blanks.
-fn plain_line(text: &str) -> String {
-    plain_text(text).trim_end().replace('\t', " ")
-}
-
 /// Parses an option that holds a text for an entry.
 pub fn parse_text(text: &str) -> Result<String, Infallible> {
     Ok(plain_text(text))
 }
 
-/// Parses an option that holds a text of one line for an entry.
+/// Parses an option that holds a text of one line for an entry. Tabs become blanks.
 pub fn parse_line(text: &str) -> Result<String, Infallible> {
-    Ok(plain_line(text))
+    Ok(plain_text(text).trim_end().replace('\t', " "))
 }
 
 /// A text from an option, from a file, or from standard input if the file is `-`. Empty if none is
@@ -80,6 +75,9 @@ mod tests {
         let output =
             "\u{1b}[32mok\u{1b}[0m\t12\r\n10%\r20%\u{1b}(B\u{1b}]0;title\u{7}\u{8} é\u{9b}\n";
         assert_eq!(plain_text(output), "ok\t12\n10%\n20% é\n");
-        assert_eq!(plain_line("\u{1b}[1mcargo\ttest\u{1b}[m\n"), "cargo test");
+        assert_eq!(
+            parse_line("\u{1b}[1mcargo\ttest\u{1b}[m\n").unwrap(),
+            "cargo test"
+        );
     }
 }

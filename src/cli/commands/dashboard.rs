@@ -80,7 +80,7 @@ pub fn run(args: DashboardArgs) -> CommandResult {
         let (site, interval) = (site.clone(), Duration::from_secs(args.interval));
         std::thread::spawn(move || fetch_while_open(&site, &repo, interval));
     }
-    site.set_ledgers(vec![source]);
+    site.live.set_ledgers(vec![source]);
 
     interrupt::expect_end();
     let url = token.url(server.port());
@@ -127,19 +127,19 @@ fn fetch_while_open(site: &Site, repo: &Repo, interval: Duration) {
         ..shell::context()
     };
     let report = |outage| {
-        site.set_outage(outage);
-        if site.has_open_page() {
+        site.live.set_outage(outage);
+        if site.live.has_open_page() {
             ControlFlow::Continue(())
         } else {
             ControlFlow::Break(())
         }
     };
     loop {
-        site.wait_for_page();
+        site.live.wait_for_page();
         let followed =
             despite_damage(|| reading_lazily(|| follow(repo, &context, interval, report)));
         if let Err(error) = followed {
-            site.set_outage(Some(error.message));
+            site.live.set_outage(Some(error.message));
             std::thread::sleep(interval);
         }
     }

@@ -4,9 +4,10 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
-use crate::cli::{CommandResult, shell, texts};
+use crate::cli::{CommandResult, shell};
 use crate::client::SHOWN;
 use crate::client::questions::list::{QuestionList, QuestionView, questions};
+use crate::quote;
 use crate::wording::approved_by;
 
 /// Show what was asked and answered.
@@ -97,7 +98,7 @@ fn question_text(question: &QuestionView) -> Text {
         "\n    decided as {}, {approvals}",
         answer.id.short()
     ));
-    text.push_str(&texts::entry::indented(&answer.text));
+    text.push_str(&quote::indented(&answer.text));
     let earlier = question.answers.iter().rev().skip(1);
     for old in earlier {
         text.push_str(&format!(

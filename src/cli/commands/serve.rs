@@ -133,7 +133,7 @@ fn pages(home: Home, address: &Address) -> impl Fn(&str, &Request) -> Response +
         });
         let mut sources = Vec::from_iter(found);
         sources.sort_by(|a, b| a.name.cmp(&b.name));
-        site.set_ledgers(sources);
+        site.live.set_ledgers(sources);
         site.respond(path, request)
     }
 }

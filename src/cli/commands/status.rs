@@ -125,6 +125,9 @@ fn reply_with_panel<V: Serialize>(
     let takeover = needs::takeover(session)?.map(ListedNeed::from);
     let mut lines = Vec::from_iter(takeover.as_ref().map(needs::need_lines));
     lines.extend(text);
+    if let Some(health) = &panel {
+        lines.push(texts::health::lines(health, panel_health::now()));
+    }
     let answer = Answer::yes(WithPending {
         view: found.view,
         owed,
@@ -132,7 +135,7 @@ fn reply_with_panel<V: Serialize>(
     });
     reply(
         WithPanel::answer(answer.next(found.next).notes(found.notes), panel),
-        |it| it.text_after(Text::lines(lines)),
+        |_| Text::lines(lines),
         never,
     )
 }

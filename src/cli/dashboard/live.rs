@@ -48,8 +48,14 @@ impl Live {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub fn update(&self, change: impl FnOnce(&mut Shown)) {
-        change(&mut self.state().shown);
+    /// Replaces the ledgers. Open pages follow.
+    pub fn set_ledgers(&self, sources: Vec<Source>) {
+        self.state().shown.sources = sources;
+    }
+
+    /// Says on the pages why fetching fails. `None` means that it works.
+    pub fn set_outage(&self, reason: Option<String>) {
+        self.state().shown.outage = reason;
     }
 
     /// Records that a page is open, and returns what it shows.
@@ -64,6 +70,7 @@ impl Live {
         self.state().has_open_page()
     }
 
+    /// Blocks until a page is open.
     pub fn wait_for_page(&self) {
         let is_closed = |state: &mut State| !state.has_open_page();
         drop(self.page_opened.wait_while(self.state(), is_closed));

@@ -15,7 +15,7 @@ use crate::service::dashboard::Reader;
 /// The dashboard of some ledgers, below one path.
 pub(crate) struct Site {
     base: String,
-    live: Arc<Live>,
+    pub live: Arc<Live>,
 }
 
 impl Site {
@@ -25,25 +25,6 @@ impl Site {
             base: base.trim_end_matches('/').to_owned(),
             live: Arc::default(),
         }
-    }
-
-    /// Replaces the ledgers. Open pages follow.
-    pub fn set_ledgers(&self, sources: Vec<Source>) {
-        self.live.update(|shown| shown.sources = sources);
-    }
-
-    /// Says on the pages why fetching fails. `None` means that it works.
-    pub fn set_outage(&self, reason: Option<String>) {
-        self.live.update(|shown| shown.outage = reason);
-    }
-
-    pub fn has_open_page(&self) -> bool {
-        self.live.has_open_page()
-    }
-
-    /// Blocks until a page is open.
-    pub fn wait_for_page(&self) {
-        self.live.wait_for_page();
     }
 
     /// Answers a request whose token the caller has checked. `path` is what follows the base.

@@ -1,6 +1,5 @@
 //! Who judged and decided a proposal, for people.
 
-use super::entry::indented;
 use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::client::Bounded;
@@ -11,7 +10,7 @@ use crate::client::evidence::decision_record::{
 };
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::Verdict;
-use crate::quote;
+use crate::quote::{self, indented};
 use crate::wording::{approved_by, kind_name, override_clause, with_commas};
 
 /// A proposal with its reviews, reports, requirements and votes, in a few lines each.

@@ -2,7 +2,7 @@
 
 use crate::client::entry::EntryView;
 use crate::ledger::{Statement, Verdict};
-pub use crate::quote::indented;
+use crate::quote::indented;
 
 /// The ids of an entry, its author and its time.
 pub fn head(entry: &EntryView) -> String {

@@ -93,8 +93,8 @@ pub fn found_successor(
     check_succession(&session, &succession, &request.charter)?;
     let founder = Creator::open(context, request)?;
     // An interrupted run may have created the successor already.
-    let known = Geneses::find(repo, None)?;
-    let existing = known.0.iter().find(|(_, found)| {
+    let known = find_geneses(repo, None)?;
+    let existing = known.iter().find(|(_, found)| {
         let genesis = &found.payload;
         genesis.succeeds.as_ref() == Some(&succession)
             && genesis.charter == request.charter
@@ -132,15 +132,15 @@ pub fn found_successor(
 pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answer<Successor>> {
     let remote = remote_to_ask(repo, request.remote.as_deref(), request.local)?;
     let session = open(repo, context, remote.as_deref())?;
-    let geneses = Geneses::find(repo, remote.as_deref())?;
-    let ids = geneses.0.keys().copied();
+    let geneses = find_geneses(repo, remote.as_deref())?;
+    let ids = geneses.keys().copied();
     let ledger = find_id(&request.ledger, "ledger", ids)?;
     let before = session.ledger();
     if ledger == before {
         let message = format!("This repository follows ledger {} already.", ledger.short());
         return Err(Error::new(Code::LedgerExists, message).next(NextStep::Overview));
     }
-    let found = geneses.0.get(&ledger);
+    let found = geneses.get(&ledger);
     let Genesis { commit, payload } =
         found.ok_or_else(|| Error::internal("A listed genesis could not be read."))?;
     let goes_back = session
@@ -301,37 +301,33 @@ struct Genesis {
     payload: GenesisPayload,
 }
 
-/// The geneses that a repository and its remote show, by ledger id.
-struct Geneses(BTreeMap<EntryId, Genesis>);
-
-impl Geneses {
-    fn find(repo: &Repo, remote: Option<&str>) -> Result<Self> {
-        let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
-        if let Some(remote) = remote {
-            let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
-            shown.retain(|name, _| leads_to_genesis(name));
-            // Without a destination, a fetch moves no ref here.
-            let names: Vec<_> = shown.keys().cloned().collect();
-            repo.fetch(remote, &names)?;
-            refs.extend(shown);
-        }
-        refs.retain(|name, _| leads_to_genesis(name));
-        let objects = repo.objects()?;
-        let mut found = BTreeMap::new();
-        for commit in refs.into_values().collect::<BTreeSet<_>>() {
-            let Some(object) = objects.read(commit)? else {
-                continue;
-            };
-            // Anybody can push something else under such a name.
-            let Ok(entry) = parse(&object.data) else {
-                continue;
-            };
-            if let Some(payload) = entry.genesis().cloned() {
-                found.insert(entry.id, Genesis { commit, payload });
-            }
-        }
-        Ok(Self(found))
+/// Finds the geneses that a repository and its remote show, by ledger id.
+fn find_geneses(repo: &Repo, remote: Option<&str>) -> Result<BTreeMap<EntryId, Genesis>> {
+    let mut refs = repo.list(&[PROPOSED, "refs/quorum/"])?;
+    if let Some(remote) = remote {
+        let mut shown = repo.ls_remote(remote, &["refs/quorum*"])?;
+        shown.retain(|name, _| leads_to_genesis(name));
+        // Without a destination, a fetch moves no ref here.
+        let names: Vec<_> = shown.keys().cloned().collect();
+        repo.fetch(remote, &names)?;
+        refs.extend(shown);
     }
+    refs.retain(|name, _| leads_to_genesis(name));
+    let objects = repo.objects()?;
+    let mut found = BTreeMap::new();
+    for commit in refs.into_values().collect::<BTreeSet<_>>() {
+        let Some(object) = objects.read(commit)? else {
+            continue;
+        };
+        // Anybody can push something else under such a name.
+        let Ok(entry) = parse(&object.data) else {
+            continue;
+        };
+        if let Some(payload) = entry.genesis().cloned() {
+            found.insert(entry.id, Genesis { commit, payload });
+        }
+    }
+    Ok(found)
 }
 
 fn leads_to_genesis(ref_name: &str) -> bool {

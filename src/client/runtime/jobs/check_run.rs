@@ -75,11 +75,6 @@ impl CheckRun {
         })
     }
 
-    /// Returns the name of the check, and where its output goes.
-    pub fn description(&self) -> String {
-        describe_run(&self.name, self.log.path())
-    }
-
     /// Runs the command, and confirms the failure of a proposal. Ends early when `stop` is set.
     pub fn run(self, stop: &AtomicBool) -> Result<CheckOutcome> {
         let (command, mut log) = (self.command, self.log);

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::check_run::{CHECK_BACKOFF, CheckRun, check_report, is_safe_to_check, outcome_text};
+use super::check_run::{
+    CHECK_BACKOFF, CheckRun, check_report, describe_run, is_safe_to_check, outcome_text,
+};
 use super::command::{RunOptions, charter_command, runner};
 use super::due::CheckId;
 use super::job::Job;
@@ -308,7 +310,7 @@ impl Run {
         Ok(Self {
             check: check.clone(),
             id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
-            description: run.description(),
+            description: describe_run(name, run.log.path()),
             job: Job::start(move |stop| run.run(stop)),
         })
     }
