@@ -38,7 +38,7 @@ pub fn passphrase_file() -> Option<PathBuf> {
 
 /// The socket of the ssh-agent, if `SSH_AUTH_SOCK` names one.
 pub fn agent_socket() -> Option<PathBuf> {
-    variable("SSH_AUTH_SOCK").map(PathBuf::from)
+    path_variable("SSH_AUTH_SOCK")
 }
 
 /// Returns the directory of the sign states that `GIT_QUORUM_STATE`, `XDG_STATE_HOME` and `HOME`

@@ -35,9 +35,7 @@ impl Reply {
         Ok(Self {
             data,
             text: text.into(),
-            document: None,
-            notes: Vec::new(),
-            next: None,
+            ..Self::silent()
         })
     }
 
@@ -141,10 +139,7 @@ impl Failure {
 
     /// The same failure with a hint in words.
     pub fn hint(self, hint: impl Into<String>) -> Self {
-        Self {
-            hint: Box::new(Hint::words(hint)),
-            ..self
-        }
+        self.with_next(Some(Hint::words(hint)))
     }
 
     /// The same failure with more lines of advice.

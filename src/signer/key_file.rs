@@ -234,10 +234,7 @@ fn decrypted(
             path: path.to_owned(),
             origin: passphrase.origin,
         },
-        source => SignerError::Damaged {
-            path: path.to_owned(),
-            source,
-        },
+        source => damaged(path, source),
     })
 }
 

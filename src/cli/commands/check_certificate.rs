@@ -9,6 +9,7 @@ use crate::cli::{CommandResult, texts};
 use crate::client::evidence::certificate::{
     CheckCertificate, CheckedCertificate, check_certificate,
 };
+use crate::wording::with_commas;
 
 /// Check the certificate of a decision.
 ///
@@ -49,7 +50,6 @@ fn checked_text(checked: &CheckedCertificate) -> Text {
         (None, Some(answer)) => format!("the answer {answer:?}"),
         (None, None) => "a charter".to_owned(),
     };
-    let signers: Vec<_> = agreed.signers.iter().map(ToString::to_string).collect();
     let pin = if checked.pinned {
         "as asked for"
     } else {
@@ -60,7 +60,7 @@ fn checked_text(checked: &CheckedCertificate) -> Text {
         agreed.proposal,
         agreed.round,
         agreed.ledger,
-        signers.join(", "),
+        with_commas(&agreed.signers),
         agreed.quorum,
         agreed.charter
     ))

@@ -10,7 +10,6 @@ use crate::cli::{CommandResult, shell, texts};
 use crate::client::evidence::faults::{Faults, FaultsView, faults};
 use crate::client::evidence::proof::{Prove, Proved, write_proof};
 use crate::client::{Bounded, SHOWN};
-use crate::id::EntryId;
 use crate::quote;
 use crate::wording::{broken_slot, with_commas};
 
@@ -98,11 +97,10 @@ fn faults_text(found: &FaultsView) -> Text {
     }
     push_more(&mut lines, &found.observed, "observations");
     for fork in &found.forks {
-        let ends: Vec<_> = fork.ends.iter().map(EntryId::short).collect();
         lines.push(Text::from(format!(
             "the lane of {} is forked, which is not a fault: it ends in {}",
             fork.member,
-            ends.join(", ")
+            texts::question::ids(&fork.ends)
         )));
     }
     if found.faults.shown.is_empty() {

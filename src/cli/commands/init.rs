@@ -23,6 +23,7 @@ use crate::client::setup::switch_ledger::found_successor;
 use crate::client::{Code, Note, Result, Session, parse_name, public_key};
 use crate::quote;
 use crate::repo::Repo;
+use crate::wording::with_commas;
 
 /// Create a ledger in this repository and push it.
 ///
@@ -306,7 +307,6 @@ fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
 }
 
 pub(super) fn text(founded: &Founded) -> Text {
-    let protect: Vec<_> = founded.protect.iter().map(|p| p.as_str()).collect();
     let pushed = match &founded.pushed_to {
         Some(remote) => format!("pushed to {}", quote::line(remote)),
         None => "not pushed".to_owned(),
@@ -317,7 +317,7 @@ pub(super) fn text(founded: &Founded) -> Text {
         founded.n,
         founded.f,
         founded.q,
-        protect.join(", "),
+        with_commas(founded.protect.iter().map(|p| p.as_str())),
     ))
 }
 

@@ -5,9 +5,9 @@ use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::question::ids;
 use crate::client::Participant;
 use crate::client::changes::land::{LandAnswer, Landed, Stuck, land};
-use crate::id::EntryId;
 
 /// Move protected refs to the decided commits.
 ///
@@ -58,12 +58,8 @@ fn text(answer: &LandAnswer) -> Text {
 
 fn line(landed: &Landed) -> Text {
     let value = landed.to.map_or("deleted".to_owned(), |oid| oid.short());
-    let decisions: Vec<_> = landed.change_ids.iter().map(EntryId::short).collect();
-    Text::from(format!(
-        "{} is now {value}: {}",
-        landed.name,
-        decisions.join(", ")
-    ))
+    let decisions = ids(&landed.change_ids);
+    Text::from(format!("{} is now {value}: {decisions}", landed.name))
 }
 
 /// Why not everything that is decided could land.

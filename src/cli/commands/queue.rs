@@ -49,8 +49,7 @@ fn text(queue: &Queue) -> Text {
         lines.push(Text::from(line.name.to_string()));
         lines.extend(line.changes.iter().map(change_text));
         if !line.batch.is_empty() {
-            let parts: Vec<_> = line.batch.iter().map(|id| id.short()).collect();
-            let text = format!("the next batch takes {}", parts.join(", "));
+            let text = format!("the next batch takes {}", texts::question::ids(&line.batch));
             lines.push(Text::from(text));
         }
     }

@@ -7,6 +7,7 @@ use crate::client::changes::proposal::ProposalView;
 use crate::quote;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob};
+use crate::time::duration;
 
 /// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
 /// All times in this file are in seconds since 1970.
@@ -100,14 +101,5 @@ pub fn reviewer_state(state: ReviewerState) -> &'static str {
         ReviewerState::OutOfQuota => "has no quota left",
         ReviewerState::NeedsLogin => "needs a login",
         ReviewerState::CannotStart => "cannot start",
-    }
-}
-
-pub fn duration(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
     }
 }

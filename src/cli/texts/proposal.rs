@@ -278,8 +278,7 @@ fn lost_line(lost: &LostProposal) -> Text {
 
 /// Short ids in a row, and how many more there are.
 pub fn ids(ids: &Bounded<EntryId>) -> String {
-    let shown: Vec<_> = ids.shown.iter().map(EntryId::short).collect();
-    shown.join(", ") + &and_more(ids.more)
+    super::question::ids(&ids.shown) + &and_more(ids.more)
 }
 
 #[cfg(test)]

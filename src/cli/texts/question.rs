@@ -2,10 +2,10 @@
 
 use crate::client::questions::list::CitedAnswer;
 use crate::id::EntryId;
+use crate::wording::with_commas;
 
 pub fn ids(ids: &[EntryId]) -> String {
-    let short: Vec<_> = ids.iter().map(EntryId::short).collect();
-    short.join(", ")
+    with_commas(ids.iter().map(EntryId::short))
 }
 
 /// The answers that a proposal rests on, one a line.

@@ -101,10 +101,7 @@ pub fn write_proof(repo: Repo, context: &Context, request: &Prove) -> Result<Ans
 /// Checks a proof. Needs no repository. The result is negative if the caller does not name the
 /// ledger.
 pub fn check_proof(request: &CheckProof) -> Result<Answer<CheckedProof>> {
-    let asked = match &request.ledger {
-        Some(text) => Some(parse_ledger(text)?),
-        None => None,
-    };
+    let asked = request.ledger.as_deref().map(parse_ledger).transpose()?;
     let file = &request.file;
     let bytes = read_proof(file)?;
     let proof =

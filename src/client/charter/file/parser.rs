@@ -143,7 +143,6 @@ impl MemberTable {
                 return Err(Mistake { key: "key", error });
             }
         };
-        let roles: Result<Vec<_>> = self.roles.iter().map(|role| parse_name(role)).collect();
         let domain = match &self.domain {
             Some(domain) => parse_name(domain).map_err(Mistake::at("domain"))?,
             None => name.clone(),
@@ -153,7 +152,7 @@ impl MemberTable {
             key,
             kind: self.kind.unwrap_or(MemberKind::Agent),
             name,
-            roles: roles.map_err(Mistake::at("roles"))?,
+            roles: parse_names(&self.roles).map_err(Mistake::at("roles"))?,
             vote: self.vote,
         })
     }
