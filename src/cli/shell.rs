@@ -105,8 +105,8 @@ pub fn open_session(context: &Context) -> Result<Session, Failure> {
 
 /// The same for a command that only reads. The ledger is never freed: that takes time, and the
 /// process ends soon.
-pub fn open_session_to_read(context: &Context) -> Result<ManuallyDrop<Session>, Failure> {
-    open_session(context).map(ManuallyDrop::new)
+pub fn open_session_to_read() -> Result<ManuallyDrop<Session>, Failure> {
+    open_session(&context()).map(ManuallyDrop::new)
 }
 
 /// The working directory, from the top directory of the working tree. Empty for the top directory,

@@ -27,7 +27,7 @@ use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
 use crate::client::file::digest_and_size;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
-use crate::client::{Answer, Code, Error, Session, Writer, check_may_judge, parse_name};
+use crate::client::{Answer, Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::{CheckReport, limits};
@@ -187,15 +187,13 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
-    let answer = add_report(&mut writer, report, args.anyway)?.notes(renewal);
+    let mut answer = add_report(&mut writer, report, args.anyway)?.notes(renewal);
     if passed {
         return reply(answer, |view| text_of(view, &name, true), never);
     }
-    let Answer {
-        view, notes, next, ..
-    } = answer;
+    answer.outcome = Outcome::No(Code::CheckFailed);
     reply(
-        Answer::no(Code::CheckFailed, view).next(next).notes(notes),
+        answer,
         |view| text_of(view, &name, false),
         |answer| failure(answer, &name),
     )

@@ -55,7 +55,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<ProposalDiff>();
 
 pub fn run(args: DiffArgs) -> CommandResult {
-    let session = shell::open_session_to_read(&shell::context())?;
+    let session = shell::open_session_to_read()?;
     let pathspecs = Pathspecs {
         patterns: &args.paths,
         directory: &shell::directory_in_tree(&session.repo),

@@ -77,7 +77,7 @@ pub fn run(args: IncentivesArgs) -> CommandResult {
     let answer = match args.members {
         Some(members) => incentives_of_size(members, &given)?,
         None => {
-            let session = shell::open_session_to_read(&shell::context())?;
+            let session = shell::open_session_to_read()?;
             incentives(&session, &given, args.measured)?
         }
     };

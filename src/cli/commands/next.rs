@@ -183,8 +183,7 @@ pub fn run(args: NextArgs) -> CommandResult {
     if args.wait {
         return wait(args);
     }
-    let context = shell::context();
-    let mut session = shell::open_session_to_read(&context)?;
+    let mut session = shell::open_session_to_read()?;
     let owner = configured_owner(&session.repo)?;
     let mut panel = panel_health::read(&session.repo);
     if owner.is_some() {

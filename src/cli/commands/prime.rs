@@ -63,7 +63,7 @@ pub const EXAMPLES: Examples = &[("git quorum prime", "The first command of an a
 pub const DATA: Data = Data::of::<Primer>();
 
 pub fn run(args: PrimeArgs) -> CommandResult {
-    let session = shell::open_session_to_read(&shell::context())?;
+    let session = shell::open_session_to_read()?;
     let (_, charter) = session.charter()?;
     let mut agenda = None;
     if args.member.is_some() || session.member()?.is_some() {

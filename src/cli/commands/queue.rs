@@ -35,7 +35,7 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<Queue>();
 
 pub fn run(args: QueueArgs) -> CommandResult {
-    let session = shell::open_session_to_read(&shell::context())?;
+    let session = shell::open_session_to_read()?;
     let limit = if args.all { usize::MAX } else { SHOWN };
     reply(queue(&session, limit)?, text, never)
 }

@@ -41,8 +41,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::either::<Shown, Since>();
 
 pub fn run(args: ShowArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session_to_read(&context)?;
+    let session = shell::open_session_to_read()?;
     let Some(old) = args.since else {
         let answer = show(&session, &args.id)?;
         let is_diff_next = matches!(answer.next, Some(NextStep::ReadPatch(_)));

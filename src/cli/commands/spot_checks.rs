@@ -36,7 +36,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<SpotChecks>();
 
 pub fn run(args: SpotChecksArgs) -> CommandResult {
-    let session = shell::open_session_to_read(&shell::context())?;
+    let session = shell::open_session_to_read()?;
     let answer = match args.percent {
         Some(percent) => set_spot_checks(&session, percent, args.seed.as_deref())?,
         None => spot_checks(&session)?,

@@ -69,7 +69,7 @@ pub const DATA: Data =
 
 pub fn run(args: StatusArgs) -> CommandResult {
     let context = shell::context();
-    let mut session = shell::open_session_to_read(&context)?;
+    let mut session = shell::open_session_to_read()?;
     let panel = panel_health::read(&session.repo);
     if has_service(&session.repo) {
         panel_health::catch_up(&mut session, panel.as_ref())?;

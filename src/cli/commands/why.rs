@@ -52,8 +52,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<WhyView>();
 
 pub fn run(args: WhyArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session_to_read(&context)?;
+    let session = shell::open_session_to_read()?;
     let request = Why {
         asked: args.asked,
         folder: shell::directory_in_tree(&session.repo),

@@ -50,6 +50,7 @@ type WriterOf<K> = Writer<<K as Keys>::Workspace, <K as Keys>::Remote>;
 /// The members for which a panel signs. Their timers count the panel's uptime.
 pub(super) struct Members(BTreeMap<MemberName, MemberState>);
 
+#[derive(Default)]
 struct MemberState {
     ticker: Ticker,
     /// How many entries the ledger had after its last tick, and when that was.
@@ -70,11 +71,7 @@ impl Members {
         for name in names {
             let state = MemberState {
                 ticker: Ticker::new(HEARTBEAT),
-                last: None,
-                timer: None,
-                has_failed: false,
-                reported: None,
-                refused: BTreeSet::new(),
+                ..MemberState::default()
             };
             members.insert(name, state);
         }

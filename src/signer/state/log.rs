@@ -323,18 +323,12 @@ fn parse(line: &[u8]) -> Result<ParsedLine, String> {
 }
 
 fn encode(record: &SignedRecord, buries: bool) -> serde_json::Result<Vec<u8>> {
-    let SignedRecord {
-        seq,
-        id,
-        oid,
-        ref raw,
-    } = *record;
     let mut line = serde_json::to_vec(&Line {
         v: VERSION,
-        seq,
-        id,
-        oid,
-        raw: STANDARD.encode(raw),
+        seq: record.seq,
+        id: record.id,
+        oid: record.oid,
+        raw: STANDARD.encode(&record.raw),
         buries,
     })?;
     line.push(b'\n');

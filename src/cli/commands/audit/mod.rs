@@ -23,10 +23,9 @@ use crate::client::evidence::export::{Document, Evidence};
 use crate::client::{Code, Error};
 
 /// The format of the report.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 enum Format {
     /// For reading in a terminal. Long lists are cut.
-    #[default]
     Text,
     /// The report as one JSON object.
     Json,

@@ -79,7 +79,7 @@ pub fn run(args: FlowArgs) -> CommandResult {
             flow_of_file(&CharterFile::read(&path)?, directory, &request)?
         }
         (None, id) => {
-            let session = shell::open_session_to_read(&shell::context())?;
+            let session = shell::open_session_to_read()?;
             flow(&session, id.as_deref(), &request)?
         }
     };

@@ -68,8 +68,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<LogView>();
 
 pub fn run(args: LogArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session_to_read(&context)?;
+    let session = shell::open_session_to_read()?;
     let request = Log {
         count: args.count,
         member: args.member,

@@ -87,19 +87,12 @@ pub fn review_after_trial(
         .review
         .evidence
         .extend(tried.view.evidence(&request.line));
-    let TriedReview {
-        review,
-        seen,
-        anyway,
-        overrules,
-        overrides,
-        ..
-    } = request;
     let said = ReviewOptions {
-        seen,
-        anyway,
-        overrules,
-        overrides,
+        seen: request.seen,
+        anyway: request.anyway,
+        overrules: request.overrules,
+        overrides: request.overrides,
     };
-    review_with(&mut Writer::open(session, context, options)?, review, &said)
+    let mut writer = Writer::open(session, context, options)?;
+    review_with(&mut writer, request.review, &said)
 }
