@@ -20,6 +20,8 @@ pub(crate) use load::{Load, Priority};
 use main_checks::MainChecks;
 pub(crate) use main_checks::checks_with_commands;
 use plan::Planning;
+#[cfg(test)]
+pub(crate) use plan::ReviewId;
 pub(crate) use plan::{JobId, JobResult, NewJob, Plan, Work, is_due};
 pub(crate) use situation::{MainBranch, OpenChange, Roster, Situation, Tester};
 

@@ -53,14 +53,6 @@ pub(crate) enum JobId {
     Main(MemberName),
 }
 
-impl JobId {
-    #[cfg(test)]
-    pub fn review(content: Digest, reviewer: &MemberName) -> Self {
-        let reviewer = reviewer.clone();
-        Self::Review(ReviewId { content, reviewer })
-    }
-}
-
 /// A job to start.
 pub(crate) struct NewJob {
     pub work: Work,

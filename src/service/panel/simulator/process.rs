@@ -13,16 +13,24 @@ use crate::client::changes::status::{Blocker, ProposalState};
 use crate::client::runtime::events::Event;
 use crate::client::{Code, Error, Result, Retry, Timers};
 use crate::consensus::{Need, Proposal, State, Subject, Tally};
-use crate::id::Oid;
+use crate::id::{Digest, Oid};
 use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
-    JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, Roster, Situation, Work,
+    JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, Situation,
+    Work,
 };
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 use crate::service::state::{MainCheck, ReviewerHealth};
+
+impl JobId {
+    pub fn review(content: Digest, reviewer: &MemberName) -> Self {
+        let reviewer = reviewer.clone();
+        Self::Review(ReviewId { content, reviewer })
+    }
+}
 
 pub const MAIN: &str = "refs/heads/main";
 
