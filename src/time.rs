@@ -33,16 +33,6 @@ pub(crate) fn rfc3339_of_millis(millis: i64) -> String {
     rfc3339(u64::try_from(millis / 1000).unwrap_or(0))
 }
 
-/// Writes a number of seconds in the largest unit that fits.
-pub(crate) fn duration(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
-}
-
 /// Reads a day such as `2026-01-31`, or a time such as `2026-01-31T12:00:00Z`. Returns its first
 /// and its last second since 1970. `None` for any other text, and for years before 1970.
 pub fn parse_date(text: &str) -> Option<(u64, u64)> {

@@ -151,7 +151,7 @@ fn pending_line(owed: &Owed) -> Text {
     let time = match owed.seconds {
         0..60 => "under 1 min".to_owned(),
         60..120 => "1 min".to_owned(),
-        seconds => crate::time::duration(seconds),
+        seconds => texts::health::duration(seconds),
     };
     let others = and_more(owed.others);
     let (member, id) = (&owed.member, owed.change_id.short());

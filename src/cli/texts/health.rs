@@ -7,7 +7,6 @@ use crate::client::changes::proposal::ProposalView;
 use crate::quote;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob};
-use crate::time::duration;
 
 /// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
 /// All times in this file are in seconds since 1970.
@@ -33,6 +32,16 @@ pub fn lines(health: &PanelHealth, now: u64) -> Text {
         .iter()
         .map(|it| format!("\n  {}", quote::continued(it)));
     Text::of(role, state(&health.state)).with(Role::Plain, String::from_iter(details))
+}
+
+/// Writes a number of seconds in the largest unit that fits.
+pub fn duration(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
 }
 
 pub fn state(state: &PanelState) -> String {

@@ -6,11 +6,11 @@ use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, line, seconds};
 use crate::cli::texts::health as words;
+use crate::cli::texts::health::duration;
 use crate::service::dashboard::board::Board;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Health, ReviewerHealth, ReviewerState, Usage};
-use crate::time::duration;
 use crate::wording::counted;
 use crate::wording::with_commas;
 
