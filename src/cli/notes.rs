@@ -24,8 +24,8 @@ fn sentences(note: &Note) -> String {
         ),
         Note::ForOwner(next) => format!("In the owner's clone, {}", hints::step(next).text),
         Note::Behind(branch) => format!(
-            "{branch} is behind what has landed, because other commits, uncommitted work, a rebase or \
-             a bisection are in the way. Finish that, and run: git quorum sync"
+            "{branch} is behind what has landed, because other commits, uncommitted work or \
+             an unfinished command of Git are in the way. Finish that, and run: git quorum sync"
         ),
         Note::HeldByRemovedTree(branch) => format!(
             "{branch} is behind what has landed, because a worktree that was deleted still has it. \

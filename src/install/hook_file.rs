@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use super::error::InstallError;
 use super::hook_kind::{HookKind, look};
-use super::layout::{InstallLayout, ORIGINAL_SUFFIX};
+use super::layout::{CLONE_HOOKS, InstallLayout, ORIGINAL_SUFFIX};
 use super::script::Filling;
 use super::{relay, script};
 use crate::repo::{FileKind, Sharing, is_executable};
@@ -117,16 +117,18 @@ impl HookFile {
         };
         let mut filling = Filling::new(program, self.sharing);
         let original = self.original();
-        if script::exists(&original) {
+        let has_original = script::exists(&original);
+        if has_original {
             let relay = relay::to_original(&self.hook(), &original, &look(&original))?;
             script::write_file(&self.chained, &relay, FileKind::Script, self.sharing)?;
             filling.chained = Some(&self.chained);
-            let text = script::filled(template, filling)?;
-            return script::write(&place, &text, self.sharing, changes);
         }
-        let text = script::filled(template, filling)?;
+        let text = script::filled(template, filling)? + &added_lines(&place);
         script::write(&place, &text, self.sharing, changes)?;
-        script::remove(&self.chained).map(drop)
+        if !has_original {
+            script::remove(&self.chained)?;
+        }
+        Ok(())
     }
 
     /// Keeps somebody else's hook as the original, and removes displaced copies of our script.
@@ -191,6 +193,15 @@ impl HookFile {
         self.drop_copy_of_original()?;
         let places = std::iter::once(self.hook()).chain(self.displaced());
         for place in places.filter(|path| script::is_ours(path)) {
+            if !added_lines(&place).is_empty() {
+                let copy = self.beside("edited");
+                fs::copy(&place, &copy).map_err(InstallError::write(&copy))?;
+                changes.push(format!(
+                    "kept the lines that were added to {} in {}",
+                    place.display(),
+                    copy.display()
+                ));
+            }
             if script::exists(&original) {
                 script::rename(&original, &place)?;
                 changes.push(format!(
@@ -233,6 +244,20 @@ impl HookFile {
 
 fn contains(text: &[u8], words: &[u8]) -> bool {
     text.windows(words.len()).any(|window| window == words)
+}
+
+/// Returns what somebody has appended to one of our scripts for clones.
+fn added_lines(path: &Path) -> String {
+    // A file that cannot be read is not ours.
+    let text = fs::read_to_string(path).unwrap_or_default();
+    for (_, template) in CLONE_HOOKS {
+        if let Some(end) = template.get(template.len().saturating_sub(80)..)
+            && let Some((_, added)) = text.rsplit_once(end)
+        {
+            return added.to_owned();
+        }
+    }
+    String::new()
 }
 
 #[cfg(test)]

@@ -111,7 +111,11 @@ fn the_forge_of_a_panel_gets_only_decided_values(git: &Git) {
         ["origin", ":main"],
     ] {
         let ran = alice.try_git(&[&["push"], &args[..]].concat());
-        let says = ["also on the forge", "git quorum propose"];
+        let step = match args[1] {
+            ":main" => "propose its revert",
+            _ => "git quorum propose",
+        };
+        let says = ["also on the forge", step];
         assert!(
             !ran.ok && says.iter().all(|it| ran.text.contains(it)),
             "{ran:?}"

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::squash_text::is_provisional;
 use super::stack_files::{Lower, StackFiles};
 use super::status::ProposalState;
 use crate::charter::{History, RefName};
@@ -86,13 +87,16 @@ impl Branch {
         Ok(branch)
     }
 
-    /// Returns the oldest commit that is not a merge and belongs to no earlier change, or else the
-    /// tip.
+    /// Returns the oldest commit that is not a merge, has a lasting subject, and belongs to no earlier
+    /// change, or else the tip.
     pub fn first_new_commit(&self, session: &Session) -> Result<Oid> {
         let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
         let mut first = self.tip;
         for &commit in self.commits.iter().take_while(is_new) {
-            if session.loaded.objects().parents(commit)?.len() < 2 {
+            let objects = session.loaded.objects();
+            if objects.parents(commit)?.len() < 2
+                && !is_provisional(&objects.commit_head(commit)?.title)
+            {
                 first = commit;
             }
         }

@@ -267,7 +267,8 @@ fn squash_into(
             None => contained(name, tip),
         });
     }
-    if squash.is_needless()? {
+    let keeps_subject = !has_service(&session.repo) || squash.has_subject(&ready.wanted.title);
+    if keeps_subject && squash.is_needless()? {
         return Ok(());
     }
     if let Some(upstream) = squash.upstream(name)? {
@@ -304,7 +305,7 @@ fn squash_into(
     if tree == objects.tree_of(from)? {
         return Err(contained(name, tip));
     }
-    if has_service(&session.repo) && !squash.has_subject(&ready.wanted.title) {
+    if !keeps_subject {
         own_hooks::edit_message(&session.repo, &mut ready.wanted)?;
     }
     let words = (ready.wanted.title.as_str(), ready.wanted.text.as_str());
@@ -519,7 +520,7 @@ fn not_descendant_step(session: &Session) -> Result<NextStep> {
 fn contained(name: &RefName, commit: Oid) -> Error {
     let message = format!("{commit} would change no file of {name}.");
     let advice = "nothing is left to do if your change has landed; if somebody reverted it, or the commit \
-                  is empty, make a new commit that changes a file";
+                  is empty, make a new commit that changes a file; a merge that only joins histories needs --keep-commits";
     Error::new(Code::NothingToPropose, message).next(NextStep::Do(advice.to_owned()))
 }
 

@@ -3,7 +3,7 @@
 //! The commit depends on no clock and no setting, so the same command makes the same commit.
 
 use super::branch::Branch;
-use super::squash_text::{Message, compose, without_skip_ci};
+use super::squash_text::{Message, compose, is_provisional, without_skip_ci};
 use crate::charter::{MemberName, RefName};
 use crate::client::error::Result;
 use crate::client::excerpt::start_of;
@@ -58,10 +58,10 @@ impl<'a> Squash<'a> {
         })
     }
 
-    /// Returns the subject of the only commit. `None` for several commits, and for no subject.
+    /// Returns the subject of the only commit. `None` for several commits, and for a provisional subject.
     pub fn only_subject(&self) -> Option<String> {
         match &*self.commits {
-            [only] => Some(title_of(only)).filter(|it| !it.is_empty()),
+            [only] => Some(title_of(only)).filter(|it| !is_provisional(it)),
             _ => None,
         }
     }

@@ -86,15 +86,24 @@ fn prose_of(title: &str, messages: &[Message]) -> String {
     }
     let mut parts = Vec::new();
     for Message { subject, prose, .. } in messages {
-        let is_fix = ["fixup! ", "squash! ", "amend! "]
-            .iter()
-            .any(|start| subject.starts_with(start));
-        if !is_fix && !subject.is_empty() && subject != title {
+        if !is_fix(subject) && !subject.is_empty() && subject != title {
             parts.push(format!("* {subject}"));
         }
         parts.push(prose.clone());
     }
     paragraphs(parts.iter().map(String::as_str))
+}
+
+fn is_fix(subject: &str) -> bool {
+    ["fixup! ", "squash! ", "amend! "]
+        .iter()
+        .any(|start| subject.starts_with(start))
+}
+
+/// Returns whether a subject is not meant to stay.
+pub(super) fn is_provisional(subject: &str) -> bool {
+    let word = subject.split([' ', ':']).next().unwrap_or_default();
+    subject.is_empty() || is_fix(subject) || word.eq_ignore_ascii_case("wip")
 }
 
 /// A commit has one `Change-Id` at most.

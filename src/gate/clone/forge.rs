@@ -129,6 +129,10 @@ fn judge_move(
         None => "no decision deletes it".to_owned(),
     };
     let reason = format!("{name} is protected, also on the forge, and {what}");
+    if new.is_none() || decisions.iter().any(|it| it.from == *new) {
+        let help = "the forge keeps what has landed; to undo a change, propose its revert";
+        return Err(Refusal::new(RefusalCode::NoProposal, reason, help));
+    }
     let help = "propose it; the panel pushes to the forge what has landed";
     let refusal = Refusal::new(RefusalCode::NoProposal, reason, help);
     // Without a commit, the command also moves her branch after the landing.

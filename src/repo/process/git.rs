@@ -312,10 +312,17 @@ impl GitCommand {
         }
     }
 
+    /// Lets Git find the usual `.git` by itself. It would export `GIT_DIR` otherwise, and a hook of the user
+    /// that works in another repository would change this one.
+    pub(in crate::repo) fn with_her_hooks(mut self) -> Self {
+        self.git_dir.take_if(|it| *it == self.dir.join(".git"));
+        self
+    }
+
     /// Gives the output of the command to the terminal, if there is one. The user's hooks may ask a question.
     pub(in crate::repo) fn shown(mut self) -> Self {
         self.is_shown = io::IsTerminal::is_terminal(&io::stderr());
-        self
+        self.with_her_hooks()
     }
 
     /// Ends the command, with all processes that it starts, if it exceeds the limit.

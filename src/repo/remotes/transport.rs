@@ -156,7 +156,7 @@ impl Repo {
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
         if self.is_service(remote)? {
-            command = command.arg("--no-verify");
+            command = command.config("push.gpgSign", "false").arg("--no-verify");
         }
         command = command
             .limited(self.time_limit(remote)?)
@@ -222,7 +222,7 @@ impl Repo {
     }
 
     fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
-        let mut command = without_colours(self.git("push"));
+        let mut command = without_colours(self.git("push")).with_her_hooks();
         if self.remote_exists(remote)? {
             // A mirror setting would make git push every ref.
             let mirror = format!("remote.{remote}.mirror");

@@ -11,6 +11,7 @@ pub(super) fn assert_has(text: &str, part: &str) {
 
 /// Returns the rest of the first line that has a command.
 pub(super) fn command_in<'a>(text: &'a str, start: &str) -> &'a str {
+    assert_has(text, start);
     text[text.find(start).unwrap()..].lines().next().unwrap()
 }
 
@@ -239,13 +240,14 @@ fn an_amended_commit_replaces_a_change_also_without_waiting_and_on_a_renamed_bra
 fn a_fix_on_top_of_a_stack_on_one_branch_gets_a_command_that_lands_it() {
     let solo = started_after("true");
     solo.write("code", "bug\n");
-    // The reviewer answers when both changes are there.
+    // The reviewer answers when both changes and the fix are there.
     let wait = "until test -e ~/go; do sleep 0.1; done";
     fs::write(solo.panel().join("homes/a/before"), wait).unwrap();
     solo.works(
         "git quorum propose -m Lower && touch upper && git add . && git commit -qm Upper && \
          git quorum propose -m Upper && echo fine >code && git commit -qam Fix",
     );
+    assert_eq!(solo.sh("git quorum propose --wait --timeout 1").code, 8);
     fs::write(solo.panel().join("homes/a/go"), "").unwrap();
     let run = solo.sh("git quorum propose --wait");
     solo.works(command_in(
@@ -484,4 +486,45 @@ fn the_tag_of_a_hotfix_is_not_sent_after_a_later_release() {
          git tag v1.1 && git quorum propose --wait",
     );
     assert!(solo.has("a") && !landed.contains("git tag"), "{landed}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_hook_that_commits_elsewhere_leaves_her_branch_alone_and_signed_pushes_stop_nothing() {
+    let solo = started_after("true");
+    let fixture = "cd \"$(mktemp -d)\" && git init -q && git -c user.name=a -c user.email=a@b commit -q --allow-empty -m Fixture";
+    solo.world.script("app/.git/hooks/pre-push", fixture);
+    solo.write("one", "fine\n");
+    solo.works("git config push.gpgSign true && git quorum propose --wait");
+    assert_eq!(solo.app.git(&["rev-parse", "HEAD"]), solo.main());
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_provisional_subject_yields_to_a_title_or_to_a_later_commit() {
+    let solo = started_after("true");
+    let subject = || solo.app.git(&["log", "-1", "--format=%s", "main"]);
+    solo.works(
+        "git switch -qc work && touch a && git add a && git commit -qm 'WIP: a' && \
+         touch b && git add b && git commit -qm Charts && git quorum propose --wait",
+    );
+    assert_eq!(subject(), "Charts");
+    solo.works(
+        "touch c && git add c && git commit -q --fixup HEAD && git quorum propose --wait -m Axes",
+    );
+    assert_eq!(subject(), "Axes");
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_time, has_older_git)),
+    ignore = "takes long, and needs a Git whose hooks are files"
+)]
+fn a_line_that_she_appends_to_our_hook_is_never_lost() {
+    let solo = started_after("true");
+    solo.works("echo '# hers' >>.git/hooks/pre-push && git quorum start");
+    assert_eq!(solo.works("grep -c '^# hers' .git/hooks/pre-push"), "1\n");
+    solo.app
+        .ok(&["stop", "--remove", "--owner-key", &solo.owner_key]);
+    solo.works("grep '^# hers' .git/hooks/pre-push.edited");
 }
