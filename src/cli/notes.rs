@@ -31,11 +31,11 @@ fn sentences(note: &Note) -> String {
             "{branch} is behind what has landed, because a worktree that was deleted still has it. \
              Run: git worktree prune && git quorum sync"
         ),
-        Note::TagLeft { tag, is_annotated, landed } => {
-            let (tag, option) = (shell_word(tag), if *is_annotated { "-fa --cleanup=whitespace" } else { "-f" });
+        Note::TagLeft { tag, kind, landed } => {
+            let (tag, option) = (shell_word(tag), if kind.is_empty() { "" } else { " --cleanup=whitespace" });
             format!(
                 "The tag {tag} names a commit that has landed as another one. To move it, unless you have pushed it: \
-                 git tag {option} {tag} {}",
+                 git tag -f{kind}{option} {tag} {}",
                 landed.short()
             )
         }

@@ -41,8 +41,8 @@ pub enum Note {
     TagLeft {
         /// Its short name.
         tag: String,
-        /// Whether it has a message.
-        is_annotated: bool,
+        /// The option of `git tag` that makes its kind: `a`, `s`, or none.
+        kind: String,
         /// The commit that has landed.
         landed: Oid,
     },

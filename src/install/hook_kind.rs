@@ -15,7 +15,7 @@ pub(super) enum HookKind {
     /// Somebody else's shell script, with the words that start its interpreter. It can run from
     /// another file and still see its own name in `$0`.
     Shell(Vec<String>),
-    /// Something else: a link, a program, or a script in another language.
+    /// Something else: a link, a program, or a script that cannot be sourced.
     Other,
 }
 
@@ -25,6 +25,10 @@ pub(super) fn look(path: &Path) -> HookKind {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => HookKind::Nothing,
         Ok(meta) if meta.is_file() && script::is_ours(path) => HookKind::Ours,
         Ok(meta) if meta.is_file() => {
+            // A script can tell that it is sourced, and many then do nothing.
+            if fs::read_to_string(path).is_ok_and(|it| it.contains("BASH_SOURCE")) {
+                return HookKind::Other;
+            }
             shell(&script::start_of(path)).map_or(HookKind::Other, HookKind::Shell)
         }
         _ => HookKind::Other,

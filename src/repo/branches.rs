@@ -118,22 +118,23 @@ impl Repo {
         Ok(!diff.output()?.status.success())
     }
 
-    /// Returns the short names of the tags that `tip` contains and `other` does not, and whether
-    /// each is annotated.
+    /// Returns the short names of the tags that `tip` contains and `other` does not, each with
+    /// the option of `git tag` that makes its kind: `a`, `s`, or none.
     pub(crate) fn tags_between(
         &self,
         other: Oid,
         tip: Oid,
-    ) -> Result<Vec<(String, bool)>, RepoError> {
+    ) -> Result<Vec<(String, String)>, RepoError> {
+        let kind = "%(if)%(contents:signature)%(then)s%(else)%(if)%(tag)%(then)a%(end)%(end)";
         let output = self
             .git("for-each-ref")
             .args([format!("--merged={tip}"), format!("--no-merged={other}")])
-            .args(["--format=%(objecttype) %(refname:strip=2)", "refs/tags/"])
+            .args([&format!("--format={kind} %(refname:strip=2)"), "refs/tags/"])
             .run()?;
         let text = String::from_utf8_lossy(&output.stdout);
         let rows = text.lines().filter_map(|line| line.split_once(' '));
         Ok(rows
-            .map(|(kind, name)| (name.to_owned(), kind == "tag"))
+            .map(|(kind, name)| (name.to_owned(), kind.to_owned()))
             .collect())
     }
 

@@ -60,7 +60,7 @@ pub struct ProposeArgs {
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
     /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title;
-    /// with --wait: that, or the subject of the first commit].
+    /// with --wait: that, or the subject of a commit].
     #[arg(
         short = 'm',
         long,

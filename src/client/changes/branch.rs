@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::squash_text::is_provisional;
+use super::squash_text::rank_as_title;
 use super::stack_files::{Lower, StackFiles};
 use super::status::ProposalState;
 use crate::charter::{History, RefName};
@@ -87,20 +87,19 @@ impl Branch {
         Ok(branch)
     }
 
-    /// Returns the oldest commit that is not a merge, has a lasting subject, and belongs to no earlier
-    /// change, or else the tip.
-    pub fn first_new_commit(&self, session: &Session) -> Result<Oid> {
+    /// Returns the new commit whose subject is the best title, and the oldest of equal ones. Returns
+    /// the tip if all are merges.
+    pub fn title_commit(&self, session: &Session) -> Result<Oid> {
+        let objects = session.loaded.objects();
         let is_new = |commit: &&Oid| self.open.iter().all(|it| it.commit != **commit);
-        let mut first = self.tip;
+        let (mut best, mut best_rank) = (self.tip, 0);
         for &commit in self.commits.iter().take_while(is_new) {
-            let objects = session.loaded.objects();
-            if objects.parents(commit)?.len() < 2
-                && !is_provisional(&objects.commit_head(commit)?.title)
-            {
-                first = commit;
+            let rank = rank_as_title(&objects.commit_head(commit)?.title);
+            if objects.parents(commit)?.len() < 2 && rank >= best_rank {
+                (best, best_rank) = (commit, rank);
             }
         }
-        Ok(first)
+        Ok(best)
     }
 
     /// Returns the open change that the branch is built on. The change that the author `replaces`

@@ -305,7 +305,7 @@ impl<'a> Search<'a> {
         Ok(objects.tree_of(commit)? == objects.tree_of(self.head.tip)?)
     }
 
-    /// Returns the subject of the first commit that belongs to no earlier change.
+    /// Returns the subject of a commit that belongs to no earlier change.
     fn title_of_commits(&self) -> Result<String> {
         let (session, tip) = (self.session, self.head.tip);
         let name = match &self.request.onto {
@@ -313,9 +313,7 @@ impl<'a> Search<'a> {
             None => implied_ref(session, &Target::Commit(tip.to_string()))?,
         };
         let first = match session.ref_value(name.as_str())? {
-            Some(from) => {
-                Branch::read(session, &name, (from, tip), true)?.first_new_commit(session)?
-            }
+            Some(from) => Branch::read(session, &name, (from, tip), true)?.title_commit(session)?,
             None => tip,
         };
         let mut commit = CommitText::read(session.loaded.objects(), first)?;

@@ -6,7 +6,6 @@ use crate::charter::RefName;
 use crate::client::session::REMOTE_KEY;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::Oid;
-use crate::quote;
 use crate::repo::Repo;
 use crate::store::commit_message;
 
@@ -36,8 +35,8 @@ pub(super) fn edit_message(repo: &Repo, wanted: &mut Wanted) -> Result<()> {
 }
 
 fn refused(hook: &str, words: &str) -> Error {
-    let words = quote::indented(words);
-    let message = format!("Your {hook} hook refuses the change, so nothing was proposed.{words}");
+    let message =
+        format!("Your {hook} hook refuses the change, so nothing was proposed.\n  {words}");
     let advice = "fix what the hook refuses, and run the command again";
-    Error::new(Code::Transport, message).next(NextStep::Do(advice.to_owned()))
+    Error::new(Code::Transport, message.trim_end()).next(NextStep::Do(advice.to_owned()))
 }

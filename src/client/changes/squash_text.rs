@@ -106,6 +106,18 @@ pub(super) fn is_provisional(subject: &str) -> bool {
     subject.is_empty() || is_fix(subject) || word.eq_ignore_ascii_case("wip")
 }
 
+/// Returns how well a subject serves as the title of several commits. Release tools read its type.
+pub(super) fn rank_as_title(subject: &str) -> u8 {
+    let start = subject.split_once(": ").map_or("", |it| it.0);
+    match start.split('(').next().unwrap_or_default() {
+        _ if is_provisional(subject) => 0,
+        _ if start.ends_with('!') => 4,
+        "build" | "chore" | "ci" | "docs" | "refactor" | "style" | "test" => 1,
+        "fix" | "perf" => 2,
+        _ => 3,
+    }
+}
+
 /// A commit has one `Change-Id` at most.
 fn says_the_same(a: &str, b: &str) -> bool {
     a.eq_ignore_ascii_case(b) || (a.starts_with("Change-Id: ") && b.starts_with("Change-Id: "))
@@ -173,6 +185,19 @@ mod tests {
     fn the_first_change_id_is_the_only_one() {
         let messages = ["Title\n\nChange-Id: I1", "Two\n\nChange-Id: I2"];
         assert_eq!(text(None, &messages), "* Two\n\nChange-Id: I1");
+    }
+
+    #[test]
+    fn the_subject_that_means_most_for_a_release_ranks_highest() {
+        let subjects = [
+            "WIP: a",
+            "test: a",
+            "fix(api): a",
+            "feat: a",
+            "Add a",
+            "chore(api)!: a",
+        ];
+        assert_eq!(subjects.map(rank_as_title), [0, 1, 2, 3, 3, 4]);
     }
 
     #[test]

@@ -191,12 +191,8 @@ fn tags_left(session: &Session, change: EntryId, head: Option<Head>) -> Result<V
         // The tag of a hotfix must not get what a later release has.
         && session.repo.tags_between(head.tip, landed)?.is_empty()
     {
-        for (tag, is_annotated) in session.repo.tags_between(landed, head.tip)? {
-            notes.push(Note::TagLeft {
-                tag,
-                is_annotated,
-                landed,
-            });
+        for (tag, kind) in session.repo.tags_between(landed, head.tip)? {
+            notes.push(Note::TagLeft { tag, kind, landed });
         }
     }
     Ok(notes)

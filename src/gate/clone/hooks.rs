@@ -318,17 +318,27 @@ fn goes_to(repo: &Repo, target: &PushTarget, remote: &str) -> Result<bool, Refus
         return Ok(true);
     }
     // Git passes the URL after `insteadOf` has changed it.
-    let addresses = repo.push_addresses(remote).map_err(unreadable)?;
-    if addresses.contains(&target.url) {
-        return Ok(true);
-    }
-    let wanted = target.url.trim_end_matches('/');
+    let mut addresses = repo.push_addresses(remote).map_err(unreadable)?;
     for key in ["url", "pushurl"] {
         let setting = format!("remote.{remote}.{key}");
-        let urls = repo.config_all(&setting).map_err(unreadable)?;
-        if urls.iter().any(|url| url.trim_end_matches('/') == wanted) {
-            return Ok(true);
-        }
+        addresses.extend(repo.config_all(&setting).map_err(unreadable)?);
     }
-    Ok(false)
+    let wanted = place_of(repo, &target.url);
+    Ok(addresses.iter().any(|it| place_of(repo, it) == wanted))
+}
+
+/// Returns the host and the path of an address, in one spelling.
+fn place_of(repo: &Repo, address: &str) -> String {
+    let rest = address.split_once("://").map_or(address, |it| it.1);
+    if let Ok(directory) = repo.work_dir().join(rest).canonicalize() {
+        return directory.display().to_string();
+    }
+    let place = rest
+        .split_once('@')
+        .map_or(rest, |it| it.1)
+        .trim_end_matches('/');
+    place
+        .trim_end_matches(".git")
+        .replace(':', "/")
+        .replace("//", "/")
 }

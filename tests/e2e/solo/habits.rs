@@ -286,7 +286,10 @@ fn main_follows_past_a_moved_submodule_and_a_deleted_worktree() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[cfg_attr(
+    not(all(has_time, has_openssh)),
+    ignore = "takes long, and needs OpenSSH: GIT_QUORUM_REQUIRE=long,openssh"
+)]
 fn a_reworded_commit_lands_with_its_new_message_and_a_moved_tag_keeps_its_own() {
     let solo = started_after("git config core.editor true");
     let landed = solo.works(
@@ -298,6 +301,13 @@ fn a_reworded_commit_lands_with_its_new_message_and_a_moved_tag_keeps_its_own() 
     assert!(message.starts_with("New\n\nFixes 12"), "{message}");
     solo.works(command_in(&landed, "git tag -f"));
     assert_has(&solo.works("git tag -n --points-at main"), "## Notes");
+
+    let landed = solo.works(&format!(
+        "touch b && git add b && git commit -qm B && git commit -q --allow-empty -m C && \
+         git -c gpg.format=ssh tag -u {} -m Signed v2 && git quorum propose --wait",
+        solo.owner_key
+    ));
+    assert_has(&landed, "git tag -fs ");
 }
 
 #[test]
@@ -527,4 +537,22 @@ fn a_line_that_she_appends_to_our_hook_is_never_lost() {
     solo.app
         .ok(&["stop", "--remove", "--owner-key", &solo.owner_key]);
     solo.works("grep '^# hers' .git/hooks/pre-push.edited");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_hook_that_does_nothing_when_sourced_still_refuses_and_the_forge_has_many_spellings() {
+    let solo = Solo::unstarted();
+    let hook = "#!/bin/bash\n[[ ${BASH_SOURCE[0]} != \"$0\" ]] || test ! -e bad\n";
+    fs::write(solo.world.path("hook"), hook).unwrap();
+    solo.works("install ../hook .git/hooks/pre-push");
+    solo.start(&PANEL[..1]);
+    solo.write("one", "fine\n");
+    for address in ["../app.git/", "file://$PWD.git"] {
+        assert_has(
+            &solo.sh(&format!("git push {address} HEAD:main")).err,
+            "also on the forge",
+        );
+    }
+    solo.works("git push -q origin HEAD:good && touch bad && ! git push -q origin HEAD:bad");
 }
