@@ -17,6 +17,11 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<
     if !repo.is_service(&remote)? {
         return Ok(());
     }
+    // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
+    let remote = match repo.usual_remote(&remote)? {
+        Some(forge) if repo.config(&format!("remote.{forge}.pushurl"))?.is_none() => forge,
+        _ => remote,
+    };
     let branch = repo.head()?.filter(|it| it != protected.as_str());
     let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
     match repo.refusal_of_push(&remote, &format!("{commit}:{branch}"))? {

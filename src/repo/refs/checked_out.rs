@@ -64,7 +64,9 @@ impl Repo {
         // Git also takes a HEAD that it cannot read for one that holds no branch.
         let text = fs::read_to_string(git_dir.join("HEAD")).unwrap_or_default();
         let branch = text.strip_prefix("ref:").map(str::trim);
-        if branch != Some(NOT_A_BRANCH) {
+        // After a renaming, the old name may be a symbolic ref to the new one.
+        let own_file = branch.and_then(|it| fs::read(self.common_dir.join(it)).ok());
+        if branch != Some(NOT_A_BRANCH) && !own_file.is_some_and(|it| it.starts_with(b"ref:")) {
             return Ok(branch.map(str::to_owned));
         }
         let worktree = Repo {

@@ -197,7 +197,7 @@ impl Repo {
             remote,
             checked_refspec(refspec)?,
         ];
-        let output = command.args(words).output()?;
+        let output = command.env("GIT_LFS_SKIP_PUSH", "1").args(words).output()?;
         match output.status.code() {
             Some(0) => Ok(None),
             Some(1) => Ok(Some(hook_message(&output))),

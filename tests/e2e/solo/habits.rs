@@ -418,7 +418,7 @@ fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
 fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
     let solo = Solo::unstarted();
     let of_branches = r#"while read _ new to _; do
-        case $to in refs/heads/*) ! git grep -q TOKEN "$new" || exit 1 ;; *) exit 1 ;; esac
+        case $1:$to in origin:refs/heads/*) ! git grep -q TOKEN "$new" || exit 1 ;; *) exit 1 ;; esac
     done"#;
     solo.world.script("app/.git/hooks/pre-push", of_branches);
     solo.world.script(
@@ -555,4 +555,16 @@ fn a_hook_that_does_nothing_when_sourced_still_refuses_and_the_forge_has_many_sp
         );
     }
     solo.works("git push -q origin HEAD:good && touch bad && ! git push -q origin HEAD:bad");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_files_follow_main_under_a_name_that_leads_to_it() {
+    let solo = started_after("true");
+    solo.works(
+        "git symbolic-ref refs/heads/master refs/heads/main && git symbolic-ref HEAD refs/heads/master && \
+         git worktree add -qb work ../work && cd ../work && touch a && git add a && git commit -qm A && \
+         git quorum propose --wait",
+    );
+    assert_eq!(solo.works("git status --short && ls a"), "a\n");
 }
