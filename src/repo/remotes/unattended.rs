@@ -59,19 +59,17 @@ impl Repo {
             ("push.gpgSign".to_owned(), "false".to_owned()),
             ("credential.helper".to_owned(), String::new()),
         ];
-        match login {
-            Login::OfUser => {
-                settings.push(("credential.helper".to_owned(), HER_HELPERS.to_owned()))
-            }
-            Login::SshKey(file) => {
-                let only = "-o IdentitiesOnly=yes -o IdentityAgent=none";
-                ssh = format!("{ssh} {only} -i {}", shell_path(file));
-            }
-            Login::Token(file) => {
-                // The user's helpers would store the token. A host that `url` redirects to gets none.
-                let helper = format!("{TOKEN_HELPER} {}", shell_path(file));
-                settings.push((format!("credential.{}.helper", site_of(url)), helper));
-            }
+        if let Login::SshKey(file) = login {
+            let only = "-o IdentitiesOnly=yes -o IdentityAgent=none";
+            ssh = format!("{ssh} {only} -i {}", shell_path(file));
+        }
+        if let Login::Token(file) = login {
+            // The user's helpers would store the token. A host that `url` redirects to gets none.
+            let helper = format!("{TOKEN_HELPER} {}", shell_path(file));
+            settings.push((format!("credential.{}.helper", site_of(url)), helper));
+        } else {
+            // Beside a key, Git LFS may need them for an address of its own.
+            settings.push(("credential.helper".to_owned(), HER_HELPERS.to_owned()));
         }
         let mut env = self.env.clone();
         for (name, value) in NO_PROMPTS {
@@ -157,6 +155,8 @@ mod tests {
                 .unwrap();
         }
         assert_eq!(std::fs::read_to_string(&log).unwrap(), "get\nstore\n");
+        let with_key = repo.unattended(url, Login::SshKey(&log)).unwrap();
+        assert!(credential(&with_key, url).is_some());
     }
 
     #[test]
