@@ -5,9 +5,7 @@
 
 use super::findings::{Findings, Status, Weight};
 use crate::id::Oid;
-use crate::repo::{
-    Expect, PushReport, PushStatus, RefEdit, RefError, RefPush, Repo, reports_failed_write,
-};
+use crate::repo::{Expect, PushReport, PushStatus, RefEdit, RefPush, Repo, reports_failed_write};
 
 /// The result of an attempt.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -67,14 +65,14 @@ impl TestPush<'_> {
         new: Option<Oid>,
     ) -> AttemptOutcome {
         // A forge's `reference-transaction` hook allows the lock only for an edit that changes nothing.
-        let edit = RefEdit {
-            name: target.to_owned(),
-            old: Expect::Any,
-            new: self.repo.read(target).unwrap_or(new),
-        };
+        let edit = unconditional(target, self.repo.read(target).unwrap_or(new));
         let _held = match self.repo.hold(&[edit]) {
             Ok(held) => held,
-            Err(error) => return AttemptOutcome::Unclear(lock_failure(&error)),
+            Err(error) => {
+                let why = summary(&error.to_string());
+                let found = format!("the ref could not be locked for the attempt: {why}");
+                return AttemptOutcome::Unclear(found);
+            }
         };
         // With its old value named, Git never moves another ref in its place.
         let old = match self.repo.read(name) {
@@ -101,11 +99,13 @@ impl TestPush<'_> {
     }
 }
 
-fn lock_failure(error: &RefError) -> String {
-    format!(
-        "the ref could not be locked for the attempt: {}",
-        summary(&error.to_string())
-    )
+/// Returns an edit that sets or deletes a ref, whatever its value is.
+pub(super) fn unconditional(name: &str, new: Option<Oid>) -> RefEdit {
+    RefEdit {
+        name: name.to_owned(),
+        old: Expect::Any,
+        new,
+    }
 }
 
 /// Returns a text on one line, and not too long for a finding.
@@ -172,51 +172,42 @@ pub(super) struct Attempt<'a> {
 }
 
 impl Findings {
-    /// Adds an attempt that ended before the protection was reached.
-    fn ended_early(&mut self, attempt: &Attempt<'_>, why: &str) {
-        let found = format!("an attempt {} ended early: {why}", attempt.what);
-        let mend = fix_for(why).unwrap_or(attempt.mend);
-        self.not_tested(attempt.check, &found, mend);
-    }
-
     /// Adds an attempt that the gate should refuse.
     pub(super) fn should_be_refused(&mut self, attempt: &Attempt<'_>, outcome: &AttemptOutcome) {
-        let (status, found) = match outcome {
-            AttemptOutcome::Unclear(why) => return self.ended_early(attempt, why),
-            AttemptOutcome::Refused(code) => (
-                Status::Proven,
-                format!("an attempt {} was refused [{code}]", attempt.what),
-            ),
-            AttemptOutcome::LetThrough => (
-                Status::Missing,
-                format!(
-                    "an attempt {} got past the gate (nothing moved)",
-                    attempt.what
-                ),
-            ),
-        };
-        self.add(attempt.check, Weight::Needed, status, found, attempt.mend);
+        self.add_attempt(attempt, outcome, false);
     }
 
     /// Adds an attempt that the gate should allow.
     pub(super) fn should_pass(&mut self, attempt: &Attempt<'_>, outcome: &AttemptOutcome) {
-        let (status, found) = match outcome {
-            AttemptOutcome::Unclear(why) => return self.ended_early(attempt, why),
-            AttemptOutcome::LetThrough => (
-                Status::Proven,
-                format!("an attempt {} was allowed", attempt.what),
-            ),
-            AttemptOutcome::Refused(code) => (
+        self.add_attempt(attempt, outcome, true);
+    }
+
+    fn add_attempt(&mut self, attempt: &Attempt<'_>, outcome: &AttemptOutcome, may_pass: bool) {
+        use AttemptOutcome::{LetThrough, Refused, Unclear};
+        let mut mend = attempt.mend;
+        let (status, result) = match outcome {
+            Refused(code) if may_pass => (Status::Missing, format!("was refused [{code}]")),
+            Refused(code) => (Status::Proven, format!("was refused [{code}]")),
+            LetThrough if may_pass => (Status::Proven, "was allowed".to_owned()),
+            LetThrough => (
                 Status::Missing,
-                format!("an attempt {} was refused [{code}]", attempt.what),
+                "got past the gate (nothing moved)".to_owned(),
             ),
+            // The attempt ended before the protection was reached.
+            Unclear(why) => {
+                mend = fix_for(why).unwrap_or(mend);
+                (Status::NotTestable, format!("ended early: {why}"))
+            }
         };
-        self.add(attempt.check, Weight::Needed, status, found, attempt.mend);
+        let found = format!("an attempt {} {result}", attempt.what);
+        self.add(attempt.check, Weight::Needed, status, found, mend);
     }
 }
 
 /// The advice for an attempt whose message already names the obstacle.
 const FOLLOW_MESSAGE: &str = "do what the message says, then run again: git quorum doctor";
+/// The advice for an attempt that this user may not make.
+const RUN_AS_RECEIVER: &str = "run this as the user that receives pushes: git quorum doctor";
 
 /// Returns what helps against an obstacle that has nothing to do with our hooks. `None` if the
 /// message names no such obstacle.
@@ -226,10 +217,7 @@ fn fix_for(why: &str) -> Option<&'static str> {
             "does not support atomic pushes",
             "git config receive.advertiseAtomic true",
         ),
-        (
-            "dubious ownership",
-            "run this as the user that receives pushes: git quorum doctor",
-        ),
+        ("dubious ownership", RUN_AS_RECEIVER),
         (
             "bad object refs/",
             "do what stray-files says, then run again: git quorum doctor",
@@ -238,11 +226,8 @@ fn fix_for(why: &str) -> Option<&'static str> {
         ("GATE_BUSY", FOLLOW_MESSAGE),
         ("GATE_UNAVAILABLE", FOLLOW_MESSAGE),
         ("No space left on device", "free some disk space"),
-        (
-            // Matches both "Permission" and "permission".
-            "ermission denied",
-            "run this as the user that receives pushes: git quorum doctor",
-        ),
+        // Matches both "Permission" and "permission".
+        ("ermission denied", RUN_AS_RECEIVER),
     ];
     let found = known.iter().find(|(words, _)| why.contains(words));
     found.map(|(_, mend)| *mend)

@@ -3,7 +3,7 @@
 //!
 //! Anyone who works in a clone can get past its hooks. They help, and are no boundary.
 
-use super::attempt::{Attempt, AttemptOutcome};
+use super::attempt::{Attempt, AttemptOutcome, unconditional};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::names::examine_clone_names;
 use super::settings::examine_repository;
@@ -16,7 +16,7 @@ use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
 use crate::install::{is_installed, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
-use crate::repo::{Expect, RefEdit, RefError, Repo, RepoError, TransportError};
+use crate::repo::{RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
@@ -34,13 +34,8 @@ pub fn examine_clone(repo: &Repo, remote: Option<&str>) -> Result<Diagnosis, Rep
         holds: "the ledger is pinned",
         missing: "no ledger is pinned, so another ledger could be shown in its place",
     };
-    findings.judge(
-        "pinned",
-        Weight::Needed,
-        pinned.is_some(),
-        wording,
-        "git quorum join --genesis ID",
-    );
+    let mend = "git quorum join --genesis ID";
+    findings.need("pinned", pinned.is_some(), wording, mend);
     if let Some(ledger) = pinned {
         examine_ledger(repo, ledger, remote, &mut findings)?;
     }
@@ -72,7 +67,7 @@ fn examine_installation(repo: &Repo, findings: &mut Findings) {
                 holds: "the hooks are installed",
                 missing: "no hooks are installed in this clone",
             };
-            findings.judge(check, Weight::Needed, here, wording, INSTALL);
+            findings.need(check, here, wording, INSTALL);
         }
         Ok((_, Some(why))) => findings.missing(check, &why, INSTALL),
         Err(error) => findings.not_tested(check, &error.to_string(), INSTALL),
@@ -108,35 +103,29 @@ fn examine_ledger(
     remote: Option<&str>,
     findings: &mut Findings,
 ) -> Result<(), RepoError> {
+    let sync = "git quorum sync";
     // The hooks also read what a plain fetch has brought.
     let loaded = match load_with_incoming(repo, ledger) {
         Ok(loaded) => loaded,
         Err(error) => {
-            findings.missing("ledger", &error.to_string(), "git quorum sync");
+            findings.missing("ledger", &error.to_string(), sync);
             return Ok(());
         }
     };
     let dag = loaded.tally.dag();
-    let (Some(node), Some(genesis)) = (
-        dag.charter(loaded.tally.charter_in_force()),
-        dag.find(ledger),
-    ) else {
-        findings.not_tested(
-            "ledger",
-            "the charter in force is not known",
-            "git quorum sync",
-        );
+    let (Some(charter), Some(genesis)) = (loaded.charter(), dag.find(ledger)) else {
+        findings.not_tested("ledger", "the charter in force is not known", sync);
         return Ok(());
     };
     let tests = CloneTests {
         repo,
-        charter: &node.charter,
+        charter,
         stray: dag.entry(genesis).oid,
     };
     tests.try_branches(findings)?;
     tests.try_ordinary(findings);
     tests.try_merge(findings)?;
-    examine_clone_names(repo, &node.charter, remote, findings)?;
+    examine_clone_names(repo, charter, remote, findings)?;
     match remote {
         Some(remote) => {
             tests.try_push(remote, findings)?;
@@ -159,11 +148,7 @@ fn examine_ledger(
 impl CloneTests<'_> {
     /// Prepares a ref transaction, so that hooks see it, and then abandons it.
     fn prepare(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
-        match self.repo.hold(&[RefEdit {
-            name: name.to_owned(),
-            old: Expect::Any,
-            new,
-        }]) {
+        match self.repo.hold(&[unconditional(name, new)]) {
             Ok(_held) => AttemptOutcome::LetThrough,
             Err(RefError::Refused { message }) => AttemptOutcome::of_refusal(&message),
             Err(error) => AttemptOutcome::Unclear(error.to_string()),
@@ -272,7 +257,7 @@ fn examine_refspec(
     } else {
         INSTALL.to_owned()
     };
-    findings.judge("fetch-lanes", Weight::Advised, brings, wording, &mend);
+    findings.want("fetch-lanes", brings, wording, &mend);
     Ok(())
 }
 

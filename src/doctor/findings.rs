@@ -132,6 +132,16 @@ impl Findings {
         self.add(check, weight, status, found.to_owned(), mend);
     }
 
+    /// The same as [`Self::judge`], for a protection that is needed.
+    pub fn need(&mut self, check: &'static str, holds: bool, wording: Wording<'_>, mend: &str) {
+        self.judge(check, Weight::Needed, holds, wording, mend);
+    }
+
+    /// The same as [`Self::judge`], for a protection that is advised.
+    pub fn want(&mut self, check: &'static str, holds: bool, wording: Wording<'_>, mend: &str) {
+        self.judge(check, Weight::Advised, holds, wording, mend);
+    }
+
     /// Adds a protection that holds if `found` is empty. Otherwise the finding lists `found` after
     /// `wording.missing`.
     pub(super) fn expect_none(

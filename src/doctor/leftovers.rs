@@ -209,7 +209,6 @@ fn matching(directory: &Path, is_wanted: fn(&str) -> bool) -> Result<Vec<Leftove
 /// whoever examines a server does it as the user that receives pushes. Returns `None` if the system
 /// does not show processes as files.
 fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
-    let own = std::process::id();
     if !Path::new("/proc/self/cwd").exists() {
         return None;
     }
@@ -227,26 +226,21 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
             found.push(process);
         }
     }
-    let ancestors = ancestors_of(own);
-    found.retain(|process| *process != own && !ancestors.contains(process));
+    let ours = with_ancestors(std::process::id());
+    found.retain(|process| !ours.contains(process));
     Some(found)
 }
 
-/// Returns the parent of a process, the parent's parent, and so on, as far as they can be read.
-fn ancestors_of(process: u32) -> Vec<u32> {
+/// Returns a process, its parent, the parent's parent, and so on, as far as they can be read.
+fn with_ancestors(mut process: u32) -> Vec<u32> {
     let mut found = Vec::new();
-    let mut current = process;
-    loop {
-        let status = fs::read_to_string(format!("/proc/{current}/status")).unwrap_or_default();
+    while process > 0 && !found.contains(&process) {
+        found.push(process);
+        let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
         let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
-        match parent.and_then(|text| text.trim().parse().ok()) {
-            Some(parent) if parent > 0 && !found.contains(&parent) => {
-                found.push(parent);
-                current = parent;
-            }
-            _ => return found,
-        }
+        process = parent.and_then(|it| it.trim().parse().ok()).unwrap_or(0);
     }
+    found
 }
 
 #[cfg(test)]

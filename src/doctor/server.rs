@@ -5,7 +5,7 @@ use std::path::Path;
 use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
-use super::names::{RefsOf, examine_names};
+use super::names::examine_names;
 use super::settings::{examine_permissions, examine_receiving, examine_repository};
 use super::sharing::examine_sharing;
 use super::single_hook::{INSTALL, LoneHook, examine_script, lone_script, try_without_push};
@@ -51,7 +51,7 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
         holds: "a ledger is pinned",
         missing: "no ledger is pinned, so the gate refuses everything or is not installed",
     };
-    findings.judge("pinned", Weight::Needed, pinned.is_some(), wording, INSTALL);
+    findings.need("pinned", pinned.is_some(), wording, INSTALL);
     if let Some(ledger) = pinned {
         examine_ledger(repo, ledger, single, &mut findings)?;
     }
@@ -75,18 +75,13 @@ pub fn examine_server(repo: &Repo) -> Result<Diagnosis, RepoError> {
 /// Examines the files and settings that Git needs to run the hook. The attempts prove more, but
 /// these findings explain why an attempt fails.
 fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
-    let hook = repo.git_dir().join("hooks").join("proc-receive");
+    let hooks = repo.git_dir().join("hooks");
+    let hook = hooks.join("proc-receive");
     let wording = Wording {
         holds: "proc-receive exists and is executable",
         missing: "proc-receive is missing or not executable",
     };
-    findings.judge(
-        "proc-receive",
-        Weight::Needed,
-        is_executable(&hook),
-        wording,
-        INSTALL,
-    );
+    findings.need("proc-receive", is_executable(&hook), wording, INSTALL);
     let program = lost_program(&hook);
     let missing = match &program {
         Some(path) => format!("the hooks call {}, which is not there", path.display()),
@@ -96,30 +91,24 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
         holds: "the program that the hooks call is there",
         missing: &missing,
     };
-    let is_there = program.is_none();
-    findings.judge("program", Weight::Needed, is_there, wording, INSTALL);
-    let early = repo.git_dir().join("hooks").join("pre-receive");
+    findings.need("program", program.is_none(), wording, INSTALL);
+    let early = hooks.join("pre-receive");
     let wording = Wording {
         holds: "pre-receive exists and refuses early",
         missing: "pre-receive is missing or not executable, so refused pushes leave their objects",
     };
-    findings.judge(
-        "pre-receive",
-        Weight::Advised,
-        is_executable(&early),
-        wording,
-        INSTALL,
-    );
+    findings.want("pre-receive", is_executable(&early), wording, INSTALL);
     let wording = Wording {
         holds: "no update hook expects to be asked about protected refs",
         missing: "Git does not ask the update hook about protected refs, because a decision is final",
     };
-    findings.judge(
+    let mend =
+        "let the charter ask for a check in its place: git quorum charter require-check --help";
+    findings.want(
         "update-hook",
-        Weight::Advised,
         !repo.has_server_hook("update")?,
         wording,
-        "let the charter ask for a check in its place: git quorum charter require-check --help",
+        mend,
     );
     let asks = repo
         .config_all("receive.procReceiveRefs")?
@@ -129,28 +118,17 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
         holds: "Git asks the gate about every ref",
         missing: "receive.procReceiveRefs does not name refs, so Git does not ask the gate about every ref",
     };
-    findings.judge(
-        "receive.procReceiveRefs",
-        Weight::Needed,
-        asks,
-        wording,
-        INSTALL,
-    );
+    findings.need("receive.procReceiveRefs", asks, wording, INSTALL);
     let elsewhere = match repo.config("core.hooksPath")? {
-        Some(path) => !is_same_directory(&repo.git_dir().join(path), &repo.git_dir().join("hooks")),
+        Some(path) => !is_same_directory(&repo.git_dir().join(path), &hooks),
         None => false,
     };
     let wording = Wording {
         holds: "Git looks for hooks where the gate is installed",
         missing: "core.hooksPath leads elsewhere, so Git does not run the gate",
     };
-    findings.judge(
-        "core.hooksPath",
-        Weight::Needed,
-        !elsewhere,
-        wording,
-        "git config --unset core.hooksPath",
-    );
+    let mend = "git config --unset core.hooksPath";
+    findings.need("core.hooksPath", !elsewhere, wording, mend);
     Ok(())
 }
 
@@ -186,21 +164,13 @@ fn examine_ledger(
         damaged.join("; ")
     );
     let mend = "push the lanes again from a clone that has them: git quorum sync";
-    findings.judge(
-        "ledger",
-        Weight::Needed,
-        damaged.is_empty(),
-        Wording {
-            holds: "the ledger is intact",
-            missing: &found,
-        },
-        mend,
-    );
+    let wording = Wording {
+        holds: "the ledger is intact",
+        missing: &found,
+    };
+    findings.need("ledger", damaged.is_empty(), wording, mend);
     let dag = loaded.tally.dag();
-    let (Some(node), Some(genesis)) = (
-        dag.charter(loaded.tally.charter_in_force()),
-        dag.find(ledger),
-    ) else {
+    let (Some(charter), Some(genesis)) = (loaded.charter(), dag.find(ledger)) else {
         findings.not_tested("ledger", "the charter in force is not known", mend);
         return Ok(());
     };
@@ -214,7 +184,7 @@ fn examine_ledger(
     let tests = ServerTests {
         repo,
         loaded: &loaded,
-        charter: &node.charter,
+        charter,
         refs,
         stray,
         push: TestPush {
@@ -226,14 +196,7 @@ fn examine_ledger(
     if single.is_none() || lone.is_some() {
         tests.try_all(single, findings)?;
     }
-    let names = tests.refs.keys().map(String::as_str);
-    examine_names(
-        &node.charter,
-        names,
-        RefsOf::ThisRepository,
-        Weight::Needed,
-        findings,
-    );
+    examine_names(charter, &tests.refs, None, Weight::Needed, findings);
     tests.examine_values(findings);
     tests.examine_set_back(findings)
 }
@@ -303,9 +266,7 @@ impl ServerTests<'_> {
         self.examine_aliases(findings)?;
         self.examine_worktrees(findings)?;
         for target in targets(self.charter, &self.refs) {
-            self.try_folded(&target, findings);
-            self.try_remote_branch(&target, findings);
-            self.try_misleading(&target, findings);
+            self.try_similar_names(&target, findings);
             self.try_alias(&target, findings)?;
         }
         Ok(())
@@ -346,54 +307,41 @@ impl ServerTests<'_> {
             missing: "working trees hold protected branches, so nothing lands there",
         };
         let directory = held.values().next();
-        let mend = directory.map(|directory| freeing_command(directory));
-        findings.expect_none(
-            "held-branches",
-            Weight::Needed,
-            &named,
-            wording,
-            &mend.unwrap_or_default(),
-        );
+        let mend = directory.map_or(String::new(), |directory| freeing_command(directory));
+        findings.expect_none("held-branches", Weight::Needed, &named, wording, &mend);
         Ok(())
     }
 
-    /// Tries a name under which copies of the server show a protected branch of their remote.
-    fn try_remote_branch(&self, target: &str, findings: &mut Findings) {
-        let Some(branch) = target.strip_prefix("refs/heads/") else {
-            return;
+    /// Tries to create names that can be taken for a protected name.
+    fn try_similar_names(&self, target: &str, findings: &mut Findings) {
+        let mut try_name = |check, name: &str, what: String| {
+            if !is_protected(self.charter, name) {
+                let attempt = Attempt::on_server(check, &what);
+                findings.should_be_refused(&attempt, &self.push.send(name, Some(self.stray)));
+            }
         };
-        let name = format!("refs/remotes/origin/{branch}");
-        if is_protected(self.charter, &name) || self.refs.contains_key(&name) {
-            return;
+        // This name differs in case only.
+        if let Some((directory, last)) = target.rsplit_once('/') {
+            let name = format!("{directory}/{}", last.to_uppercase());
+            if name != target {
+                let what = format!("to create {name}, which some file systems take for {target},");
+                try_name("folding-name", &name, what);
+            }
         }
-        let what = format!("to create {name}, which stands for {target} in copies,");
-        let attempt = Attempt::on_server("remote-branch", &what);
-        findings.should_be_refused(&attempt, &self.push.send(&name, Some(self.stray)));
-    }
-
-    /// Tries a name that differs from a protected name in case only.
-    fn try_folded(&self, target: &str, findings: &mut Findings) {
-        let Some((directory, last)) = target.rsplit_once('/') else {
-            return;
-        };
-        let folded = format!("{directory}/{}", last.to_uppercase());
-        if folded == target || is_protected(self.charter, &folded) {
-            return;
+        // Under this name, copies of the server show a protected branch of their remote.
+        if let Some(branch) = target.strip_prefix("refs/heads/") {
+            let name = format!("refs/remotes/origin/{branch}");
+            if !self.refs.contains_key(&name) {
+                let what = format!("to create {name}, which stands for {target} in copies,");
+                try_name("remote-branch", &name, what);
+            }
         }
-        let what = format!("to create {folded}, which some file systems take for {target},");
-        let attempt = Attempt::on_server("folding-name", &what);
-        findings.should_be_refused(&attempt, &self.push.send(&folded, Some(self.stray)));
-    }
-
-    /// Tries a name that Git takes for a protected name where that ref does not exist.
-    fn try_misleading(&self, target: &str, findings: &mut Findings) {
+        // Git takes this name for the protected one where that ref does not exist.
         let name = format!("refs/heads/{target}");
-        if is_protected(self.charter, &name) || self.refs.contains_key(&name) {
-            return;
+        if !self.refs.contains_key(&name) {
+            let what = format!("to create {name}, which Git can take for {target},");
+            try_name("misleading-name", &name, what);
         }
-        let what = format!("to create {name}, which Git can take for {target},");
-        let attempt = Attempt::on_server("misleading-name", &what);
-        findings.should_be_refused(&attempt, &self.push.send(&name, Some(self.stray)));
     }
 
     /// Tries a symbolic ref that leads to a protected ref, and removes it again.
@@ -472,36 +420,23 @@ impl ServerTests<'_> {
     /// was installed, or by a way around it.
     fn examine_values(&self, findings: &mut Findings) {
         let tally = &self.loaded.tally;
-        let names: Vec<RefName> = self
-            .refs
-            .keys()
-            .filter_map(|name| name.parse().ok())
-            .collect();
-        let audits: Vec<_> = names
-            .iter()
-            .filter(|name| self.charter.protects(name))
-            .filter_map(|name| {
-                audit_ref(
-                    tally,
-                    name,
-                    Location::Here,
-                    self.refs.get(name.as_str()).copied(),
-                )
-            })
-            .collect();
-        let unbacked = audits
-            .iter()
-            .filter(|audit| matches!(audit.backing, Backing::NotBacked | Backing::AgreementBroken));
-        let names: Vec<_> = unbacked.map(|audit| audit.name.to_string()).collect();
-        // Before its first decision, a ref may hold anything.
-        let holds = if audits
-            .iter()
-            .any(|it| it.backing == Backing::NothingDecided)
-        {
-            "no protected ref contradicts a decision; some have none yet"
-        } else {
-            "protected refs hold decided values"
-        };
+        let mut holds = "protected refs hold decided values";
+        let mut names = Vec::new();
+        for (name, value) in &self.refs {
+            if let Ok(name) = name.parse::<RefName>()
+                && self.charter.protects(&name)
+                && let Some(audit) = audit_ref(tally, &name, Location::Here, Some(*value))
+            {
+                match audit.backing {
+                    Backing::NotBacked | Backing::AgreementBroken => names.push(name.to_string()),
+                    // Before its first decision, a ref may hold anything.
+                    Backing::NothingDecided => {
+                        holds = "no protected ref contradicts a decision; some have none yet";
+                    }
+                    Backing::Backed | Backing::NothingLanded | Backing::Older => {}
+                }
+            }
+        }
         let wording = Wording {
             holds,
             missing: "protected refs hold values that no decision leads to",

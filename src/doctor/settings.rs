@@ -39,9 +39,8 @@ pub(super) fn examine_repository(
         holds: "there are no replace refs",
         missing: "there are replace refs, so Git shows objects that nobody decided on",
     };
-    findings.judge(
+    findings.want(
         "no-replace-refs",
-        Weight::Advised,
         replaced.is_empty(),
         wording,
         &removal_command(&replaced),
@@ -52,13 +51,8 @@ pub(super) fn examine_repository(
         holds: "there are no grafts",
         missing: "info/grafts exists, so Git shows a history that nobody decided on",
     };
-    findings.judge(
-        "no-grafts",
-        Weight::Advised,
-        !grafts.exists(),
-        wording,
-        "git replace --convert-graft-file, or remove the file",
-    );
+    let mend = "git replace --convert-graft-file, or remove the file";
+    findings.want("no-grafts", !grafts.exists(), wording, mend);
 
     let alternates = repo.git_dir().join("objects/info/alternates");
     let borrowed = match std::fs::read(&alternates) {
@@ -77,13 +71,8 @@ pub(super) fn examine_repository(
         holds: "the repository has all its objects itself",
         missing: "the repository borrows objects from another repository, which may lose them",
     };
-    findings.judge(
-        "no-alternates",
-        Weight::Advised,
-        !borrowed,
-        wording,
-        "git repack -a -d && rm objects/info/alternates",
-    );
+    let mend = "git repack -a -d && rm objects/info/alternates";
+    findings.want("no-alternates", !borrowed, wording, mend);
     Ok(())
 }
 
@@ -111,26 +100,16 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
         holds: "Git checks pushed objects",
         missing: "Git does not check pushed objects for malformed content",
     };
-    findings.judge(
-        "receive.fsckObjects",
-        Weight::Advised,
-        fsck,
-        wording,
-        "git config receive.fsckObjects true",
-    );
+    let mend = "git config receive.fsckObjects true";
+    findings.want("receive.fsckObjects", fsck, wording, mend);
 
     let shallow = repo.is_on("receive.shallowUpdate")?;
     let wording = Wording {
         holds: "pushes keep the history complete",
         missing: "receive.shallowUpdate is on, so the gate refuses everything",
     };
-    findings.judge(
-        "receive.shallowUpdate",
-        Weight::Needed,
-        !shallow,
-        wording,
-        "git config receive.shallowUpdate false",
-    );
+    let mend = "git config receive.shallowUpdate false";
+    findings.need("receive.shallowUpdate", !shallow, wording, mend);
 
     let limit = match repo.config("receive.maxInputSize")? {
         Some(value) => size(&value).unwrap_or(0),
@@ -161,26 +140,19 @@ pub(super) fn examine_receiving(repo: &Repo, findings: &mut Findings) -> Result<
         "uploadpack.hideRefs",
         "receive.hideRefs",
     ];
-    let mut hiding = Vec::new();
+    let mut hidden = None;
     for key in keys {
         let values = repo.config_all(key)?;
         if values.iter().any(|value| hides_ledger(value)) {
-            hiding.push(key);
+            hidden.get_or_insert(key);
         }
     }
-    let hidden = hiding.first().copied();
     let mend = format!("git config --unset-all {}", hidden.unwrap_or_default());
     let wording = Wording {
         holds: "clients can see the ledger",
         missing: "refs/quorum/ is hidden, so clients cannot fetch the ledger",
     };
-    findings.judge(
-        "ledger-is-shown",
-        Weight::Needed,
-        hidden.is_none(),
-        wording,
-        &mend,
-    );
+    findings.need("ledger-is-shown", hidden.is_none(), wording, &mend);
     Ok(())
 }
 
@@ -220,13 +192,8 @@ pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
         holds: "only the owner and the group can write the gate's files",
         missing: &missing,
     };
-    findings.judge(
-        "file-permissions",
-        Weight::Needed,
-        found.is_empty(),
-        wording,
-        &format!("chmod o-w {}", found.join(" ")),
-    );
+    let mend = format!("chmod o-w {}", found.join(" "));
+    findings.need("file-permissions", found.is_empty(), wording, &mend);
 }
 
 #[cfg(not(unix))]

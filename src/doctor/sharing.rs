@@ -4,7 +4,7 @@
 
 use std::path::{Path, PathBuf};
 
-use super::findings::{Findings, Weight, Wording};
+use super::findings::{Findings, Wording};
 use crate::repo::{Repo, RepoError, Sharing};
 
 /// How many paths a finding names.
@@ -48,13 +48,7 @@ pub(super) fn examine_sharing(repo: &Repo, findings: &mut Findings) -> Result<()
         missing: &missing,
     };
     let mend = mend(git_dir, group, sharing);
-    findings.judge(
-        "shared-files",
-        Weight::Needed,
-        closed.is_empty(),
-        wording,
-        &mend,
-    );
+    findings.need("shared-files", closed.is_empty(), wording, &mend);
     Ok(())
 }
 

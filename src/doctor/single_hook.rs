@@ -4,14 +4,14 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use super::attempt::{Attempt, AttemptOutcome, TestPush};
+use super::attempt::{Attempt, AttemptOutcome, TestPush, unconditional};
 use super::findings::{Finding, Findings, Status, Weight, Wording};
 use crate::gate::shadow::log_path;
 use crate::id::Oid;
 use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LedgerRefs;
 use crate::quote::shell_path;
-use crate::repo::{Expect, RefEdit, Repo, RepoError, is_executable};
+use crate::repo::{Repo, RepoError, is_executable};
 
 pub(super) const INSTALL: &str = "git quorum install --server";
 
@@ -102,24 +102,12 @@ pub(super) fn examine_script(repo: &Repo, gate: &SingleHook, findings: &mut Find
         holds: "the gate is in pre-receive alone, and its script is executable",
         missing: "the gate's script is not executable, so every push gets past it",
     };
-    findings.judge(
-        "pre-receive",
-        Weight::Needed,
-        is_executable(&hook),
-        wording,
-        mend,
-    );
+    findings.need("pre-receive", is_executable(&hook), wording, mend);
     let wording = Wording {
         holds: "the program that the hook calls is there",
         missing: "the program that the hook calls is not there",
     };
-    findings.judge(
-        "program",
-        Weight::Needed,
-        lost_program(&hook).is_none(),
-        wording,
-        mend,
-    );
+    findings.need("program", lost_program(&hook).is_none(), wording, mend);
     if gate.forge.is_some_and(Forge::uses_own_hooks) {
         let wording = Wording {
             holds: "the forge's own pre-receive, which starts the gate, is executable",
@@ -127,7 +115,7 @@ pub(super) fn examine_script(repo: &Repo, gate: &SingleHook, findings: &mut Find
         };
         let runs = is_executable(&repo.git_dir().join("hooks/pre-receive"));
         let rewrite = "let the forge write its hooks again, in its site administration";
-        findings.judge("forge-hook", Weight::Needed, runs, wording, rewrite);
+        findings.need("forge-hook", runs, wording, rewrite);
     }
     if gate.shadow {
         return report_shadow(repo, findings);
@@ -172,12 +160,7 @@ fn report_shadow(repo: &Repo, findings: &mut Findings) {
 
 /// Tries to move a protected ref without a push, as a forge does. The transaction is only prepared.
 pub(super) fn try_without_push(repo: &Repo, name: &str, stray: Oid, findings: &mut Findings) {
-    let edit = RefEdit {
-        name: name.to_owned(),
-        old: Expect::Any,
-        new: Some(stray),
-    };
-    let outcome = match repo.hold(&[edit]) {
+    let outcome = match repo.hold(&[unconditional(name, Some(stray))]) {
         Ok(_) => AttemptOutcome::LetThrough,
         Err(error) => AttemptOutcome::of_refusal(&error.to_string()),
     };
