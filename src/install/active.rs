@@ -73,7 +73,9 @@ fn config_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, I
 
 /// Whether a setting turns off the hook or the event of this name.
 fn is_disabled(repo: &Repo, name: &str) -> Result<bool, InstallError> {
-    Ok(is_false(repo.config(&format!("hook.{name}.enabled"))?))
+    let value = repo.config(&format!("hook.{name}.enabled"))?;
+    let off = ["false", "no", "off", "0", ""];
+    Ok(value.is_some_and(|value| off.contains(&value.to_ascii_lowercase().as_str())))
 }
 
 fn files_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
@@ -82,17 +84,13 @@ fn files_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, In
     {
         return Ok(Some(format!("core.hooksPath leads to {path}")));
     }
-    Ok(first_inactive(
-        CLONE_HOOKS
-            .iter()
-            .map(|(event, _)| HookFile::new(layout, event)),
-    ))
+    Ok(first_inactive(|event| HookFile::new(layout, event)))
 }
 
-fn first_inactive(mut files: impl Iterator<Item = HookFile>) -> Option<String> {
-    files
-        .find(|file| file.active_script().is_none())
-        .map(|file| replaced_or_removed(&file.hook()))
+fn first_inactive(file_of: impl Fn(&'static str) -> HookFile) -> Option<String> {
+    let mut files = CLONE_HOOKS.iter().map(|(event, _)| file_of(event));
+    let inactive = files.find(|file| file.active_script().is_none())?;
+    Some(replaced_or_removed(&inactive.hook()))
 }
 
 fn replaced_or_removed(path: &Path) -> String {
@@ -102,18 +100,10 @@ fn replaced_or_removed(path: &Path) -> String {
 fn directory_fault(repo: &Repo, layout: &InstallLayout) -> Result<Option<String>, InstallError> {
     let hooks = layout.hooks();
     match repo.config(HOOKS_PATH)? {
-        Some(path) if Path::new(&path) == hooks => Ok(first_inactive(
-            CLONE_HOOKS
-                .iter()
-                .map(|(event, _)| HookFile::in_ours(layout, event)),
-        )),
+        Some(path) if Path::new(&path) == hooks => {
+            Ok(first_inactive(|event| HookFile::in_ours(layout, event)))
+        }
         Some(path) => Ok(Some(format!("core.hooksPath leads to {path}"))),
         None => Ok(Some("core.hooksPath is no longer set".to_owned())),
     }
-}
-
-fn is_false(value: Option<String>) -> bool {
-    value.is_some_and(|value| {
-        ["false", "no", "off", "0", ""].contains(&value.to_ascii_lowercase().as_str())
-    })
 }

@@ -14,6 +14,7 @@ use super::hook_file::HookFile;
 use super::layout::{CLONE_HOOKS, InstallLayout};
 use super::manner::{Manner, command, hook_name};
 use super::script::Filling;
+use super::server::{only_ledger, text_of};
 use super::{block, relay, script, uninstall};
 use crate::charter::RefPattern;
 use crate::gate::clone::lines_of;
@@ -21,7 +22,7 @@ use crate::gate::settings::LEDGER_KEY;
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::{FileKind, Repo, is_executable};
-use crate::store::{LoadError, Trust, find_ledgers, load};
+use crate::store::{LoadError, Trust, load};
 
 /// What helps with a Git that starts hooks for each fetched ref.
 const MANY_REFS: &str = "This Git starts a hook for each ref that git fetch moves, which takes a few \
@@ -100,11 +101,8 @@ pub fn install_clone(repo: &Repo, options: &CloneOptions) -> Result<InstalledClo
         repository: repo.git_dir().to_owned(),
         ledger,
         manner: plan.manner,
-        hooks: plan.hooks(),
-        protected: patterns
-            .iter()
-            .map(|pattern| pattern.as_str().to_owned())
-            .collect(),
+        hooks: Vec::from(CLONE_HOOKS.map(|(event, _)| plan.script_path(event))),
+        protected: patterns.iter().map(ToString::to_string).collect(),
         fetches: plan.fetch.map(|(remote, _)| remote.to_owned()),
         changes,
         notes,
@@ -117,11 +115,7 @@ fn protected(repo: &Repo) -> Result<(EntryId, Vec<RefPattern>), InstallError> {
         Some(pinned) => pinned
             .parse()
             .map_err(|_| InstallError::Ledger(format!("{LEDGER_KEY} is {pinned:?}")))?,
-        None => match find_ledgers(repo)?.as_slice() {
-            [] => return Err(InstallError::NoLedger),
-            [one] => *one,
-            several => return Err(InstallError::Several(several.to_vec())),
-        },
+        None => only_ledger(repo)?,
     };
     let loaded = load(repo, ledger, Trust::Cache).map_err(|error| match error {
         LoadError::NoLedger => InstallError::NoLedger,
@@ -212,14 +206,6 @@ fn fetches_into(refspec: &str, prefix: &str) -> bool {
 }
 
 impl ClonePlan<'_> {
-    /// Returns the paths of our hooks.
-    fn hooks(&self) -> Vec<PathBuf> {
-        CLONE_HOOKS
-            .iter()
-            .map(|(event, _)| self.script_path(event))
-            .collect()
-    }
-
     fn script_path(&self, event: &'static str) -> PathBuf {
         match self.manner {
             Manner::Files => {
@@ -234,20 +220,15 @@ impl ClonePlan<'_> {
         HookFile::new(&self.layout, event)
     }
 
-    /// Returns whether our settings choose how `git fetch` finds out what both sides have. A choice
-    /// of the user stays.
-    fn sets_negotiation(&self) -> Result<bool, InstallError> {
-        let chosen = self.repo.config("fetch.negotiationAlgorithm")?;
-        Ok(chosen.is_none_or(|algorithm| algorithm == "skipping"))
-    }
-
     /// Returns the text of the settings that the repository's settings include.
     fn settings(&self) -> Result<String, InstallError> {
         let mut text = format!(
             "# Written by `git quorum install`, removed by `git quorum uninstall`.\n[quorum]\n\thooks = {}\n",
             self.manner.name()
         );
-        if self.sets_negotiation()? {
+        // A choice of the user stays.
+        let chosen = self.repo.config("fetch.negotiationAlgorithm")?;
+        if chosen.is_none_or(|algorithm| algorithm == "skipping") {
             text.push_str(NEGOTIATION);
         }
         match self.manner {
@@ -261,11 +242,8 @@ impl ClonePlan<'_> {
                 }
             }
             Manner::Folder => {
-                let hooks = self.layout.hooks();
-                let path = hooks
-                    .to_str()
-                    .ok_or_else(|| InstallError::Path(hooks.clone()))?;
-                text.push_str(&format!("[core]\n\thooksPath = {}\n", block::quoted(path)));
+                let path = block::quoted(&text_of(&self.layout.hooks())?);
+                text.push_str(&format!("[core]\n\thooksPath = {path}\n"));
             }
             Manner::Files => {}
         }
@@ -282,8 +260,12 @@ fn apply_plan(
     // With this list the scripts need not start the program for refs that are not protected.
     write_plain(layout, &layout.protected(), &lines_of(patterns), changes)?;
     match plan.manner {
-        Manner::Config => put_scripts(plan, |_| Ok(None), changes)?,
-        Manner::Files => put_files(plan, changes)?,
+        Manner::Config => put_scripts(plan, changes)?,
+        Manner::Files => {
+            for (event, text) in CLONE_HOOKS {
+                plan.hook_file(event).put(text, plan.program, changes)?;
+            }
+        }
         Manner::Folder => put_directory(plan, changes)?,
     }
     write_plain(layout, &layout.settings(), &plan.settings()?, changes)?;
@@ -303,23 +285,18 @@ fn write_plain(
     Ok(())
 }
 
-/// Writes our scripts into our own directory.
-fn put_scripts(
-    plan: &ClonePlan<'_>,
-    chained: impl Fn(&str) -> Result<Option<PathBuf>, InstallError>,
-    changes: &mut Vec<String>,
-) -> Result<(), InstallError> {
+/// Writes our scripts into our own directory. If Git looks only there, each calls the earlier hook
+/// through a relay.
+fn put_scripts(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     for (event, text) in CLONE_HOOKS {
-        let (chained, earlier) = (chained(event)?, plan.earlier.join(event));
-        let filling = Filling {
-            chained: chained.as_deref(),
-            earlier: if chained.is_some() {
-                Some(earlier.as_path())
-            } else {
-                None
-            },
-            ..Filling::new(plan.program, plan.layout.sharing)
-        };
+        let (chained, earlier) = (plan.layout.chained_hook(event), plan.earlier.join(event));
+        let mut filling = Filling::new(plan.program, plan.layout.sharing);
+        if plan.manner == Manner::Folder {
+            let relay = relay::to_earlier(&plan.layout, event, &plan.earlier)?;
+            script::write_file(&chained, &relay, FileKind::Script, plan.layout.sharing)?;
+            filling.chained = Some(&chained);
+            filling.earlier = Some(&earlier);
+        }
         let text = script::filled(text, filling)?;
         let path = place_in_ours(plan, event, changes)?;
         script::write(&path, &text, plan.layout.sharing, changes)?;
@@ -357,13 +334,6 @@ fn place_in_ours(
     }
 }
 
-fn put_files(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
-    for (event, text) in CLONE_HOOKS {
-        plan.hook_file(event).put(text, plan.program, changes)?;
-    }
-    Ok(())
-}
-
 /// Writes a hooks directory that passes every hook on to `plan.earlier`. Our own hooks run first.
 fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), InstallError> {
     let layout = &plan.layout;
@@ -380,17 +350,9 @@ fn put_directory(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), 
         let text = relay::to_earlier(layout, event, &plan.earlier)?;
         script::write(&path, &text, layout.sharing, changes)?;
     }
-    put_scripts(plan, |event| put_relay(plan, event).map(Some), changes)?;
+    put_scripts(plan, changes)?;
     let hooks = layout.hooks();
     uninstall::remove_directory(&hooks, |name| is_moved_aside(&hooks, name), changes)
-}
-
-/// Writes the script through which our hook calls the earlier hook. Returns its path.
-fn put_relay(plan: &ClonePlan<'_>, event: &str) -> Result<PathBuf, InstallError> {
-    let path = plan.layout.chained_hook(event);
-    let text = relay::to_earlier(&plan.layout, event, &plan.earlier)?;
-    script::write_file(&path, &text, FileKind::Script, plan.layout.sharing)?;
-    Ok(path)
 }
 
 /// Whether a hook manager moved this file aside, and our script is back in its former place.
@@ -415,12 +377,10 @@ fn add_block(plan: &ClonePlan<'_>, changes: &mut Vec<String>) -> Result<(), Inst
     let sections = block::sections(fetch);
     if plan.repo.edit_config(|text| block::with(text, &sections))? {
         changes.push(format!("include.path = {}", block::INCLUDED));
-        if let Some((remote, refspecs)) = &plan.fetch {
-            changes.extend(
-                refspecs
-                    .iter()
-                    .map(|refspec| format!("remote.{remote}.fetch = {refspec}")),
-            );
+        if let Some((remote, refspecs)) = fetch {
+            for refspec in refspecs {
+                changes.push(format!("remote.{remote}.fetch = {refspec}"));
+            }
         }
     }
     if plan.manner == Manner::Folder {

@@ -145,17 +145,13 @@ impl HookFile {
             }
             changes.push(format!("removed our script from {}", displaced.display()));
         }
-        match (foreign, script::exists(&original)) {
-            (false, _) => Ok(()),
-            (true, true) => Err(InstallError::TwoHooks { hook, original }),
-            (true, false) => self.keep(changes),
+        if !foreign {
+            return Ok(());
         }
-    }
-
-    /// Keeps the hook under another name. The hook also stays in its place until ours replaces it,
-    /// so that the place is never empty.
-    fn keep(&self, changes: &mut Vec<String>) -> Result<(), InstallError> {
-        let (hook, original) = (self.hook(), self.original());
+        if script::exists(&original) {
+            return Err(InstallError::TwoHooks { hook, original });
+        }
+        // The hook also stays in its place until ours replaces it, so that the place is never empty.
         if fs::hard_link(&hook, &original).is_err() {
             script::rename(&hook, &original)?;
         }
@@ -203,12 +199,7 @@ impl HookFile {
                 ));
             }
             if script::exists(&original) {
-                script::rename(&original, &place)?;
-                changes.push(format!(
-                    "moved {} back to {}",
-                    original.display(),
-                    place.display()
-                ));
+                self.move_original_back(&place, changes)?;
             } else {
                 script::remove(&place)?;
                 changes.push(format!("removed {}", place.display()));
@@ -232,12 +223,13 @@ impl HookFile {
             ));
             return Ok(());
         }
-        script::rename(&original, &hook)?;
-        changes.push(format!(
-            "moved {} back to {}",
-            original.display(),
-            hook.display()
-        ));
+        self.move_original_back(&hook, changes)
+    }
+
+    fn move_original_back(&self, to: &Path, changes: &mut Vec<String>) -> Result<(), InstallError> {
+        let from = self.original();
+        script::rename(&from, to)?;
+        changes.push(format!("moved {} back to {}", from.display(), to.display()));
         Ok(())
     }
 }

@@ -74,15 +74,6 @@ pub struct InstalledServer {
     pub changes: Vec<String>,
 }
 
-/// What an installation on a server must bring about.
-struct ServerPlan<'a> {
-    options: &'a ServerOptions,
-    ledger: EntryId,
-    founded: bool,
-    /// Whether this repository needs a `core.hooksPath` of its own.
-    override_path: bool,
-}
-
 /// Installs the gate that suits the server: in `pre-receive` alone on a forge and in shadow mode,
 /// and with `proc-receive` elsewhere.
 pub fn install_gate(
@@ -184,14 +175,12 @@ pub fn install_server(
     let founded = check_ledger(repo, ledger)?;
 
     let is_first_install = !has_gate(&layout);
-    let mut changes = Vec::new();
-    let plan = ServerPlan {
-        options,
-        ledger,
-        founded,
-        override_path,
+    let mut installation = Installation {
+        repo,
+        layout: &layout,
+        changes: Vec::new(),
     };
-    if let Err(error) = apply_plan(repo, &layout, &plan, &mut changes) {
+    if let Err(error) = installation.run(options, ledger, founded, override_path) {
         if is_first_install {
             uninstall_server(repo)?;
         }
@@ -200,7 +189,6 @@ pub fn install_server(
     let auto_land = repo
         .config(AUTO_LAND_KEY)?
         .is_some_and(|value| value == "true");
-    let hook = layout.own_hooks().join("proc-receive");
     Ok(InstalledServer {
         repository: repo.git_dir().to_owned(),
         ledger,
@@ -208,46 +196,9 @@ pub fn install_server(
         auto_land,
         forge: None,
         shadow: false,
-        hook,
-        changes,
+        hook: file.hook(),
+        changes: installation.changes,
     })
-}
-
-/// Writes the hooks, then the settings: with the setting and without the hook Git refuses every
-/// push.
-fn apply_plan(
-    repo: &Repo,
-    layout: &InstallLayout,
-    plan: &ServerPlan<'_>,
-    changes: &mut Vec<String>,
-) -> Result<(), InstallError> {
-    for (event, text) in HOOKS {
-        HookFile::new(layout, event).put(text, &plan.options.program, changes)?;
-    }
-    let mut settings = ServerSettings {
-        repo,
-        layout,
-        changes,
-    };
-    if plan.override_path {
-        settings.set(HOOKS_PATH, &text_of(&layout.own_hooks())?)?;
-    }
-    settings.set(LEDGER_KEY, &plan.ledger.to_string())?;
-    if plan.founded {
-        settings.set(FOUNDED_KEY, "true")?;
-    }
-    if plan.options.auto_land {
-        settings.set(AUTO_LAND_KEY, "true")?;
-    }
-    if !repo
-        .config_all(REFS_KEY)?
-        .iter()
-        .any(|value| value == "refs")
-    {
-        // Other values stay, because Git asks about refs that any of them names.
-        settings.add(REFS_KEY, "refs")?;
-    }
-    Ok(())
 }
 
 /// Removes the server gate. After that protected refs move like all others.
@@ -271,14 +222,44 @@ pub fn uninstall_server(repo: &Repo) -> Result<Uninstalled, InstallError> {
     })
 }
 
-/// Makes settings and records them, so that removing ours leaves other settings alone.
-struct ServerSettings<'a> {
+/// Installs the gate, and records its settings, so that removing ours leaves other settings alone.
+struct Installation<'a> {
     repo: &'a Repo,
     layout: &'a InstallLayout,
-    changes: &'a mut Vec<String>,
+    changes: Vec<String>,
 }
 
-impl ServerSettings<'_> {
+impl Installation<'_> {
+    /// Writes the hooks, then the settings: with the setting and without the hook Git refuses every
+    /// push. `override_path` says whether this repository needs a `core.hooksPath` of its own.
+    fn run(
+        &mut self,
+        options: &ServerOptions,
+        ledger: EntryId,
+        founded: bool,
+        override_path: bool,
+    ) -> Result<(), InstallError> {
+        for (event, text) in HOOKS {
+            HookFile::new(self.layout, event).put(text, &options.program, &mut self.changes)?;
+        }
+        if override_path {
+            self.set(HOOKS_PATH, &text_of(&self.layout.own_hooks())?)?;
+        }
+        self.set(LEDGER_KEY, &ledger.to_string())?;
+        if founded {
+            self.set(FOUNDED_KEY, "true")?;
+        }
+        if options.auto_land {
+            self.set(AUTO_LAND_KEY, "true")?;
+        }
+        let asked_about = self.repo.config_all(REFS_KEY)?;
+        if !asked_about.iter().any(|value| value == "refs") {
+            // Other values stay, because Git asks about refs that any of them names.
+            self.add(REFS_KEY, "refs")?;
+        }
+        Ok(())
+    }
+
     fn set(&mut self, key: &str, value: &str) -> Result<(), InstallError> {
         // Only the repository's settings count. A global setting may be the operator's, and the
         // user that receives pushes has other global settings.
@@ -403,7 +384,7 @@ fn has_hooks(folder: &Path) -> bool {
         .any(|path| is_executable(&path) && !script::is_ours(&path))
 }
 
-fn text_of(path: &Path) -> Result<String, InstallError> {
+pub(super) fn text_of(path: &Path) -> Result<String, InstallError> {
     path.to_str()
         .map(str::to_owned)
         .ok_or_else(|| InstallError::Path(path.to_owned()))
@@ -424,9 +405,14 @@ fn choose_ledger(repo: &Repo, asked: Option<EntryId>) -> Result<EntryId, Install
             _ => Err(InstallError::OtherLedger { pinned }),
         };
     }
-    if let Some(asked) = asked {
-        return Ok(asked);
+    match asked {
+        Some(asked) => Ok(asked),
+        None => only_ledger(repo),
     }
+}
+
+/// Returns the ledger of a repository that holds exactly one.
+pub(super) fn only_ledger(repo: &Repo) -> Result<EntryId, InstallError> {
     match find_ledgers(repo)?.as_slice() {
         [] => Err(InstallError::NoLedger),
         [one] => Ok(*one),
@@ -436,20 +422,16 @@ fn choose_ledger(repo: &Repo, asked: Option<EntryId>) -> Result<EntryId, Install
 
 /// Returns whether the ledger is here. Refuses a damaged ledger.
 fn check_ledger(repo: &Repo, ledger: EntryId) -> Result<bool, InstallError> {
-    match load(repo, ledger, Trust::Nothing) {
+    let why = match load(repo, ledger, Trust::Nothing) {
         Ok(loaded) => match loaded.problems.first() {
-            Some(problem) => Err(InstallError::Ledger(format!(
-                "{}: {}",
-                problem.name, problem.reject
-            ))),
-            None => Ok(true),
+            Some(problem) => format!("{}: {}", problem.name, problem.reject),
+            None => return Ok(true),
         },
         Err(LoadError::NoLedger) if repo.list(&[LedgerRefs::of(ledger).prefix()])?.is_empty() => {
-            Ok(false)
+            return Ok(false);
         }
-        Err(LoadError::NoLedger) => Err(InstallError::Ledger(
-            "it has lanes but no genesis".to_owned(),
-        )),
-        Err(error) => Err(InstallError::Ledger(error.to_string())),
-    }
+        Err(LoadError::NoLedger) => "it has lanes but no genesis".to_owned(),
+        Err(error) => error.to_string(),
+    };
+    Err(InstallError::Ledger(why))
 }

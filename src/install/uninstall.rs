@@ -68,15 +68,12 @@ fn move_foreign_hooks_out(
         .hooks_paths()?
         .last()
         .is_some_and(|path| !layout.is_own_hooks(path));
-    let foreign = files(&layout.hooks())?
-        .into_iter()
-        .filter(|path| !script::is_ours(path));
-    for from in foreign {
+    for from in files(&layout.hooks())? {
         let Some(name) = from.file_name() else {
             continue;
         };
         let to = layout.own_hooks().join(name);
-        if !led_elsewhere && !script::exists(&to) {
+        if !script::is_ours(&from) && !led_elsewhere && !script::exists(&to) {
             script::rename(&from, &to)?;
             changes.push(format!("moved {} to {}", from.display(), to.display()));
         }
@@ -92,11 +89,7 @@ pub(super) fn remove_directory(
 ) -> Result<(), InstallError> {
     let mut removed = 0;
     for path in files(folder)? {
-        let name = path
-            .file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .into_owned();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
         if !wanted(&name) {
             continue;
         }
