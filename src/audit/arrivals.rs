@@ -67,14 +67,9 @@ impl<'a> RefHistory<'a> {
         while !is_enough()
             && let Some(step) = self.earlier.next()
         {
-            if let RefProposal {
-                from: Some(from),
-                to: Some(to),
-                ..
-            } = step.change
-            {
+            if let (Some(from), Some(to)) = (step.change.from, step.change.to) {
                 // This only reads ahead. The search reports an unreadable commit if it needs it.
-                let _ = self.ancestry.contains(*to, *from);
+                let _ = self.ancestry.contains(to, from);
             }
             self.latest.push(step);
         }

@@ -164,11 +164,8 @@ fn had_two_persons(tally: &Tally, id: EntryId) -> bool {
         return false;
     };
     // Members approve the parts of a batch, never the batch itself.
-    let parts = tally.parts(id);
-    let changes = if parts.is_empty() { &[id][..] } else { parts };
-    changes
-        .iter()
-        .all(|change| persons_behind(tally, decision.charter, *change) >= 2)
+    let mut changes = tally.parts_or_itself(id).into_iter();
+    changes.all(|change| persons_behind(tally, decision.charter, change) >= 2)
 }
 
 /// Counts the fault domains of the persons that agreed to a change under a charter.

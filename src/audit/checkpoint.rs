@@ -168,16 +168,14 @@ impl Checkpoint {
             let only_here = only_here.get(member).map_or(&[][..], Vec::as_slice);
             let missing = missing.get(member).map_or(&[][..], Vec::as_slice);
             let tips = dag.tips(member).into_iter().map(|tip| dag.entry(tip).seq);
-            let lane = compare_lane(member, only_here, missing);
+            let mut lane = compare_lane(member, only_here, missing);
             // A lane has one entry of each number. So the numbers also count the entries between the
             // last one here and the last one that the checkpoint names.
             let last_there = missing.iter().map(|seen| seen.seq).max().unwrap_or(0);
             let last_here = tips.max().unwrap_or(0);
             let gap = usize::try_from(last_there.saturating_sub(last_here)).unwrap_or(usize::MAX);
-            lanes.push(LaneComparison {
-                only_there: lane.only_there.max(gap),
-                ..lane
-            });
+            lane.only_there = lane.only_there.max(gap);
+            lanes.push(lane);
         }
         lanes
     }

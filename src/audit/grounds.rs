@@ -23,12 +23,9 @@ pub(crate) struct Grounds {
 /// Returns the grounds of a proposal under a charter. A batch has the overriders of all its parts,
 /// and the approvers of the part that has the fewest.
 pub(crate) fn grounds(tally: &Tally, charter: EntryId, id: EntryId) -> Grounds {
-    if tally.parts(id).is_empty() {
-        return grounds_of_change(tally, charter, id);
-    }
-    let parts = tally.parts(id).iter();
+    let parts = tally.parts_or_itself(id).into_iter();
     let all: Vec<_> = parts
-        .map(|part| grounds_of_change(tally, charter, *part))
+        .map(|part| grounds_of_change(tally, charter, part))
         .collect();
     let overriders = all
         .iter()

@@ -19,6 +19,12 @@ pub struct ProtectedValue {
     pub value: Option<Oid>,
 }
 
+impl ProtectedValue {
+    pub(crate) fn new(name: RefName, place: Location, value: Option<Oid>) -> Self {
+        Self { name, place, value }
+    }
+}
+
 /// Returns every known value of the protected refs. The values come from this repository, from the
 /// last sync with each remote, and from later fetches by Git. Values of removed remotes are
 /// left out. `remote` is the remote that this clone syncs with.
@@ -48,11 +54,7 @@ pub fn values_of(known: &[ProtectedValue], name: &RefName) -> Vec<ProtectedValue
     if !values.is_empty() {
         return values;
     }
-    vec![ProtectedValue {
-        name: name.clone(),
-        place: Location::Here,
-        value: None,
-    }]
+    vec![ProtectedValue::new(name.clone(), Location::Here, None)]
 }
 
 /// Returns the first lane whose entry is missing from the object database.
@@ -90,11 +92,7 @@ fn current_values(loaded: &Loaded, kept: &KeptRemotes) -> Result<Vec<ProtectedVa
             continue;
         };
         if in_force.protects(&name) {
-            found.push(ProtectedValue {
-                name,
-                place,
-                value: Some(oid),
-            });
+            found.push(ProtectedValue::new(name, place, Some(oid)));
         }
     }
     Ok(found)
@@ -123,11 +121,8 @@ fn fetched_since(
                 None => false,
             };
             if !is_old {
-                found.push(ProtectedValue {
-                    name: shown.name.clone(),
-                    place: Location::Tracking(tracking.name),
-                    value: Some(value),
-                });
+                let place = Location::Tracking(tracking.name);
+                found.push(ProtectedValue::new(shown.name.clone(), place, Some(value)));
             }
         }
     }
@@ -150,11 +145,7 @@ fn absent_values(
         let subject = Subject::Ref(name.clone());
         let has_decisions = loaded.tally.decided_about(&subject).next().is_some();
         if has_decisions {
-            absent.push(ProtectedValue {
-                name: name.clone(),
-                place: place.clone(),
-                value: None,
-            });
+            absent.push(ProtectedValue::new(name.clone(), place.clone(), None));
         }
     }
     absent

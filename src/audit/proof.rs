@@ -183,10 +183,8 @@ fn parse_all(
     let mut entries = BTreeMap::new();
     for raw in commits {
         let oid = commit_id(&raw, format)?;
-        entries.insert(
-            oid,
-            parse(&raw).map_err(|reject| ProofError::NoEntry { oid, reject })?,
-        );
+        let entry = parse(&raw).map_err(|reject| ProofError::NoEntry { oid, reject })?;
+        entries.insert(oid, entry);
     }
     Ok(entries)
 }
@@ -207,22 +205,21 @@ fn judge(
     let mut children: BTreeMap<Oid, Vec<Oid>> = BTreeMap::new();
     // For each entry, the number of its parents that are not in the tally yet.
     let mut pending_parents: BTreeMap<Oid, usize> = BTreeMap::new();
+    let mut ready = Vec::new();
     for (oid, entry) in &entries {
         let parents: BTreeSet<_> = entry
             .parents
             .iter()
             .filter(|parent| **parent != genesis)
             .collect();
+        if parents.is_empty() {
+            ready.push(*oid);
+        }
         pending_parents.insert(*oid, parents.len());
         for parent in parents {
             children.entry(*parent).or_default().push(*oid);
         }
     }
-    let mut ready: Vec<_> = pending_parents
-        .iter()
-        .filter(|(_, count)| **count == 0)
-        .map(|(oid, _)| *oid)
-        .collect();
     while let Some(oid) = ready.pop() {
         let Some(entry) = entries.remove(&oid) else {
             continue;

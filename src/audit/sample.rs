@@ -8,17 +8,12 @@ use crate::id::{Digest, EntryId};
 /// a line. The decisions with the lowest numbers are drawn. So a decision's number does not depend
 /// on the others.
 pub(crate) fn draw(decisions: &[EntryId], size: usize, seed: &str) -> Vec<EntryId> {
-    let mut numbers: Vec<_> = decisions
-        .iter()
-        .map(|id| (random_rank(seed, *id), *id))
-        .collect();
-    numbers.sort_unstable();
-    numbers.truncate(size);
-    decisions
-        .iter()
-        .copied()
-        .filter(|id| numbers.iter().any(|(_, drawn)| drawn == id))
-        .collect()
+    let mut lowest = decisions.to_vec();
+    lowest.sort_by_cached_key(|id| (random_rank(seed, *id), *id));
+    lowest.truncate(size);
+    let mut drawn = decisions.to_vec();
+    drawn.retain(|id| lowest.contains(id));
+    drawn
 }
 
 /// Returns whether the number of a decision is among the lowest `percent` of all possible numbers.

@@ -129,27 +129,19 @@ fn violations(
             value: audit.value,
             backing: audit.backing,
         });
-    let differing = decisions
-        .iter()
-        .filter_map(|decision| match &decision.objects {
-            ObjectCheck::Differs(field) => Some(Violation::DecisionDiffers {
-                proposal: decision.proposal,
-                field: *field,
-            }),
-            ObjectCheck::Same | ObjectCheck::Unreadable(_) => None,
-        });
-    // Few decisions are unreadable. Selecting them first saves lookups in the ledger.
-    let unreadable = decisions
-        .iter()
-        .filter_map(|decision| match &decision.objects {
-            ObjectCheck::Unreadable(why) => Some((decision, why)),
-            ObjectCheck::Same | ObjectCheck::Differs(_) => None,
-        })
-        .filter(|(decision, _)| must_be_readable(tally, refs, decision))
-        .map(|(decision, why)| Violation::DecisionUnreadable {
-            proposal: decision.proposal,
-            why: Arc::clone(why),
-        });
+    let (mut differing, mut unreadable) = (Vec::new(), Vec::new());
+    for decision in decisions {
+        let proposal = decision.proposal;
+        match decision.objects.clone() {
+            ObjectCheck::Differs(field) => {
+                differing.push(Violation::DecisionDiffers { proposal, field });
+            }
+            ObjectCheck::Unreadable(why) if must_be_readable(tally, refs, decision) => {
+                unreadable.push(Violation::DecisionUnreadable { proposal, why });
+            }
+            ObjectCheck::Same | ObjectCheck::Unreadable(_) => {}
+        }
+    }
     let broken = tally.broken(faults).into_iter();
     set_back
         .chain(of_values)
