@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::verify::{Verify, audited_values, view_violation};
+use super::verify::{audited_values, view_violation};
 use crate::audit::attestation::{SourceSummary, WITHOUT_PERSONS, highest_level, unbroken};
 use crate::audit::dsse::{Envelope, EnvelopeSignature};
 use crate::audit::grounds::grounds;
@@ -71,13 +71,8 @@ pub fn attest(repo: Repo, context: &Context, request: &Attest) -> Result<Answer<
     let key = AuditorKey::from_file(&request.key, &context.passphrase)?;
     refuse_member(&session, &key, &request.key)?;
     let name = choose_ref(&session, Some(&request.name))?;
-    let summary = summary_of(
-        &session,
-        context,
-        request,
-        &key,
-        &backed_value(&session, &name)?,
-    )?;
+    let value = backed_value(&session, &name)?;
+    let summary = summary_of(&session, context, request, &key, &value)?;
     let grounds = grounds(&session.loaded.tally, summary.charter, summary.decision);
     let levels = if grounds.overriders.is_empty() {
         summary.levels()
@@ -124,15 +119,8 @@ fn refuse_member(session: &Session, key: &AuditorKey, path: &Path) -> Result<()>
 /// # Errors
 /// If anything in the ledger or about this value would make `verify` fail.
 fn backed_value(session: &Session, name: &RefName) -> Result<RefAudit> {
-    let request = Verify {
-        refs: vec![name.to_string()],
-        at: None,
-        all_backed: true,
-        genesis: None,
-        limit: usize::MAX,
-    };
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    let mut values = audited_values(session, &request, &kept)?;
+    let mut values = audited_values(session, &[name.to_string()], None, &kept)?;
     // A branch of a clone can hold work that nobody has decided about.
     if values.iter().any(|audit| audit.place != Location::Here) {
         values.retain(|audit| audit.place != Location::Here);

@@ -19,9 +19,8 @@ use crate::client::error::{Error, Result, path_setting};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, check_whole, usual_remote};
 use crate::client::{Code, Context, NextStep};
-use crate::consensus::{BrokenSlot, Tally};
-use crate::id::{Digest, EntryId};
-use crate::ledger::EntryIndex;
+use crate::consensus::BrokenSlot;
+use crate::id::EntryId;
 use crate::reader::read_text;
 use crate::repo::Repo;
 use crate::store::{LoadError, read_other_copy};
@@ -101,47 +100,23 @@ impl Comparison {
     }
 }
 
-/// What this clone knew before it saw the other copy.
-struct Known {
-    /// The last entries of all lanes.
-    ends: Vec<EntryIndex>,
-    faults: BTreeSet<Digest>,
-    broken: BTreeSet<Digest>,
-}
-
-impl Known {
-    fn of(tally: &Tally) -> Self {
-        let dag = tally.dag();
-        Self {
-            ends: dag.authors().flat_map(|member| dag.tips(member)).collect(),
-            faults: tally.faults().iter().map(|fault| fault.id).collect(),
-            broken: tally.broken_slots().map(|slot| slot.id()).collect(),
-        }
-    }
-}
-
-/// Another copy of a ledger.
-enum Other {
-    /// A repository, as git understands it: the name of a remote, an absolute path, or an address.
-    Repository(String),
-    /// A file that says what a clone had seen.
-    Checkpoint(Envelope),
-}
-
 /// Compares this clone's copy of the ledger with another one. Checks every signature of both, and
 /// changes nothing here. The result is negative if the copies contradict each other.
 pub fn compare(repo: Repo, context: &Context, request: &Compare) -> Result<Answer<Comparison>> {
     check_whole(&repo)?;
-    match find_other(&repo, request)? {
-        Other::Repository(address) => {
-            let session = Session::open_afresh(repo.with_scratch_objects()?, context, None)?;
-            compare_repository(session, request, address)
-        }
-        Other::Checkpoint(envelope) => {
+    // The caller means first a remote, then a file or a directory, and last an address.
+    let mut address = request.other.clone();
+    if !repo.remote_exists(&address)?
+        && let Ok(path) = request.folder.join(&address).canonicalize()
+    {
+        if let Some(envelope) = read_envelope(&path)? {
             let session = Session::open_afresh(repo, context, None)?;
-            compare_checkpoint(session, request, &envelope)
+            return compare_checkpoint(session, request, &envelope);
         }
+        address = path_setting(&path)?;
     }
+    let session = Session::open_afresh(repo.with_scratch_objects()?, context, None)?;
+    compare_repository(session, request, address)
 }
 
 fn compare_repository(
@@ -150,7 +125,11 @@ fn compare_repository(
     address: String,
 ) -> Result<Answer<Comparison>> {
     session.check_complete()?;
-    let known = Known::of(&session.loaded.tally);
+    // What this clone knows before it sees the other copy.
+    let (tally, dag) = (&session.loaded.tally, session.loaded.tally.dag());
+    let ends: Vec<_> = dag.authors().flat_map(|member| dag.tips(member)).collect();
+    let known_faults = BTreeSet::from_iter(tally.faults().iter().map(|fault| fault.id));
+    let known_broken = BTreeSet::from_iter(tally.broken_slots().map(|slot| slot.id()));
     let ledger = session.ledger();
     let Session { repo, loaded, .. } = &mut session;
     let Some(copy) = read_other_copy(repo, loaded, &address)? else {
@@ -166,11 +145,11 @@ fn compare_repository(
     if let Some(version) = tally.upgrade_needed() {
         return Err(LoadError::UpgradeNeeded(version).into());
     }
-    let lanes = compare_lanes(tally.dag(), &known.ends, &copy.ends);
+    let lanes = compare_lanes(tally.dag(), &ends, &copy.ends);
     let mut faults = tally.faults();
     let mut broken = tally.broken(&faults);
-    faults.retain(|fault| !known.faults.contains(&fault.id));
-    broken.retain(|slot| !known.broken.contains(&slot.slot));
+    faults.retain(|fault| !known_faults.contains(&fault.id));
+    broken.retain(|slot| !known_broken.contains(&slot.slot));
     let view = Comparison {
         broken: Bounded::first(broken, request.limit),
         faults: first_faults(&faults, request.limit),
@@ -180,19 +159,14 @@ fn compare_repository(
     let is_usual = usual_remote(&session.repo)?.as_ref() == Some(&address);
     let answer = if view.is_contradiction() {
         Answer::no(Code::SplitView, view).next(NextStep::FetchFrom(address))
-    } else if view.damaged.is_empty() {
-        let fetch = if is_usual {
-            NextStep::Sync
-        } else {
-            NextStep::FetchFrom(address)
-        };
-        if view.lacks_entries() {
-            Answer::yes(view).next(fetch)
-        } else {
-            Answer::yes(view)
-        }
-    } else {
+    } else if !view.damaged.is_empty() {
         Answer::no(Code::Faults, view).next(NextStep::AskOperator)
+    } else if !view.lacks_entries() {
+        Answer::yes(view)
+    } else if is_usual {
+        Answer::yes(view).next(NextStep::Sync)
+    } else {
+        Answer::yes(view).next(NextStep::FetchFrom(address))
     };
     Ok(answer.notes(session.notes))
 }
@@ -239,22 +213,6 @@ fn checkpoint_error(error: CheckpointError) -> Error {
             Error::new(Code::BadProof, message).next(NextStep::DistrustFile)
         }
     }
-}
-
-/// Finds out what the caller means: first a remote, then a file or a directory, and last an
-/// address.
-fn find_other(repo: &Repo, request: &Compare) -> Result<Other> {
-    let other = &request.other;
-    if repo.remote_exists(other)? {
-        return Ok(Other::Repository(other.clone()));
-    }
-    let Ok(path) = request.folder.join(other).canonicalize() else {
-        return Ok(Other::Repository(other.clone()));
-    };
-    if let Some(envelope) = read_envelope(&path)? {
-        return Ok(Other::Checkpoint(envelope));
-    }
-    Ok(Other::Repository(path_setting(&path)?))
 }
 
 /// Reads an envelope. Returns `None` for what Git can read: a directory, a bundle, and the file

@@ -18,7 +18,7 @@ use crate::consensus::{BrokenSlot, own_tips};
 use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::Repo;
-use crate::store::{KeptRemotes, LaneEvent, lane_regressions};
+use crate::store::{LaneEvent, lane_regressions};
 
 /// Which faults to list.
 #[derive(Debug, Clone)]
@@ -114,17 +114,24 @@ pub struct ForkEnds {
 /// Lists faults. Checks every signature again. The result is negative if something was found.
 pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<FaultsView>> {
     let mut session = Session::open_whole(repo, context)?;
-    let mut observed = match &request.remote {
-        Some(remote) => ask(&mut session, remote)?,
-        None => Vec::new(),
-    };
+    let mut observed = Vec::new();
+    if let Some(remote) = &request.remote {
+        for event in session.exchange_with(remote)?.events {
+            observed.push(observe(&session.loaded.refs, Some(remote), event));
+        }
+    }
     // What was not fetched can hold faults.
     let is_incomplete = observed
         .iter()
         .any(|seen| seen.what == ObservationKind::NotFetched);
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    observed.extend(seen_before(&session, &kept, request.remote.as_deref()));
     let refs = &session.loaded.refs;
+    // What the remotes showed when they were asked last, without the one that was asked just now.
+    for found in lane_regressions(&session.loaded, &kept) {
+        if request.remote.as_ref() != Some(&found.remote) {
+            observed.push(observe(refs, Some(&found.remote), found.event));
+        }
+    }
     let problems = session.loaded.problems.iter().cloned();
     observed.extend(problems.map(|problem| observe(refs, None, LaneEvent::Bad(problem))));
     let tally = &session.loaded.tally;
@@ -165,26 +172,6 @@ pub fn faults(repo: Repo, context: &Context, request: &Faults) -> Result<Answer<
     };
     let former = session.former_remotes(&kept)?;
     Ok(answer.notes(session.notes).notes(former))
-}
-
-/// Syncs with a remote, and returns the irregularities that the sync found.
-fn ask(session: &mut Session, remote: &str) -> Result<Vec<Observation>> {
-    let exchanged = session.exchange_with(remote)?;
-    let refs = &session.loaded.refs;
-    let events = exchanged.events.into_iter();
-    Ok(events
-        .map(|event| observe(refs, Some(remote), event))
-        .collect())
-}
-
-/// What the remotes showed when they were asked last, without the one that was asked just now.
-fn seen_before(session: &Session, kept: &KeptRemotes, asked: Option<&str>) -> Vec<Observation> {
-    let refs = &session.loaded.refs;
-    let regressions = lane_regressions(&session.loaded, kept).into_iter();
-    regressions
-        .filter(|found| asked != Some(found.remote.as_str()))
-        .map(|found| observe(refs, Some(&found.remote), found.event))
-        .collect()
 }
 
 fn observe(refs: &LedgerRefs, remote: Option<&str>, event: LaneEvent) -> Observation {

@@ -256,16 +256,13 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
     }
     let names_whole_id = asked.is_some_and(|asked| asked == ledger.to_string());
     let kept = session.kept_remotes(&session.loaded.tips)?;
-    let refs = audited_values(&session, request, &kept)?;
+    let refs = audited_values(&session, &request.refs, request.at.as_deref(), &kept)?;
     let policy = Strictness {
         refs_named: !request.refs.is_empty(),
         all_backed: request.all_backed,
     };
-    let watcher = session.repo.watcher();
     let loaded = &session.loaded;
-    let found = crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
-        watcher.at("Auditing decisions", done, Some(of));
-    });
+    let found = verify_with_progress(&session, refs, policy);
     let next = match found.violations.as_slice() {
         [] => old_branch(&found, policy)
             .map(|(name, value)| follow(&session, &name, value))
@@ -309,13 +306,30 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         .notes(not_compared))
 }
 
-/// The values to check, with the decisions that they were moved back from.
-pub(crate) fn audited_values(
+/// Checks these values and the whole ledger, and reports the progress.
+pub(super) fn verify_with_progress(
     session: &Session,
-    request: &Verify,
+    refs: Vec<RefAudit>,
+    policy: Strictness,
+) -> Verification {
+    let (loaded, watcher) = (&session.loaded, session.repo.watcher());
+    crate::audit::verify(&loaded.tally, loaded.objects(), refs, policy, |done, of| {
+        watcher.at("Auditing decisions", done, Some(of));
+    })
+}
+
+/// The values to check, with the decisions that they were moved back from. `names` and `at` are as
+/// in [`Verify`].
+pub(super) fn audited_values(
+    session: &Session,
+    names: &[String],
+    at: Option<&str>,
     kept: &KeptRemotes,
 ) -> Result<Vec<RefAudit>> {
-    let mut refs = audit_refs(session, request, kept)?;
+    let mut refs = match at {
+        Some(commit) => Vec::from_iter(audit_commit(session, names, commit)?),
+        None => audit_refs(session, names, kept)?,
+    };
     mark_older(session, &mut refs)?;
     let holder = holder(&session.repo)?;
     for audit in &mut refs {
@@ -363,40 +377,35 @@ fn holder(repo: &Repo) -> Result<Holder> {
     })
 }
 
+/// A commit as the value of the one ref that is named.
+fn audit_commit(session: &Session, names: &[String], commit: &str) -> Result<Option<RefAudit>> {
+    let [name] = names else {
+        let message = "A commit can be verified as the value of one ref only.";
+        return Err(Error::new(Code::Usage, message));
+    };
+    let name = choose_ref(session, Some(name))?;
+    let value = session.repo.resolve(commit)?.ok_or_else(|| {
+        let message = format!("{commit:?} does not name a commit here.");
+        Error::new(Code::NotFound, message)
+    })?;
+    let place = Location::Named(commit.to_owned());
+    Ok(audit_ref(&session.loaded.tally, &name, place, Some(value)))
+}
+
 /// The values to check: of the named refs, or of all protected refs that are known.
-fn audit_refs(session: &Session, request: &Verify, kept: &KeptRemotes) -> Result<Vec<RefAudit>> {
+fn audit_refs(session: &Session, names: &[String], kept: &KeptRemotes) -> Result<Vec<RefAudit>> {
     let tally = &session.loaded.tally;
-    if let Some(commit) = &request.at {
-        let [name] = request.refs.as_slice() else {
-            let message = "A commit can be verified as the value of one ref only.";
-            return Err(Error::new(Code::Usage, message));
-        };
-        let name = choose_ref(session, Some(name))?;
-        let value = session.repo.resolve(commit)?.ok_or_else(|| {
-            let message = format!("{commit:?} does not name a commit here.");
-            Error::new(Code::NotFound, message)
-        })?;
-        let place = Location::Named(commit.clone());
-        let audit = audit_ref(tally, &name, place, Some(value));
-        return Ok(audit.into_iter().collect());
-    }
     let remote = usual_remote(&session.repo)?;
     let known = known_values(&session.loaded, kept, remote.as_deref())?;
     let mut values = Vec::new();
-    if request.refs.is_empty() {
+    for asked in names {
+        values.extend(match ref_of_remote(session, asked)? {
+            Some((remote, name)) => values_at(session, &known, &remote, &name)?,
+            None => values_of(&known, &choose_ref(session, Some(asked))?),
+        });
+    }
+    if names.is_empty() {
         values = known;
-    } else {
-        for asked in &request.refs {
-            match ref_of_remote(session, asked)? {
-                Some((remote, name)) => {
-                    values.extend(values_at(session, &known, &remote, &name)?);
-                }
-                None => {
-                    let name = choose_ref(session, Some(asked))?;
-                    values.extend(values_of(&known, &name));
-                }
-            }
-        }
     }
     let audits = values
         .into_iter()
@@ -452,19 +461,13 @@ fn values_at(
     // No lanes came from this remote, but Git may have fetched its branches.
     for full_name in tracking {
         if let Some(value) = session.repo.read(&full_name)? {
-            values.push(ProtectedValue {
-                name: name.clone(),
-                place: Location::Tracking(full_name),
-                value: Some(value),
-            });
+            let place = Location::Tracking(full_name);
+            values.push(ProtectedValue::new(name.clone(), place, Some(value)));
         }
     }
     if values.is_empty() {
-        values.push(ProtectedValue {
-            name: name.clone(),
-            place: Location::Remote(remote.to_owned()),
-            value: None,
-        });
+        let place = Location::Remote(remote.to_owned());
+        values.push(ProtectedValue::new(name.clone(), place, None));
     }
     Ok(values)
 }
@@ -673,7 +676,14 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
         (Backing::NothingLanded, _) => NextStep::Land(None),
         // No gate guards a branch of a clone, so the commits on it are work of this clone.
         (Backing::NotBacked, Some(_)) if is_here => NextStep::ProposeOwnWork(name.clone()),
-        (Backing::NotBacked, _) if !is_here => restore(session, name),
+        // Members give the ref of the remote its decided value again, unless a deletion was decided.
+        (Backing::NotBacked, _) if !is_here => match last_decided(session, name) {
+            Some(to) => NextStep::ProposeDecidedValue {
+                name: name.clone(),
+                to,
+            },
+            None => NextStep::FindWhoMovedIt,
+        },
         _ => NextStep::FindWhoMovedIt,
     })
 }
@@ -683,18 +693,6 @@ fn last_decided(session: &Session, name: &RefName) -> Option<Oid> {
     let tally = &session.loaded.tally;
     let slot = tally.next_slot(&Subject::from(name.clone()))?;
     tally.ref_change(slot.base)?.to
-}
-
-/// How members give a ref of a remote its decided value again.
-fn restore(session: &Session, name: &RefName) -> NextStep {
-    match last_decided(session, name) {
-        Some(to) => NextStep::ProposeDecidedValue {
-            name: name.clone(),
-            to,
-        },
-        // A deletion was decided.
-        None => NextStep::FindWhoMovedIt,
-    }
 }
 
 /// How a branch of this clone gets the value that the remote shows.

@@ -114,23 +114,31 @@ pub fn why(session: &Session, request: &Why) -> Result<Answer<WhyView>> {
     if let Some(id) = proposal_with_prefix(session, &request.asked)? {
         return explain_proposal(session, id);
     }
-    let (name, value) = match &request.name {
+    let asked = match &request.name {
+        Some(asked) => Some(asked.clone()),
+        None => match session.branch_of("HEAD")? {
+            Some(own) if session.is_shared(&own)? => Some(own),
+            _ => None,
+        },
+    };
+    let (name, value) = match &asked {
         Some(asked) => {
             let name = choose_ref(session, Some(asked))?;
             let value = existing_value(session, &name)?;
             (name, value)
         }
-        None => implied_ref(session)?,
+        None => first_ref(session)?,
     };
     let mut history = RefHistory::new(&session.loaded.tally, session.loaded.objects(), &name);
-    let (path, origins) = match parse_query(session, request, value)? {
+    let (path, mut origins) = match parse_query(session, request, value)? {
         Query::Commit(commit) => (None, vec![Origin::new(Some(commit))]),
         Query::File(path, lines) => {
             let origins = origins_of_lines(session, value, &path, lines, &mut history)?;
             (Some(path), origins)
         }
     };
-    let answer = explain(session, (name, value), path, origins, history)?;
+    trace_origins(session, (&name, value), &mut origins, history)?;
+    let answer = explain(session, (name, value), path, origins)?;
     match suggest_other_branch(session, request, &answer.view)? {
         Some(next) => Ok(answer.next(next)),
         None => Ok(answer),
@@ -168,10 +176,8 @@ fn explain(
     session: &Session,
     (name, value): (RefName, Oid),
     path: Option<String>,
-    mut origins: Vec<Origin>,
-    history: RefHistory<'_>,
+    origins: Vec<Origin>,
 ) -> Result<Answer<WhyView>> {
-    trace_origins(session, (&name, value), &mut origins, history)?;
     let decided = origins
         .iter()
         .filter(|origin| origin.state == OriginState::Decided);
@@ -355,17 +361,6 @@ fn existing_value(session: &Session, name: &RefName) -> Result<Oid> {
     })
 }
 
-/// The ref of a request that names none, and its value.
-fn implied_ref(session: &Session) -> Result<(RefName, Oid)> {
-    let own = match session.branch_of("HEAD")? {
-        Some(own) if session.is_shared(&own)? => own,
-        _ => return first_ref(session),
-    };
-    let name = choose_ref(session, Some(&own))?;
-    let value = existing_value(session, &name)?;
-    Ok((name, value))
-}
-
 /// The first protected ref that exists, in the order of the charter, and its value.
 fn first_ref(session: &Session) -> Result<(RefName, Oid)> {
     let (_, charter) = session.charter()?;
@@ -507,13 +502,9 @@ fn origins_of_lines(
         }
     }
     let mut found: Vec<Origin> = Vec::new();
-    if let (Some((first, _)), Some((last, _))) = (wanted.first_key_value(), wanted.last_key_value())
-    {
-        let range = LineRange {
-            first: *first,
-            last: *last,
-        };
-        for line in blame_and_read_ahead(session, value, path, range, history)? {
+    if let (Some(first), Some(last)) = (wanted.keys().next(), wanted.keys().next_back()) {
+        let blame = || session.repo.blame(value, path, *first, *last);
+        for line in read_ahead_during(history, blame)? {
             if let Some(asked) = wanted.get(&line.number) {
                 add_line(&mut found, path, *asked, line);
             }
@@ -531,21 +522,15 @@ fn origins_of_lines(
 
 /// Runs `git blame`, and reads the history of decisions meanwhile. A slow blame means old lines,
 /// and old lines need more of the history.
-fn blame_and_read_ahead(
-    session: &Session,
-    value: Oid,
-    path: &str,
-    lines: LineRange,
-    history: &mut RefHistory<'_>,
-) -> Result<Vec<BlamedLine>> {
+fn read_ahead_during<T>(history: &mut RefHistory<'_>, blame: impl FnOnce() -> T) -> T {
     let is_done = AtomicBool::new(false);
     std::thread::scope(|scope| {
         let reader = scope.spawn(|| history.read_ahead(|| is_done.load(Relaxed)));
-        let blamed = session.repo.blame(value, path, lines.first, lines.last);
+        let blamed = blame();
         is_done.store(true, Relaxed);
         // A damaged snapshot unwinds the stack with a value that the caller has to see.
         reader.join().unwrap_or_else(|cause| resume_unwind(cause));
-        Ok(blamed?)
+        blamed
     })
 }
 

@@ -10,13 +10,13 @@ use std::collections::{BTreeSet, HashMap};
 
 use super::fault::FaultView;
 use super::unexplained::unexplained_moves;
-use super::verify::{Verify, audited_values, view_violation};
+use super::verify::{audited_values, verify_with_progress, view_violation};
 use crate::analysis::flow::Flow;
 use crate::analysis::reviewers::reviewers;
+use crate::audit::Strictness;
 use crate::audit::review_records::review_records;
 use crate::audit::sample::draw;
 use crate::audit::weakening::weakenings;
-use crate::audit::{Strictness, Verification};
 use crate::charter::{Charter, Member, MemberKind, RefName};
 use crate::client::answer::Answer;
 use crate::client::changes::proposal::ProposalState;
@@ -123,7 +123,10 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
     let tally = &session.loaded.tally;
     let moments = Moments::new(tally);
     let period = Period::read(&moments, request.from.as_deref(), request.to.as_deref())?;
-    let verified = verified(session)?;
+    // The whole ledger and all known values, as `verify` checks them without arguments.
+    let kept = session.kept_remotes(&session.loaded.tips)?;
+    let refs = audited_values(session, &[], None, &kept)?;
+    let verified = verify_with_progress(session, refs, Strictness::default());
 
     let all = decided(tally, &moments, &verified.decisions);
     let unexplained = unexplained_moves(session)?;
@@ -156,13 +159,23 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         .violations
         .iter()
         .map(|it| view_violation(session, it));
-    let exceptions = exceptions(&rows, session.charter()?.1.version().has_policy);
+    let mut population = population(tally, &rows, outside_period, other_refs);
+    for moved in unexplained {
+        if is_about(&moved.name) && reaches_into(&period, session, &moments, &moved) {
+            population.unexplained.push(moved);
+        }
+    }
+    let values = verified.refs.iter().filter(|value| is_about(&value.name));
+    population.values = values.cloned().collect();
+    let (_, charter) = session.charter()?;
+    let exceptions = exceptions(&rows, charter.version().has_policy);
     let mut not_shown = Vec::new();
     if !session.pinned {
         not_shown.push(UNPINNED);
     }
     let mut found = exceptions.iter();
-    if has_no_person(session.charter()?.1)
+    let mut members = charter.members().iter();
+    if members.all(|member| member.kind != MemberKind::Human)
         && found.any(|found| found.question == AgentsOnly && !found.decisions.is_empty())
     {
         not_shown.push(NO_PERSON);
@@ -173,24 +186,7 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         pinned: session.pinned,
         from: request.from.clone(),
         to: request.to.clone(),
-        population: Population {
-            listed: rows.len(),
-            outside_period,
-            other_refs,
-            unexplained: unexplained
-                .into_iter()
-                .filter(|moved| is_about(&moved.name))
-                .filter(|moved| reaches_into(&period, session, &moments, moved))
-                .collect(),
-            values: verified
-                .refs
-                .iter()
-                .filter(|value| is_about(&value.name))
-                .cloned()
-                .collect(),
-            ..population(tally, &rows)
-        }
-        .checked(),
+        population,
         violations: violations
             .filter(|found| found.name.as_ref().is_none_or(is_about))
             .collect(),
@@ -200,8 +196,8 @@ pub(crate) fn report_of(session: &Session, request: &Audit) -> Result<Report> {
         delays: delays(&rows),
         matrix: approval_matrix(&rows),
         reviewers: None,
-        charters: charters(tally, &moments),
-        flow: Flow::of(session.charter()?.1).steps().to_vec(),
+        charters: charter_periods(tally),
+        flow: Flow::of(charter).steps().to_vec(),
         sample,
         decisions: rows,
         not_shown,
@@ -214,48 +210,13 @@ fn belongs_to(period: &Period, moment: Option<Moment>) -> bool {
     moment.is_none_or(|moment| period.contains(moment))
 }
 
-/// Whether the charter in force calls none of its members a person.
-fn has_no_person(charter: &Charter) -> bool {
-    let mut members = charter.members().iter();
-    members.all(|member| member.kind != MemberKind::Human)
-}
-
-/// Verifies the whole ledger and all known values, as `verify` does without arguments.
-fn verified(session: &Session) -> Result<Verification> {
-    let request = Verify {
-        refs: Vec::new(),
-        at: None,
-        all_backed: false,
-        genesis: None,
-        limit: usize::MAX,
-    };
-    let kept = session.kept_remotes(&session.loaded.tips)?;
-    let refs = audited_values(session, &request, &kept)?;
-    let watcher = session.repo.watcher();
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    Ok(crate::audit::verify(
-        tally,
-        objects,
-        refs,
-        Strictness::default(),
-        |done, of| watcher.at("Auditing decisions", done, Some(of)),
-    ))
-}
-
-impl Population {
-    /// Sets `is_complete` according to whether the counts add up.
-    fn checked(self) -> Self {
-        let counted = self.listed + self.outside_period + self.other_refs;
-        let by_subject: usize = self.subjects.iter().map(|count| count.decided).sum();
-        Self {
-            is_complete: counted == self.decided && by_subject == self.decided,
-            ..self
-        }
-    }
-}
-
-/// Counts what the ledger has, apart from the list of rows.
-fn population(tally: &Tally, rows: &[DecisionRow]) -> Population {
+/// Counts what the ledger has, apart from the list of rows. Lists no values and no moves.
+fn population(
+    tally: &Tally,
+    rows: &[DecisionRow],
+    outside_period: usize,
+    other_refs: usize,
+) -> Population {
     let mut decided: HashMap<&Subject, usize> = HashMap::new();
     for proposal in tally.proposals() {
         if tally.is_decided(proposal.id) || carrying_batch(tally, proposal.id).is_some() {
@@ -281,12 +242,14 @@ fn population(tally: &Tally, rows: &[DecisionRow]) -> Population {
             entry: entry.id,
         }
     });
+    let total = decided.values().sum();
+    let by_subject: usize = tally.subjects().filter_map(|it| decided.get(it)).sum();
     Population {
-        decided: decided.values().sum(),
-        listed: 0,
-        outside_period: 0,
-        other_refs: 0,
-        is_complete: false,
+        decided: total,
+        listed: rows.len(),
+        outside_period,
+        other_refs,
+        is_complete: rows.len() + outside_period + other_refs == total && by_subject == total,
         entries: dag.entries().len(),
         lanes: lanes.collect(),
         subjects: subjects.collect(),
@@ -306,12 +269,11 @@ fn reaches_into(
     moved: &UnexplainedMove,
 ) -> bool {
     let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let moment_of = |id| moments.of_decision(&tally.decision(id)?);
-    let Some(end) = moment_of(moved.before) else {
+    let Some(end) = moments.of_decision(moved.before) else {
         return true;
     };
     let base = tally.ref_change(moved.before).map(|change| change.base);
-    let decided = base.and_then(moment_of).map(|moment| moment.time);
+    let decided = base.and_then(|id| Some(moments.of_decision(id)?.time));
     // Without the time of the commit, the move can date back to the decision before it.
     let committed = moved.found.and_then(|it| objects.commit_time(it).ok());
     let time = decided.max(committed).unwrap_or(end.time).min(end.time);
@@ -340,46 +302,36 @@ fn undecided(
         first == proposal.id || !listed.contains(&first)
     });
     let standing = session.ref_standing(all.iter().map(|(proposal, _)| proposal.id))?;
-    let mut found: Vec<_> = all
-        .into_iter()
-        .map(|(proposal, state)| {
-            let state = if tally.is_withdrawn(proposal.id) {
-                ProposalState::Withdrawn
-            } else {
-                session.proposal_state(proposal.id, state, &standing)
-            };
-            Undecided {
-                proposal: proposal.id,
-                subject: proposal.slot.subject.clone(),
-                title: tally.content(proposal).title().to_owned(),
-                proposer: proposal.author.clone(),
-                proposed: rfc3339(tally.dag().entry(proposal.place.entry).time),
-                state,
-            }
-        })
-        .collect();
+    let mut found = Vec::new();
+    for (proposal, state) in all {
+        let state = if tally.is_withdrawn(proposal.id) {
+            ProposalState::Withdrawn
+        } else {
+            session.proposal_state(proposal.id, state, &standing)
+        };
+        found.push(Undecided {
+            proposal: proposal.id,
+            subject: proposal.slot.subject.clone(),
+            title: tally.content(proposal).title().to_owned(),
+            proposer: proposal.author.clone(),
+            proposed: rfc3339(tally.dag().entry(proposal.place.entry).time),
+            state,
+        });
+    }
     found.sort_by(|a, b| (&a.proposed, a.proposal).cmp(&(&b.proposed, b.proposal)));
     Ok(found)
 }
 
-/// The charters that were in force, the first one first.
-pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
-    charters(tally, &Moments::new(tally))
-}
-
 /// Lists the charters that were in force, the first one first.
-fn charters(tally: &Tally, moments: &Moments<'_>) -> Vec<CharterPeriod> {
+pub(crate) fn charter_periods(tally: &Tally) -> Vec<CharterPeriod> {
+    let moments = Moments::new(tally);
     let mut lineage: Vec<_> = tally.dag().lineage(tally.charter_in_force()).collect();
     lineage.reverse();
     let mut before: Option<&Charter> = None;
     let mut found = Vec::new();
     for (id, node) in lineage {
         let charter = &node.charter;
-        let decision = tally.decision(id);
-        let since = match &decision {
-            Some(decision) => moments.of_decision(decision),
-            None => moments.of_entry(id),
-        };
+        let since = moments.of_decision_or_entry(id);
         let change = tally.charter_change(id);
         let mut changes = before.map_or(Vec::new(), |before| charter_changes(before, charter));
         for weakening in weakenings(tally, id).iter().filter(|it| !it.is_dropped) {

@@ -1,9 +1,11 @@
 //! The period of a report: between two dates, or between two entries.
 
+use std::collections::HashMap;
+
 use crate::client::error::{Error, Result};
 use crate::client::session::find_id;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Decision, Tally};
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
 use crate::time::parse_date;
@@ -20,38 +22,42 @@ pub(super) struct Moment {
 /// The moments of all entries.
 pub(super) struct Moments<'a> {
     tally: &'a Tally,
-    places: Vec<(EntryIndex, usize)>,
+    places: HashMap<EntryIndex, usize>,
 }
 
 impl<'a> Moments<'a> {
     pub fn new(tally: &'a Tally) -> Self {
         let history = tally.dag().history().into_iter().enumerate();
-        let mut places: Vec<_> = history.map(|(place, index)| (index, place)).collect();
-        places.sort_unstable();
+        let places = history.map(|(place, index)| (index, place)).collect();
         Self { tally, places }
     }
 
     /// The moment of an entry.
     pub fn of_entry(&self, id: EntryId) -> Option<Moment> {
         let index = self.tally.dag().find(id)?;
-        let found = self
-            .places
-            .binary_search_by_key(&index, |(index, _)| *index);
-        let (_, place) = self.places.get(found.ok()?)?;
         Some(Moment {
-            place: *place,
+            place: *self.places.get(&index)?,
             time: self.tally.dag().entry(index).time,
         })
     }
 
-    /// The moment at which a quorum had precommitted the proposal.
-    pub fn of_decision(&self, decision: &Decision) -> Option<Moment> {
+    /// The moment at which a quorum had precommitted the proposal. `None` if it is not decided.
+    pub fn of_decision(&self, id: EntryId) -> Option<Moment> {
+        let decision = self.tally.decision(id)?;
         let entries = decision.precommits.values();
         let mut votes: Vec<_> = entries.filter_map(|id| self.of_entry(*id)).collect();
         votes.sort_unstable();
         let charter = self.tally.dag().charter(decision.charter)?;
         let last = charter.charter.threshold().q.checked_sub(1)?;
         votes.get(last).copied()
+    }
+
+    /// The moment of the decision for a decided proposal, and otherwise that of the entry.
+    pub fn of_decision_or_entry(&self, id: EntryId) -> Option<Moment> {
+        match self.tally.decision(id) {
+            Some(_) => self.of_decision(id),
+            None => self.of_entry(id),
+        }
     }
 }
 
@@ -114,12 +120,7 @@ fn read_bound(moments: &Moments<'_>, text: &str, is_end: bool) -> Result<Bound> 
     let tally = moments.tally;
     let ids = tally.dag().entries().map(|(_, entry)| entry.id);
     let id = find_id(text, "entry", ids)?;
-    let decided = tally.decision(id);
-    let moment = match &decided {
-        Some(decision) => moments.of_decision(decision),
-        None => moments.of_entry(id),
-    };
-    match moment {
+    match moments.of_decision_or_entry(id) {
         Some(moment) => Ok(Bound::Place(moment.place)),
         None => Err(Error::internal(format!(
             "Entry {id} has no position in the ledger."

@@ -51,9 +51,7 @@ pub(super) fn decided<'a>(
 ) -> Vec<Decided<'a>> {
     let mut all = Vec::new();
     for decision in decisions {
-        let found = tally.decision(decision.proposal);
-        let moment = found.and_then(|found| moments.of_decision(&found));
-        all.push((moment, decision));
+        all.push((moments.of_decision(decision.proposal), decision));
     }
     all.sort_by_key(|(moment, decision)| (*moment, decision.proposal));
     let mut listed = Vec::new();

@@ -56,14 +56,9 @@ impl NewDirectory {
 
     /// Writes a file. The parts of its name are separated by slashes.
     pub fn write(&mut self, name: &str, content: &[u8]) -> Result<()> {
-        let path = self.staging.path().join(name);
-        write_durably(&path, content).map_err(|error| Error::file(&path, error))?;
-        let file = FileDigest {
-            bytes: content.len() as u64,
-            sha256: Digest::of(content),
-        };
-        self.files.insert(name.to_owned(), file);
-        Ok(())
+        self.write_with(name, |path| {
+            write_durably(path, content).map_err(|error| Error::file(path, error))
+        })
     }
 
     /// Lets `write` make a file that can be too large for memory.
