@@ -21,9 +21,7 @@ pub fn doctor(repo: &Repo) -> Result<Answer<Diagnosis>> {
     if diagnosis.is_sound() {
         return Ok(Answer::yes(diagnosis));
     }
-    let mend = {
-        let mut mends = diagnosis.unproven().map(|finding| finding.mend.as_str());
-        mends.find(|mend| !mend.is_empty()).map(str::to_owned)
-    };
-    Ok(Answer::no(Code::NotSound, diagnosis).next(mend.map(NextStep::Do)))
+    let first = diagnosis.unproven().find(|it| !it.mend.is_empty());
+    let next = first.map(|finding| NextStep::Do(finding.mend.clone()));
+    Ok(Answer::no(Code::NotSound, diagnosis).next(next))
 }

@@ -96,7 +96,9 @@ pub(crate) fn init_as(
             if let Some(remote) = &remote {
                 refuse_second_ledger(repo, remote)?;
             }
-            founder.found(repo, context, request)?
+            let (ledger, genesis) = founder.sign_genesis(repo, context, request, None)?;
+            repo.transaction(&[RefEdit::create(LedgerRefs::of(ledger).genesis(), genesis)])?;
+            ledger
         }
         [one] if matches_request(repo, *one, request)? => *one,
         [ledger, ..] => {
@@ -118,7 +120,8 @@ pub(crate) fn init_as(
         return Err(error);
     }
     remember_remote(repo, request.remote.as_deref())?;
-    let view = founded(request, &founder, ledger, !here.is_empty(), remote);
+    let existing = !here.is_empty();
+    let view = founded(&request.charter, founder.key, ledger, existing, remote);
     let mut notes: Vec<_> = view.warnings.iter().cloned().map(Note::Charter).collect();
     notes.extend(missing_refs(repo, &view.protect)?);
     notes.push(Note::NeedsGate);
@@ -127,37 +130,36 @@ pub(crate) fn init_as(
         .notes(notes))
 }
 
-/// Builds the view of a new ledger.
+/// Builds the view of a ledger. `key` is that of its creator.
 pub(crate) fn founded(
-    request: &Init,
-    founder: &Creator<'_>,
+    charter: &Charter,
+    key: PublicKey,
     ledger: EntryId,
     existing: bool,
     pushed_to: Option<String>,
 ) -> Founded {
-    let threshold = request.charter.threshold();
+    let threshold = charter.threshold();
     Founded {
         ledger,
         existing,
         n: threshold.n,
         f: threshold.f,
         q: threshold.q,
-        protect: request.charter.protected().to_vec(),
-        key: founder.key,
+        protect: charter.protected().to_vec(),
+        key,
         pushed_to,
-        warnings: all_charter_warnings(&request.charter),
+        warnings: all_charter_warnings(charter),
     }
 }
 
 /// The member that creates a ledger, with its key and signer.
-pub(crate) struct Creator<'a> {
-    name: &'a MemberName,
-    key: PublicKey,
+pub(crate) struct Creator {
+    pub key: PublicKey,
     signer: Signer,
 }
 
-impl<'a> Creator<'a> {
-    pub(crate) fn open(context: &Context, request: &'a Init) -> Result<Self> {
+impl Creator {
+    pub(crate) fn open(context: &Context, request: &Init) -> Result<Self> {
         let name = &request.founder;
         let Some(member) = request.charter.member(name) else {
             let message =
@@ -178,17 +180,9 @@ impl<'a> Creator<'a> {
             return Err(Error::new(Code::WrongKey, message));
         }
         Ok(Self {
-            name,
             key: member.key,
             signer,
         })
-    }
-
-    /// Signs the genesis entry and writes it to its ref.
-    fn found(&self, repo: &Repo, context: &Context, request: &Init) -> Result<EntryId> {
-        let (ledger, genesis) = self.sign_genesis(repo, context, request, None)?;
-        repo.transaction(&[RefEdit::create(LedgerRefs::of(ledger).genesis(), genesis)])?;
-        Ok(ledger)
     }
 
     /// Signs the genesis entry and stores it. No ref leads to it yet.
@@ -203,7 +197,7 @@ impl<'a> Creator<'a> {
         let payload = GenesisPayload {
             succeeds,
             charter: request.charter.clone(),
-            member: self.name.clone(),
+            member: request.founder.clone(),
             nonce: request.nonce,
             v: request.charter.version().number,
         };

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::client::answer::Answer;
-use crate::client::error::{Error, Result};
+use crate::client::error::{Error, Result, path_setting};
 use crate::client::session::usual_remote;
 use crate::client::{Code, NextStep, Note};
 use crate::doctor::{TRIAL_PUSH, try_single_hook};
@@ -56,8 +56,10 @@ pub fn install(repo: &Repo, request: &Install) -> Result<Answer<Installed>> {
     let repo = &repo.with_lasting_settings();
     match request {
         Install::Clone { program, remote } => {
+            // Hooks run in other directories, so they can call a program by an absolute path only.
+            path_setting(program)?;
             let options = CloneOptions {
-                program: checked_program_path(program)?,
+                program: program.clone(),
                 remote: configured_remote(with_command_settings, remote.as_deref())?,
             };
             let installed = install::install_clone(repo, &options)?;
@@ -89,7 +91,7 @@ pub fn install_gate(
     form: &GateForm,
 ) -> Result<Answer<Installed>> {
     let server = &repo.with_lasting_settings();
-    checked_program_path(&options.program)?;
+    path_setting(&options.program)?;
     let installed = install::install_gate(server, options, form)?;
     let mut notes = Vec::new();
     if !installed.founded {
@@ -158,28 +160,19 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
     Ok(Answer::yes(removed))
 }
 
-/// Hooks run in other directories, so they can call a program by an absolute path only.
-fn checked_program_path(program: &std::path::Path) -> Result<PathBuf> {
-    crate::client::error::path_setting(program)?;
-    Ok(program.to_owned())
-}
-
 /// The remote to fetch from. It needs a name, because an address has no settings. `None` if none
 /// is chosen.
 fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
-    if let Some(name) = asked
-        && !repo.remote_exists(name)?
-    {
-        let message = format!("No remote {name:?} is configured here.");
-        return Err(Error::new(Code::NoRemote, message).next(NextStep::ListRemotes));
-    }
-    let chosen = match asked {
-        Some(name) => Some(name.to_owned()),
-        None => usual_remote(repo)?,
-    };
-    match chosen {
-        Some(name) if repo.remote_exists(&name)? => Ok(Some(name)),
-        _ => Ok(None),
+    match asked {
+        Some(name) if repo.remote_exists(name)? => Ok(Some(name.to_owned())),
+        Some(name) => {
+            let message = format!("No remote {name:?} is configured here.");
+            Err(Error::new(Code::NoRemote, message).next(NextStep::ListRemotes))
+        }
+        None => match usual_remote(repo)? {
+            Some(name) if repo.remote_exists(&name)? => Ok(Some(name)),
+            _ => Ok(None),
+        },
     }
 }
 
@@ -237,15 +230,11 @@ impl From<InstallError> for Error {
             ),
             InstallError::Repo(_) => (Code::Git, None),
         };
-        match error {
-            InstallError::Repo(error) => error.into(),
-            error => {
-                let failure = Error::of(code, error);
-                match next {
-                    Some(next) => failure.next(next),
-                    None => failure,
-                }
-            }
+        if let InstallError::Repo(error) = error {
+            return error.into();
         }
+        let mut failure = Error::of(code, error);
+        failure.next = next.map(Box::new);
+        failure
     }
 }

@@ -64,10 +64,10 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     } else {
         choose_remote(repo, request.options.remote.as_deref())?
     };
-    let choice = Choice::make(repo, request.genesis.as_deref(), remote.as_deref())?;
+    let (ledger, pinned) = choose_ledger(repo, request.genesis.as_deref(), remote.as_deref())?;
     let before = pinned_ledger(&repo.with_lasting_settings())?;
-    remember(repo, choice.ledger, None)?;
-    let joined = fetch_and_join(repo, context, request, choice, remote.as_deref());
+    remember(repo, ledger, None)?;
+    let joined = fetch_and_join(repo, context, request, ledger, pinned, remote.as_deref());
     match &joined {
         Ok(_) => remember_remote(repo, request.options.remote.as_deref())?,
         Err(_) if before.is_none() => repo.unset_config("quorum.ledger")?,
@@ -76,65 +76,47 @@ pub fn join(repo: &Repo, context: &Context, request: &Join) -> Result<Answer<Joi
     joined
 }
 
-/// The ledger to pin, and how it was chosen.
-#[derive(Clone, Copy)]
-struct Choice {
-    ledger: EntryId,
-    pinned: Pinned,
-}
-
-impl Choice {
-    /// Fetches the genesis entries of the remote, and chooses one ledger.
-    fn make(repo: &Repo, asked: Option<&str>, remote: Option<&str>) -> Result<Choice> {
-        let here = match remote {
-            Some(remote) => fetch_genesis(repo, remote)?,
-            None => find_ledgers(repo)?,
-        };
-        let pin = pinned_ledger(repo)?;
-        let typed = match (asked, pin) {
-            (Some(typed), _) => typed.to_owned(),
-            (None, Some(pin)) => pin.to_string(),
-            (None, None) => return Choice::only(here, remote),
-        };
-        let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
-            if error.code == Code::NotFound {
-                error.next(NextStep::AskFounder)
-            } else {
-                error
-            }
-        })?;
-        if let Some(pin) = pin
-            && pin != ledger
-        {
-            let message = format!("This clone is pinned to ledger {pin}.");
-            return Err(Error::new(Code::OtherLedger, message).next(NextStep::Unpin));
+/// Fetches the genesis entries of the remote. Returns the ledger to pin, and how it was chosen.
+fn choose_ledger(
+    repo: &Repo,
+    asked: Option<&str>,
+    remote: Option<&str>,
+) -> Result<(EntryId, Pinned)> {
+    let here = match remote {
+        Some(remote) => fetch_genesis(repo, remote)?,
+        None => find_ledgers(repo)?,
+    };
+    let pin = pinned_ledger(repo)?;
+    let typed = match (asked, pin) {
+        (Some(typed), _) => typed.to_owned(),
+        (None, Some(pin)) => pin.to_string(),
+        (None, None) => {
+            return match here.as_slice() {
+                [one] => Ok((*one, Pinned::FirstUse)),
+                [] => Err(no_ledger(remote)),
+                _ => Err(LoadError::Several(here).into()),
+            };
         }
-        let pinned = match asked {
-            None => Pinned::Already,
-            Some(typed) if typed == ledger.to_string() => Pinned::Given,
-            Some(_) => Pinned::Shortened,
-        };
-        Ok(Choice { ledger, pinned })
-    }
-
-    fn only(here: Vec<EntryId>, remote: Option<&str>) -> Result<Choice> {
-        match here.as_slice() {
-            [one] => Ok(Choice {
-                ledger: *one,
-                pinned: Pinned::FirstUse,
-            }),
-            [] => Err(no_ledger(remote)),
-            _ => Err(LoadError::Several(here).into()),
+    };
+    let ledger = find_id(&typed, "ledger", here.into_iter()).map_err(|error| {
+        if error.code == Code::NotFound {
+            error.next(NextStep::AskFounder)
+        } else {
+            error
         }
+    })?;
+    if let Some(pin) = pin
+        && pin != ledger
+    {
+        let message = format!("This clone is pinned to ledger {pin}.");
+        return Err(Error::new(Code::OtherLedger, message).next(NextStep::Unpin));
     }
-
-    fn note(self) -> Option<Note> {
-        match self.pinned {
-            Pinned::FirstUse => Some(Note::PinnedOnFirstUse(self.ledger)),
-            Pinned::Shortened => Some(Note::PinnedByPrefix(self.ledger)),
-            Pinned::Given | Pinned::Already => None,
-        }
-    }
+    let pinned = match asked {
+        None => Pinned::Already,
+        Some(typed) if typed == ledger.to_string() => Pinned::Given,
+        Some(_) => Pinned::Shortened,
+    };
+    Ok((ledger, pinned))
 }
 
 /// There is nothing to join, neither here nor on the remote.
@@ -150,7 +132,8 @@ fn fetch_and_join(
     repo: &Repo,
     context: &Context,
     request: &Join,
-    choice: Choice,
+    ledger: EntryId,
+    pinned: Pinned,
     remote: Option<&str>,
 ) -> Result<Answer<Joined>> {
     let mut session = Session::open(repo.clone(), context)?;
@@ -165,20 +148,24 @@ fn fetch_and_join(
     };
     let threshold = session.charter()?.1.threshold();
     let view = Joined {
-        ledger: choice.ledger,
-        pinned: choice.pinned,
+        ledger,
+        pinned,
         member,
         n: threshold.n,
         f: threshold.f,
         q: threshold.q,
     };
-    let notes = session.notes.iter().cloned().chain(choice.note());
+    let caveat = match pinned {
+        Pinned::FirstUse => Some(Note::PinnedOnFirstUse(ledger)),
+        Pinned::Shortened => Some(Note::PinnedByPrefix(ledger)),
+        Pinned::Given | Pinned::Already => None,
+    };
     let answer = if session.is_fetch_incomplete() {
         Answer::no(Code::ExchangeIncomplete, view).next(session.after_incomplete_exchange())
     } else {
         Answer::yes(view)
     };
-    Ok(answer.notes(notes))
+    Ok(answer.notes(session.notes).notes(caveat))
 }
 
 /// Checks that the member's key signs, and stores both.

@@ -119,7 +119,8 @@ pub fn found_successor(
         let outcome = push_own(repo, loaded, remote, &mut shown, None, &[update])?;
         PushReply::require_done(outcome, remote)?;
     }
-    let view = founded(request, &founder, ledger, existing.is_some(), remote);
+    let existed = existing.is_some();
+    let view = founded(&request.charter, founder.key, ledger, existed, remote);
     let next = NextStep::Succeed {
         ledger,
         accept: false,
@@ -159,10 +160,8 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
     }
     let (_, charter) = session.charter()?;
     let staying = session.loaded.tally.voters_that_stay(&payload.charter);
-    let voters = charter.members().iter().filter(|member| member.vote);
-    let leaving = voters
-        .map(|member| member.name.clone())
-        .filter(|name| !staying.contains(name));
+    let mut leaving = BTreeSet::from_iter(charter.voters().map(|voter| voter.name.clone()));
+    leaving.retain(|name| !staying.contains(name));
     let decided = match succession {
         Some(succession) if !goes_back => succession.decided.as_slice(),
         _ => &[],
@@ -174,7 +173,7 @@ pub fn succeed(repo: &Repo, context: &Context, request: &Succeed) -> Result<Answ
         goes_back,
         founder: payload.member.clone(),
         text: succession.map_or(String::new(), |succession| succession.text.clone()),
-        leaving: leaving.collect(),
+        leaving,
         staying,
         changes: charter_changes(charter, &payload.charter),
         refs: decided
@@ -220,28 +219,21 @@ fn open(repo: &Repo, context: &Context, remote: Option<&str>) -> Result<Session>
 }
 
 fn check_succession(session: &Session, succession: &Succession, charter: &Charter) -> Result<()> {
-    let problem = match session.loaded.tally.check_successor(succession, charter) {
-        Ok(()) => return Ok(()),
-        Err(problem) => problem,
+    let Err(problem) = session.loaded.tally.check_successor(succession, charter) else {
+        return Ok(());
     };
-    let ledger = session.ledger();
+    let refusal = |why: String| not_a_successor(session.ledger(), &why);
     Err(match problem {
         NotASuccessor::OtherLedger => {
-            let other = succession.ledger.short();
-            not_a_successor(ledger, &format!("continues ledger {other}"))
+            refusal(format!("continues ledger {}", succession.ledger.short()))
         }
         NotASuccessor::UnknownDecision(id) => {
-            let id = id.short();
-            not_a_successor(
-                ledger,
-                &format!("names decision {id}, which is not known here"),
-            )
-            .next(NextStep::Sync)
+            let why = format!("names decision {}, which is not known here", id.short());
+            refusal(why).next(NextStep::Sync)
         }
-        NotASuccessor::OtherDecision(name) => not_a_successor(
-            ledger,
-            &format!("does not start {name} where it was decided last"),
-        ),
+        NotASuccessor::OtherDecision(name) => {
+            refusal(format!("does not start {name} where it was decided last"))
+        }
         NotASuccessor::QuorumRemains(members) => {
             let message = format!(
                 "{} keep their votes, and they are a quorum. So the ledger can go on with another \

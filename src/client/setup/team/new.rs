@@ -14,9 +14,8 @@ use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::{RulesInput, assemble, in_version, parse_pattern};
 use crate::client::charter::first_check::{note_on_lines, with_policy_edits, with_tests};
 use crate::client::charter::policy::note_on_lists;
-use crate::client::charter::warnings::all_charter_warnings;
 use crate::client::session::{MEMBER_KEY, Session, configured_member};
-use crate::client::setup::init::{Founded, Init, init_as, refuse_second_ledger};
+use crate::client::setup::init::{Founded, Init, founded, init_as, refuse_second_ledger};
 use crate::client::setup::install::{Install, install};
 use crate::client::setup::join::{Join, join};
 use crate::client::setup::keygen::keygen;
@@ -318,19 +317,9 @@ impl<'a> TeamPlan<'a> {
                 "The first charter does not list the ledger's creator.",
             ));
         };
-        let threshold = charter.threshold();
-        Ok(Founded {
-            ledger: dag.ledger(),
-            existing: true,
-            n: threshold.n,
-            f: threshold.f,
-            q: threshold.q,
-            protect: charter.protected().to_vec(),
-            key: founder.key,
-            // A directory is recorded only after the push.
-            pushed_to: Some(self.remote.clone()),
-            warnings: all_charter_warnings(charter),
-        })
+        // A directory is recorded only after the push.
+        let pushed_to = Some(self.remote.clone());
+        Ok(founded(charter, founder.key, dag.ledger(), true, pushed_to))
     }
 
     /// Refuses a relative address of the remote that leads elsewhere from a member's worktree.
