@@ -271,16 +271,11 @@ impl CharterParts {
                 patience_seconds,
             } => {
                 let rules = &mut self.rules;
-                for (rule, value) in [
-                    (&mut rules.own_approval_counts, own_approval_counts),
-                    (&mut rules.carry_over, carry_over),
-                    (
-                        &mut rules.allow_concentrated_domains,
-                        allow_concentrated_domains,
-                    ),
-                ] {
-                    *rule = value.unwrap_or(*rule);
-                }
+                rules.own_approval_counts =
+                    own_approval_counts.unwrap_or(rules.own_approval_counts);
+                rules.carry_over = carry_over.unwrap_or(rules.carry_over);
+                rules.allow_concentrated_domains =
+                    allow_concentrated_domains.unwrap_or(rules.allow_concentrated_domains);
                 rules.patience_seconds = patience_seconds.unwrap_or(rules.patience_seconds);
             }
         }

@@ -50,13 +50,6 @@ pub struct Incentives {
     pub solution: Solution,
 }
 
-/// Who plays, and by which rule.
-struct Table {
-    names: Vec<MemberName>,
-    quorum: usize,
-    own_approval_counts: bool,
-}
-
 /// Solves the game of the charter in force. With `measure`, the ledger supplies missing numbers.
 pub fn incentives(
     session: &Session,
@@ -64,11 +57,9 @@ pub fn incentives(
     measure: bool,
 ) -> Result<Answer<Incentives>> {
     let (_, charter) = session.charter()?;
-    let table = Table {
-        names: charter.voters().map(|voter| voter.name.clone()).collect(),
-        quorum: charter.threshold().q,
-        own_approval_counts: charter.rules().own_approval_counts,
-    };
+    let names = Vec::from_iter(charter.voters().map(|voter| voter.name.clone()));
+    let quorum = charter.threshold().q;
+    let own_approval_counts = charter.rules().own_approval_counts;
     let measured = if measure {
         Some(counts(&review_records(&session.loaded, |_, _| true)))
     } else {
@@ -78,7 +69,7 @@ pub fn incentives(
     if charter.policy().objections || charter.policy().overriders.is_some() {
         notes.push(Note::GameWithoutPolicy);
     }
-    Ok(solve(table, given, measured)?.notes(notes))
+    Ok(solve(&names, quorum, own_approval_counts, given, measured)?.notes(notes))
 }
 
 /// Solves the game of a team of this size with the usual rules. Its members are `m1`, `m2`, and so on.
@@ -87,16 +78,14 @@ pub fn incentives_of_size(members: usize, given: &GivenNumbers) -> Result<Answer
         return Err(wrong_size(members));
     }
     let names = (1..=members).map(|number| parse_name(&format!("m{number}")));
-    let table = Table {
-        names: names.collect::<Result<_>>()?,
-        quorum: Threshold::of(members).q,
-        own_approval_counts: true,
-    };
-    solve(table, given, None)
+    let names = names.collect::<Result<Vec<_>>>()?;
+    solve(&names, Threshold::of(members).q, true, given, None)
 }
 
 fn solve(
-    table: Table,
+    names: &[MemberName],
+    quorum: usize,
+    own_approval_counts: bool,
     given: &GivenNumbers,
     measured: Option<Counts>,
 ) -> Result<Answer<Incentives>> {
@@ -109,16 +98,16 @@ fn solve(
         None => (BAD, FINDS, 0.0),
     };
     let game = Game {
-        players: players(&table.names, finds, given)?,
-        quorum: given.quorum.unwrap_or(table.quorum),
-        own_approval_counts: table.own_approval_counts,
+        players: players(names, finds, given)?,
+        quorum: given.quorum.unwrap_or(quorum),
+        own_approval_counts,
         bad: given.bad.unwrap_or(bad),
         cost: given.cost,
         harm: given.harm,
         spot_checks: given.spot_checks.unwrap_or(spot_checks),
         penalty: given.penalty,
     };
-    let least = Threshold::of(table.names.len());
+    let least = Threshold::of(names.len());
     if least.with_quorum(game.quorum).is_none() {
         let message = format!("No charter of {} has a quorum of {}.", least.n, game.quorum);
         let next = NextStep::Do(format!("give a quorum from {} to {}", least.q, least.n));

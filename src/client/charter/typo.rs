@@ -180,9 +180,7 @@ fn located(name: &str, text: &str, span: Option<Range<usize>>, message: &str) ->
     }
     if let Some(before) = span.and_then(|span| text.get(..span.start)) {
         let line = 1 + before.matches('\n').count();
-        let start = before.rfind('\n').map_or(0, |at| at + 1);
-        let column =
-            1 + before.chars().count() - before.get(..start).map_or(0, |t| t.chars().count());
+        let column = 1 + before.chars().rev().take_while(|c| *c != '\n').count();
         place.push(format!("line {line}, column {column}"));
     }
     let mut chars = message.chars();

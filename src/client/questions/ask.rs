@@ -116,10 +116,7 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
     let slug = question.slug.clone();
     let id = match existing {
         Some(id) => id,
-        None => {
-            let appended = writer.append(vec![Statement::Ask(question)], None)?;
-            appended.ok_or_else(|| Error::internal("The question was not appended."))?
-        }
+        None => append(writer, Statement::Ask(question), "question")?,
     };
     writer.finish(&[])?;
     let view = Asked {
@@ -139,15 +136,17 @@ pub fn ask(writer: &mut Writer, question: Ask) -> Result<Answer<Asked>> {
     Ok(Answer::yes(view).next(next).notes(session.notes.clone()))
 }
 
+/// Appends a statement that has the id of its entry. `what` names it in the error.
+fn append(writer: &mut Writer, statement: Statement, what: &str) -> Result<EntryId> {
+    let appended = writer.append(vec![statement], None)?;
+    appended.ok_or_else(|| Error::internal(format!("The {what} was not appended.")))
+}
+
 /// The member's own question that asks for the same.
 fn find_question(writer: &Writer, question: &Ask) -> Option<EntryId> {
-    let tally = &writer.session().loaded.tally;
-    let dag = tally.dag();
-    for (id, asked) in tally.questions() {
-        if asked == question
-            && let Some(index) = dag.find(id)
-            && dag.entry(index).member == *writer.member()
-        {
+    let session = writer.session();
+    for (id, asked) in session.loaded.tally.questions() {
+        if asked == question && session.asker(id) == Some(writer.member()) {
             return Some(id);
         }
     }
@@ -189,8 +188,7 @@ pub(crate) fn withdraw_question_because(
                 text: text.trim_end().to_owned(),
                 title: WITHDRAWN.to_owned(),
             };
-            let appended = writer.append(vec![Statement::ProposeAnswer(proposal)], None)?;
-            appended.ok_or_else(|| Error::internal("The withdrawal was not appended."))?
+            append(writer, Statement::ProposeAnswer(proposal), "withdrawal")?
         }
     };
     writer.finish(&[])?;
@@ -206,10 +204,7 @@ pub fn propose_answer(writer: &mut Writer, request: &ProposeAnswer) -> Result<An
     let existing = find_answer(writer, &slot, &proposal);
     let id = match existing {
         Some(id) => id,
-        None => {
-            let appended = writer.append(vec![Statement::ProposeAnswer(proposal)], None)?;
-            appended.ok_or_else(|| Error::internal("The proposal was not appended."))?
-        }
+        None => append(writer, Statement::ProposeAnswer(proposal), "proposal")?,
     };
     if request.approve {
         approve(writer, id)?;

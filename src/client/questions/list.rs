@@ -16,6 +16,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{State, Subject};
 use crate::id::EntryId;
 use crate::time::rfc3339;
+use crate::wording::with_commas;
 
 /// Questions of the ledger.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -138,12 +139,8 @@ impl Session {
                 if let Some(meant) = self.main_question(several) {
                     return Ok(meant);
                 }
-                let ids: Vec<_> = several.iter().map(EntryId::short).collect();
-                let message = format!(
-                    "{} questions are called {typed}: {}.",
-                    several.len(),
-                    ids.join(", ")
-                );
+                let ids = with_commas(several.iter().map(EntryId::short));
+                let message = format!("{} questions are called {typed}: {ids}.", several.len());
                 let next = NextStep::Do("give the first digits of its id instead".to_owned());
                 Err(Error::new(Code::Ambiguous, message).next(next))
             }

@@ -125,12 +125,14 @@ struct StepTable {
     run: Option<String>,
 }
 
+type Parsed<T> = std::result::Result<T, Mistake>;
+
 fn default_vote() -> bool {
     true
 }
 
 impl MemberTable {
-    fn member(&self, directory: &Path) -> std::result::Result<Member, Mistake> {
+    fn member(&self, directory: &Path) -> Parsed<Member> {
         let name = parse_name(&self.name).map_err(Mistake::at("name"))?;
         let key = match (&self.key, &self.key_file) {
             (Some(key), None) => parse_key(key).map_err(Mistake::at("key"))?,
@@ -164,7 +166,7 @@ impl ConditionTable {
         self.checked().map_err(|mistake| mistake.error)
     }
 
-    fn checked(&self) -> std::result::Result<Condition, Mistake> {
+    fn checked(&self) -> Parsed<Condition> {
         let name = parse_name(&self.name).map_err(Mistake::at("name"))?;
         for (key, count) in [("paths", self.paths.len()), ("refs", self.refs.len())] {
             if count > limits::PATTERNS {
@@ -199,8 +201,8 @@ impl ConditionTable {
 }
 
 impl StepTable {
-    fn condition_table(&self) -> ConditionTable {
-        ConditionTable {
+    fn condition(&self) -> Parsed<Condition> {
+        let table = ConditionTable {
             name: self.name.clone(),
             by: self.by.clone(),
             count: self.count,
@@ -208,10 +210,11 @@ impl StepTable {
             charter: self.charter,
             paths: self.paths.clone(),
             refs: self.refs.clone(),
-        }
+        };
+        table.checked()
     }
 
-    fn step(&self) -> std::result::Result<Step, Mistake> {
+    fn step(&self) -> Parsed<Step> {
         Ok(Step {
             after: parse_names(&self.after).map_err(Mistake::at("after"))?,
             answer: self.answer,
@@ -281,20 +284,15 @@ impl CharterFile {
         removed: impl FnOnce(&[Member]) -> Vec<Removal>,
     ) -> Result<Charter> {
         self.check_sizes()?;
-        let mut members = Vec::new();
-        for (index, table) in self.members.iter().enumerate() {
-            match table.member(directory) {
-                Ok(member) => members.push(member),
-                Err(mistake) => return Err(self.source.in_table(List::Members, index, mistake)),
-            }
-        }
+        let members = self.each(List::Members, &self.members, |it| it.member(directory))?;
         let mut protect = Vec::new();
         for (index, text) in self.protect.iter().enumerate() {
             let pattern = parse_pattern(text);
             protect.push(pattern.map_err(|error| self.source.in_protect(index, error))?);
         }
-        let requirements = self.conditions(List::Requirements, &self.requirements)?;
-        let checks = self.conditions(List::Checks, &self.checks)?;
+        let requirements =
+            self.each(List::Requirements, &self.requirements, StepTable::condition)?;
+        let checks = self.each(List::Checks, &self.checks, StepTable::condition)?;
         let default = RulesInput::default();
         let table = &self.rules;
         let rules = RulesInput {
@@ -350,12 +348,7 @@ impl CharterFile {
     fn workflow(&self) -> Result<Workflow> {
         let mut steps = Vec::new();
         for (list, tables) in self.step_tables() {
-            for (index, table) in tables.iter().enumerate() {
-                match table.step() {
-                    Ok(step) => steps.push(step),
-                    Err(mistake) => return Err(self.source.in_table(list, index, mistake)),
-                }
-            }
+            steps.extend(self.each(list, tables, StepTable::step)?);
         }
         Ok(normalized(Workflow {
             lines: parse_paths(&self.rules.lines)
@@ -392,14 +385,17 @@ impl CharterFile {
         }
     }
 
-    fn conditions(&self, list: List, tables: &[StepTable]) -> Result<Vec<Condition>> {
-        let mut conditions = Vec::new();
+    /// Parses each table of a list. An error names its position in the file.
+    fn each<T, U>(
+        &self,
+        list: List,
+        tables: &[T],
+        parse: impl Fn(&T) -> Parsed<U>,
+    ) -> Result<Vec<U>> {
+        let mut parsed = Vec::new();
         for (index, table) in tables.iter().enumerate() {
-            match table.condition_table().checked() {
-                Ok(condition) => conditions.push(condition),
-                Err(mistake) => return Err(self.source.in_table(list, index, mistake)),
-            }
+            parsed.push(parse(table).map_err(|it| self.source.in_table(list, index, it))?);
         }
-        Ok(conditions)
+        Ok(parsed)
     }
 }
