@@ -50,56 +50,42 @@ fn threshold_changes(before: &Charter, after: &Charter) -> Vec<String> {
 }
 
 fn member_changes(before: &Charter, after: &Charter) -> Vec<String> {
-    let added = after
-        .members()
-        .iter()
-        .filter(|m| before.member(&m.name).is_none());
-    let removed = before
-        .members()
-        .iter()
-        .filter(|m| after.member(&m.name).is_none());
-    let changed = after.members().iter().filter_map(|new| {
-        let old = before.member(&new.name).filter(|old| *old != new)?;
-        if describe(old) == describe(new) {
-            return Some(format!("{} has a new key", new.name));
+    let (mut removed, mut added, mut changed) = (Vec::new(), Vec::new(), Vec::new());
+    for old in before.members() {
+        if after.member(&old.name).is_none() {
+            removed.push(format!("REMOVES {}, {}", old.name, describe(old)));
         }
-        Some(format!(
-            "{} is {} instead of {}",
-            new.name,
-            describe(new),
-            describe(old)
-        ))
-    });
-    let removed = removed.map(|m| format!("REMOVES {}, {}", m.name, describe(m)));
-    let added = added.map(|m| format!("adds {}, {}", m.name, describe(m)));
-    removed.chain(added).chain(changed).collect()
+    }
+    for new in after.members() {
+        let (name, now) = (&new.name, describe(new));
+        match before.member(name) {
+            None => added.push(format!("adds {name}, {now}")),
+            Some(old) if old == new => {}
+            Some(old) if describe(old) == now => changed.push(format!("{name} has a new key")),
+            Some(old) => changed.push(format!("{name} is {now} instead of {}", describe(old))),
+        }
+    }
+    [removed, added, changed].concat()
 }
 
 fn rule_changes(before: &Charter, after: &Charter) -> Vec<String> {
     let (old, new) = (before.rules(), after.rules());
     let mut changes = Vec::new();
+    let unless = |is_on| if is_on { "" } else { " no longer" };
     if old.own_approval_counts != new.own_approval_counts {
-        let not = if new.own_approval_counts {
-            ""
-        } else {
-            " no longer"
-        };
+        let not = unless(new.own_approval_counts);
         changes.push(format!(
             "approvals from the author's own fault domain{not} count"
         ));
     }
     if old.allow_concentrated_domains != new.allow_concentrated_domains {
-        let may = if new.allow_concentrated_domains {
-            "may"
-        } else {
-            "may no longer"
-        };
+        let not = unless(new.allow_concentrated_domains);
         changes.push(format!(
-            "one fault domain {may} hold more votes than may fail together"
+            "one fault domain may{not} hold more votes than may fail together"
         ));
     }
     if old.carry_over != new.carry_over {
-        let not = if new.carry_over { "" } else { " no longer" };
+        let not = unless(new.carry_over);
         changes.push(format!(
             "approvals{not} count for the same change on a later decision"
         ));
