@@ -20,7 +20,7 @@
 //!
 //! Edges to entries that are not shown are not drawn.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An entry to draw.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,23 +45,24 @@ type Column = (usize, usize);
 
 /// Draws entries, newest first.
 pub fn draw(nodes: &[Node]) -> Vec<Row> {
-    let lanes = nodes
-        .iter()
-        .map(|node| node.lane.saturating_add(1))
-        .max()
-        .unwrap_or(0);
-    let mut layout = Layout::new(nodes, lanes);
-    let marked: Vec<_> = (0..nodes.len()).map(|row| layout.place(row)).collect();
-    let starts = layout.starts();
-    marked.iter().map(|marks| marks.draw(&starts)).collect()
+    let mut layout = Layout::new(nodes);
+    let mut marked = Vec::new();
+    let mut columns = BTreeSet::new();
+    for (row, node) in nodes.iter().enumerate() {
+        let marks = layout.place(row, node);
+        // Each lane has a column for its line. Each further column is a mark of some row.
+        columns.extend((0..=node.lane).map(|lane| (lane, 0)));
+        columns.extend(marks.own.keys().copied());
+        marked.push(marks);
+    }
+    marked.iter().map(|marks| marks.draw(&columns)).collect()
 }
 
 /// The contents of one row.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Marks {
-    star: Column,
-    /// Ends, joints and beginnings of lines that belong to the entry.
-    own: Vec<(Column, char)>,
+    /// The star, and the ends, joints and beginnings of lines that belong to the entry.
+    own: BTreeMap<Column, char>,
     /// Lines from above that continue.
     passing: BTreeSet<Column>,
     /// Lines that start here and lead down.
@@ -71,43 +72,30 @@ struct Marks {
 /// The state of the columns at a row.
 struct Layout<'a> {
     nodes: &'a [Node],
-    /// For each lane, the entry that each of its columns leads to.
-    columns: Vec<Vec<Option<usize>>>,
-    /// For each entry, whether it is on its lane's line. That line starts at the lane's newest
-    /// entry and follows own parents.
-    main: Vec<bool>,
-    /// For each lane, the entries on its line that are still to come. The next one is last.
-    to_come: Vec<Vec<usize>>,
+    /// The columns that are in use, each with the entry that it leads to.
+    lines: BTreeMap<Column, usize>,
+    /// The lane and the row of each entry that is on its lane's line, and is still to come. That
+    /// line starts at the lane's newest entry and follows own parents.
+    to_come: BTreeSet<(usize, usize)>,
     /// The column that the previous row left empty.
     vacated: Option<Column>,
 }
 
 impl<'a> Layout<'a> {
-    fn new(nodes: &'a [Node], lanes: usize) -> Self {
+    fn new(nodes: &'a [Node]) -> Self {
         let mut layout = Layout {
             nodes,
-            columns: vec![vec![None]; lanes],
-            main: vec![false; nodes.len()],
-            to_come: vec![Vec::new(); lanes],
+            lines: BTreeMap::new(),
+            to_come: BTreeSet::new(),
             vacated: None,
         };
-        for lane in 0..lanes {
+        for lane in BTreeSet::from_iter(nodes.iter().map(|node| node.lane)) {
             let mut next = nodes.iter().position(|node| node.lane == lane);
-            let mut line = Vec::new();
             while let Some(row) = next {
-                line.push(row);
+                layout.to_come.insert((lane, row));
                 next = layout
                     .parents(row)
                     .find(|parent| layout.lane(*parent) == Some(lane));
-            }
-            for row in &line {
-                if let Some(main) = layout.main.get_mut(*row) {
-                    *main = true;
-                }
-            }
-            line.reverse();
-            if let Some(to_come) = layout.to_come.get_mut(lane) {
-                *to_come = line;
             }
         }
         layout
@@ -118,55 +106,23 @@ impl<'a> Layout<'a> {
     }
 
     /// The shown entries that this one cites, without duplicates.
-    fn parents(&self, row: usize) -> impl Iterator<Item = usize> + use<> {
-        let cited = self
-            .nodes
-            .get(row)
-            .map(|node| node.parents.clone())
-            .unwrap_or_default();
+    fn parents(&self, row: usize) -> impl Iterator<Item = usize> + use<'a> {
+        let node = self.nodes.get(row).into_iter();
         let (count, mut seen) = (self.nodes.len(), BTreeSet::new());
-        cited
-            .into_iter()
+        node.flat_map(|node| node.parents.iter().copied())
             .filter(move |parent| *parent > row && *parent < count && seen.insert(*parent))
     }
 
-    fn is_main(&self, row: usize) -> bool {
-        self.main.get(row).copied().unwrap_or(false)
-    }
-
-    /// The columns of a lane that lead to this entry.
+    /// The columns that lead to this entry. All of them are in its lane.
     fn leading_to(&self, row: usize) -> Vec<Column> {
-        let Some(lane) = self.lane(row) else {
-            return Vec::new();
-        };
-        let columns = self.columns.get(lane).into_iter().flatten().enumerate();
-        columns
-            .filter(|(_, target)| **target == Some(row))
-            .map(|(number, _)| (lane, number))
-            .collect()
-    }
-
-    fn set(&mut self, (lane, number): Column, target: Option<usize>) {
-        let Some(columns) = self.columns.get_mut(lane) else {
-            return;
-        };
-        if columns.len() <= number {
-            columns.resize(number.saturating_add(1), None);
-        }
-        if let Some(column) = columns.get_mut(number) {
-            *column = target;
-        }
+        let leading = self.lines.iter().filter(|(_, target)| **target == row);
+        leading.map(|(column, _)| *column).collect()
     }
 
     /// A free column beside the line of a lane, other than the given ones.
     fn beside(&self, lane: usize, taken: &[Column]) -> Column {
-        let columns = self
-            .columns
-            .get(lane)
-            .map(Vec::as_slice)
-            .unwrap_or_default();
         let mut number = 1;
-        while columns.get(number).is_some_and(Option::is_some) || taken.contains(&(lane, number)) {
+        while self.lines.contains_key(&(lane, number)) || taken.contains(&(lane, number)) {
             number += 1;
         }
         (lane, number)
@@ -174,47 +130,32 @@ impl<'a> Layout<'a> {
 
     /// Places an entry. Ends the lines that lead to it, and begins or joins the lines to the
     /// entries that it cites.
-    fn place(&mut self, row: usize) -> Marks {
-        let Some(lane) = self.lane(row) else {
-            return Marks::default();
-        };
+    fn place(&mut self, row: usize, node: &Node) -> Marks {
         let ending = self.leading_to(row);
-        let star = if self.is_main(row) {
-            (lane, 0)
+        let is_main = self.to_come.remove(&(node.lane, row));
+        let star = if is_main {
+            (node.lane, 0)
         } else if let Some(column) = ending.first() {
             *column
         } else {
             // A star right below another one would look like its parent.
-            self.beside(lane, self.vacated.as_slice())
+            self.beside(node.lane, self.vacated.as_slice())
         };
-        let mut own: Vec<_> = ending
-            .iter()
-            .filter(|column| **column != star)
-            .map(|column| (*column, '\''))
-            .collect();
-        for column in ending.iter().chain([&star]) {
-            self.set(*column, None);
-        }
-        if self.is_main(row)
-            && let Some(to_come) = self.to_come.get_mut(lane)
-        {
-            to_come.pop();
-        }
+        let mut own: BTreeMap<_, _> = ending.iter().map(|column| (*column, '\'')).collect();
         let taken: Vec<_> = std::iter::once(star).chain(ending).collect();
-        let passing = self.used_columns();
+        self.lines.retain(|column, _| !taken.contains(column));
+        let passing = self.lines.keys().copied().collect();
         for parent in self.parents(row) {
-            if let Some(joint) = self.lead_to(parent, row, &taken) {
-                own.push(joint);
-            }
+            own.extend(self.lead_to(parent, is_main, &taken));
         }
-        let below = self.used_columns();
+        own.insert(star, '*');
+        let below: BTreeSet<_> = self.lines.keys().copied().collect();
         self.vacated = if below.contains(&star) {
             None
         } else {
             Some(star)
         };
         Marks {
-            star,
             own,
             passing,
             below,
@@ -223,22 +164,22 @@ impl<'a> Layout<'a> {
 
     /// Makes sure that a line leads to this entry, and returns the character where that line meets
     /// the row. Returns `None` in the star's own column, which is the first of the taken ones.
-    fn lead_to(&mut self, parent: usize, row: usize, taken: &[Column]) -> Option<(Column, char)> {
+    /// `is_main` says whether the star is on its lane's line.
+    fn lead_to(
+        &mut self,
+        parent: usize,
+        is_main: bool,
+        taken: &[Column],
+    ) -> Option<(Column, char)> {
         let (lane, star) = (self.lane(parent)?, *taken.first()?);
-        let is_next = self.to_come.get(lane).and_then(|to_come| to_come.last()) == Some(&parent);
-        let line_is_free = self
-            .columns
-            .get(lane)
-            .and_then(|columns| columns.first())
-            .copied()
-            .flatten()
-            .is_none();
+        let is_next = self.to_come.range((lane, 0)..).next() == Some(&(lane, parent));
+        let line_is_free = !self.lines.contains_key(&(lane, 0));
         let known = self.leading_to(parent);
         if lane == star.0 {
-            let star_is_free = !self.used_columns().contains(&star);
-            let goes_on = star_is_free && (known.is_empty() || (self.is_main(row) && is_next));
+            let star_is_free = !self.lines.contains_key(&star);
+            let goes_on = star_is_free && (known.is_empty() || (is_main && is_next));
             if goes_on {
-                self.set(star, Some(parent));
+                self.lines.insert(star, parent);
                 return None;
             }
         }
@@ -251,77 +192,32 @@ impl<'a> Layout<'a> {
         } else {
             self.beside(lane, taken)
         };
-        self.set(column, Some(parent));
+        self.lines.insert(column, parent);
         Some((column, '.'))
-    }
-
-    /// The columns that are in use.
-    fn used_columns(&self) -> BTreeSet<Column> {
-        let columns = self.columns.iter().enumerate().flat_map(|(lane, columns)| {
-            let leading = columns
-                .iter()
-                .enumerate()
-                .filter(|(_, target)| target.is_some());
-            leading.map(move |(number, _)| (lane, number))
-        });
-        columns.collect()
-    }
-
-    /// The first column of each lane, and the end of the last lane.
-    fn starts(&self) -> Vec<usize> {
-        let mut starts = vec![0_usize];
-        for columns in &self.columns {
-            starts.push(
-                starts
-                    .last()
-                    .copied()
-                    .unwrap_or(0)
-                    .saturating_add(columns.len()),
-            );
-        }
-        starts
     }
 }
 
 impl Marks {
-    fn draw(&self, starts: &[usize]) -> Row {
-        let place = |(lane, number): &Column| {
-            starts
-                .get(*lane)
-                .copied()
-                .unwrap_or(0)
-                .saturating_add(*number)
-        };
-        let width = starts.last().copied().unwrap_or(0);
-        let mut first = vec![' '; width];
-        let mut put = |column: &Column, c: char| {
-            if let Some(cell) = first.get_mut(place(column)) {
-                *cell = c;
-            }
-        };
-        for column in &self.passing {
-            put(column, '|');
+    fn draw(&self, columns: &BTreeSet<Column>) -> Row {
+        // Dashes join the first mark of the entry with its last one.
+        let joined = self.own.keys().next()..self.own.keys().next_back();
+        let (mut first, mut more) = (String::new(), String::new());
+        for column in columns {
+            let gap = if joined.contains(&Some(column)) {
+                '-'
+            } else {
+                ' '
+            };
+            let cell = match self.own.get(column) {
+                Some(mark) => *mark,
+                None if self.passing.contains(column) => '|',
+                None => gap,
+            };
+            first.extend([cell, gap]);
+            let goes_on = self.below.contains(column);
+            more.push_str(if goes_on { "| " } else { "  " });
         }
-        for (column, c) in &self.own {
-            put(column, *c);
-        }
-        put(&self.star, '*');
-        let (mut from, mut to) = (place(&self.star), place(&self.star));
-        for (column, _) in &self.own {
-            from = from.min(place(column));
-            to = to.max(place(column));
-        }
-        let mut text = String::new();
-        for (at, cell) in first.into_iter().enumerate() {
-            let inside = from < at && at < to;
-            text.push(if cell == ' ' && inside { '-' } else { cell });
-            text.push(if from <= at && at < to { '-' } else { ' ' });
-        }
-        let below: BTreeSet<_> = self.below.iter().map(place).collect();
-        let more = (0..width)
-            .flat_map(|at| [if below.contains(&at) { '|' } else { ' ' }, ' '])
-            .collect();
-        Row { first: text, more }
+        Row { first, more }
     }
 }
 
