@@ -1,9 +1,9 @@
 //! `git quorum reject`: the short form of a rejecting review.
 
+pub use super::approve::DATA;
 use super::review::{ApprovalArgs, JudgementArgs, judge};
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::response::ProposalAnswer;
+use crate::cli::table::Examples;
 use crate::ledger::Verdict;
 
 /// Reject a proposal and push. Short for `git quorum review ID --reject`.
@@ -19,8 +19,6 @@ pub const EXAMPLES: Examples = &[(
     "git quorum reject 1f3a -m 'It panics without arguments.'",
     "Reject it, and say why.",
 )];
-
-pub const DATA: Data = Data::of::<ProposalAnswer>();
 
 pub fn run(args: RejectArgs) -> CommandResult {
     judge(args.judgement, Verdict::Reject, ApprovalArgs::default())

@@ -1,12 +1,11 @@
 //! `git quorum charter add-member`: proposes a new member.
 
 use super::edit_args::{EditArgs, key_of, kind_of, propose};
+pub use super::propose::DATA;
 use crate::charter::Member;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose to add a member.
@@ -43,8 +42,6 @@ pub const EXAMPLES: Examples = &[
         "Preview the addition of a member that only reports checks.",
     ),
 ];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: AddMemberArgs) -> CommandResult {
     let name = parse_name(&args.name)?;

@@ -2,18 +2,17 @@
 //! result.
 
 use std::io::IsTerminal as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Command;
 
 use tempfile::TempPath;
 
-use super::propose::{DraftArgs, propose_next};
-use crate::cli::table::{Data, Examples};
+pub use super::propose::DATA;
+use super::propose::{DraftArgs, propose_next, read_next};
+use crate::cli::table::Examples;
 use crate::cli::text_input::parse_line;
 use crate::cli::{CommandResult, Failure, environment, progress, shell};
-use crate::client::changes::propose::Proposed;
-use crate::client::charter::file::{CharterFile, FILE_BYTES, to_toml};
-use crate::client::charter::propose::{CharterPlan, NextCharter};
+use crate::client::charter::file::{FILE_BYTES, to_toml};
 use crate::client::{Code, Error};
 use crate::interrupt;
 use crate::quote::shell_path;
@@ -34,12 +33,6 @@ pub struct EditCharterArgs {
     draft: DraftArgs,
 }
 
-/// A temporary file for the editor. `before` is the charter as the program wrote it.
-struct EditedFile {
-    path: TempPath,
-    before: String,
-}
-
 pub const EXAMPLES: Examples = &[
     (
         "git quorum charter edit -m 'Ask for tests'",
@@ -50,8 +43,6 @@ pub const EXAMPLES: Examples = &[
         "See what would change. The edited file is kept.",
     ),
 ];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: EditCharterArgs) -> CommandResult {
     if !environment::has_terminal() || !std::io::stdout().is_terminal() {
@@ -64,10 +55,12 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     let (base, charter) = session.charter()?;
-    let file = EditedFile::create(to_toml(base, charter))?;
+    let before = to_toml(base, charter);
+    let file = create_file(&before)?;
     // An editor can fail after it has saved changes. Its error waits, so that the file is kept.
-    let editor_result = open_editor(&session.repo, &file.path);
-    if file.is_unchanged() {
+    let editor_result = open_editor(&session.repo, &file);
+    // An editor can save the same text with other line ends. `read_text` normalizes them.
+    if read_text(&file, FILE_BYTES).is_ok_and(|text| text == before) {
         editor_result?;
         let message = "The file is unchanged, so there is nothing to propose.";
         let failure = Failure::of_code(Code::NothingToPropose, message);
@@ -75,12 +68,13 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
     }
     let is_dry_run = args.draft.dry_run;
     let answer = editor_result
-        .and_then(|()| file.next_charter())
+        .and_then(|()| read_next(&file))
         .and_then(|next| propose_next(next, args.title, args.draft));
     if answer.is_ok() && !is_dry_run {
         return answer;
     }
-    let kept = file.keep()?;
+    let kept = file.to_path_buf();
+    file.keep().map_err(|it| Error::file(&kept, it.error))?;
     let note = format!(
         "Your file is kept. To propose it: git quorum charter propose --file {} -m TITLE",
         shell_path(&kept)
@@ -91,39 +85,18 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
     }
 }
 
-impl EditedFile {
-    /// Writes the file into the working directory. A relative `key_file` in it then means the same
-    /// now and when the file is proposed later.
-    fn create(before: String) -> Result<Self, Failure> {
-        let folder = shell::absolute(Path::new("."))?;
-        let mut builder = tempfile::Builder::new();
-        builder.prefix("charter-").suffix(".toml");
-        let file = builder
-            .tempfile_in(&folder)
-            .map_err(|error| Error::file(&folder, error))?;
-        let path = file.into_temp_path();
-        std::fs::write(&path, &before).map_err(|error| Error::file(&path, error))?;
-        Ok(Self { path, before })
-    }
-
-    fn is_unchanged(&self) -> bool {
-        // An editor can save the same text with other line ends. `read_text` normalizes them.
-        read_text(&self.path, FILE_BYTES).is_ok_and(|text| text == self.before)
-    }
-
-    fn next_charter(&self) -> Result<NextCharter, Failure> {
-        Ok(NextCharter::File {
-            file: CharterFile::read(&self.path)?,
-            folder: self.path.parent().unwrap_or(Path::new(".")).to_owned(),
-        })
-    }
-
-    /// Keeps the file when the process ends. Returns its path.
-    fn keep(self) -> Result<PathBuf, Failure> {
-        let path = self.path.to_path_buf();
-        let kept = self.path.keep();
-        Ok(kept.map_err(|error| Error::file(&path, error.error))?)
-    }
+/// Writes a temporary file into the working directory. A relative `key_file` in it then means the
+/// same now and when the file is proposed later.
+fn create_file(text: &str) -> Result<TempPath, Failure> {
+    let folder = shell::absolute(Path::new("."))?;
+    let mut builder = tempfile::Builder::new();
+    builder.prefix("charter-").suffix(".toml");
+    let file = builder
+        .tempfile_in(&folder)
+        .map_err(|error| Error::file(&folder, error))?;
+    let path = file.into_temp_path();
+    std::fs::write(&path, text).map_err(|error| Error::file(&path, error))?;
+    Ok(path)
 }
 
 /// Opens a file in the editor, and waits until the editor ends.

@@ -2,13 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::cli::CommandResult;
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
+use crate::cli::{CommandResult, Failure};
 use crate::client::Writer;
 use crate::client::changes::propose::Proposed;
 use crate::client::charter::file::CharterFile;
@@ -59,11 +59,15 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: ProposeCharterArgs) -> CommandResult {
-    let next = NextCharter::File {
-        file: CharterFile::read(&args.file)?,
-        folder: args.file.parent().unwrap_or(Path::new(".")).to_owned(),
-    };
-    propose_next(next, args.title, args.draft)
+    propose_next(read_next(&args.file)?, args.title, args.draft)
+}
+
+/// Reads the next charter from a file. Paths in it start at the directory of the file.
+pub(super) fn read_next(path: &Path) -> Result<NextCharter, Failure> {
+    Ok(NextCharter::File {
+        file: CharterFile::read(path)?,
+        folder: path.parent().unwrap_or(Path::new(".")).to_owned(),
+    })
 }
 
 /// Proposes a charter, or only shows what it would change.

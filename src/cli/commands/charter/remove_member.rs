@@ -1,11 +1,10 @@
 //! `git quorum charter remove-member`: proposes to remove a member.
 
 use super::edit_args::{EditArgs, propose};
+pub use super::propose::DATA;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose to remove a member. Its name and key can never be used again.
@@ -18,8 +17,6 @@ pub struct RemoveMemberArgs {
 }
 
 pub const EXAMPLES: Examples = &[("git quorum charter remove-member dave", "Remove dave.")];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RemoveMemberArgs) -> CommandResult {
     propose(

@@ -1,12 +1,11 @@
 //! `git quorum charter require`: proposes a requirement for approvals.
 
 use super::edit_args::{ConditionArgs, EditArgs, propose};
+pub use super::propose::DATA;
 use crate::charter::Condition;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 
 /// Propose to require approvals in addition to the quorum.
 ///
@@ -31,8 +30,6 @@ pub const EXAMPLES: Examples = &[(
     "git quorum charter require crypto --role security --path src/crypto/ --not-author",
     "Require approval by the role security for each change in src/crypto.",
 )];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RequireArgs) -> CommandResult {
     let mut edits = Vec::from_iter(args.condition.order()?);

@@ -1,11 +1,10 @@
 //! `git quorum charter require-check`: proposes a required check.
 
 use super::edit_args::{ConditionArgs, EditArgs, propose};
+pub use super::propose::DATA;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 
 /// Propose to require a check, which members report with `git quorum check`.
 #[derive(Debug, clap::Args)]
@@ -30,8 +29,6 @@ pub const EXAMPLES: Examples = &[
         "Change the command of that check.",
     ),
 ];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RequireCheckArgs) -> CommandResult {
     let mut edits = Vec::from_iter(args.condition.order()?);

@@ -1,12 +1,11 @@
 //! `git quorum charter rotate`: proposes another key for a member.
 
 use super::edit_args::{EditArgs, key_of, propose};
+pub use super::propose::DATA;
 use crate::charter::MemberName;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose a new key for a member whose key was lost or stolen.
@@ -31,8 +30,6 @@ pub const EXAMPLES: Examples = &[(
     "git quorum charter rotate dave new.pub",
     "Replace dave's lost key. His new name is dave-2.",
 )];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: RotateArgs) -> CommandResult {
     let member = parse_name(&args.name)?;

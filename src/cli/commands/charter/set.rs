@@ -1,14 +1,13 @@
 //! `git quorum charter set`: proposes other rules.
 
 use super::edit_args::{EditArgs, propose};
+pub use super::propose::DATA;
 use crate::charter::History;
 use crate::cli::CommandResult;
 use crate::cli::commands::policy_args::parse_history;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::policy::parse_holders;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::charter::workflow::{parse_names, parse_paths};
 
 /// Propose to change rules.
@@ -69,8 +68,6 @@ pub const EXAMPLES: Examples = &[
         "One commit for each change. One rejection stops a change, and leads have the last word.",
     ),
 ];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: SetArgs) -> CommandResult {
     let mut edits = vec![CharterEdit::Set {

@@ -1,12 +1,11 @@
 //! `git quorum charter unprotect`: proposes to end the protection of a ref.
 
 use super::edit_args::{EditArgs, propose};
+pub use super::propose::DATA;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::charter::file::parse_pattern;
-use crate::client::charter::propose::CharterPlan;
 
 /// Propose to stop protecting a ref.
 #[derive(Debug, clap::Args)]
@@ -22,8 +21,6 @@ pub const EXAMPLES: Examples = &[(
     "git quorum charter unprotect release/1.0",
     "Let the branch move without decisions.",
 )];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: UnprotectArgs) -> CommandResult {
     propose(

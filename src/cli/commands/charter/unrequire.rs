@@ -1,11 +1,10 @@
 //! `git quorum charter unrequire`: proposes to remove a requirement or a check.
 
 use super::edit_args::{EditArgs, propose};
+pub use super::propose::DATA;
 use crate::cli::CommandResult;
-use crate::cli::table::{Data, Examples};
-use crate::client::changes::propose::Proposed;
+use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::parse_name;
 
 /// Propose to remove a requirement or a check.
@@ -18,8 +17,6 @@ pub struct UnrequireArgs {
 }
 
 pub const EXAMPLES: Examples = &[("git quorum charter unrequire tests", "Stop requiring it.")];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: UnrequireArgs) -> CommandResult {
     propose(CharterEdit::Drop(parse_name(&args.name)?), args.edit)

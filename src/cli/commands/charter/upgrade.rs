@@ -1,15 +1,14 @@
 //! `git quorum charter upgrade`: proposes a later format version.
 
+pub use super::propose::DATA;
 use super::propose::{DraftArgs, plan_text};
 use crate::charter::Version;
 use crate::cli::commands::init::parse_version;
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
-use crate::cli::table::{Data, Examples};
+use crate::cli::table::Examples;
 use crate::cli::{CommandResult, shell};
 use crate::client::Writer;
-use crate::client::changes::propose::Proposed;
-use crate::client::charter::propose::CharterPlan;
 use crate::client::charter::upgrade::{
     ProposeUpgrade, plan_upgrade_towards, propose_upgrade_towards,
 };
@@ -40,8 +39,6 @@ pub const EXAMPLES: Examples = &[
         "Propose the next step towards version 3, which has linear history and objections.",
     ),
 ];
-
-pub const DATA: Data = Data::either::<Proposed, CharterPlan>();
 
 pub fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
