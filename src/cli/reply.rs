@@ -10,14 +10,14 @@ use crate::signer::SignerError;
 
 /// Prints a response of the client. `text` is the view for people. `refusal` says why the result is
 /// negative, in a sentence or in a line for each reason. Both quote what others wrote.
-pub fn reply<V: Serialize>(
+pub fn reply<V: Serialize, T: Into<Text>>(
     answer: Answer<V>,
-    text: impl FnOnce(&V) -> Text,
+    text: impl FnOnce(&V) -> T,
     refusal: impl FnOnce(&V) -> String,
 ) -> CommandResult {
     let next = answer.next.as_ref().map(hints::step);
     let notes = answer.notes.iter().map(notes::describe);
-    let text = text(&answer.view);
+    let text: Text = text(&answer.view).into();
     match answer.outcome {
         Outcome::Yes => Ok(Reply::new(&answer.view, text)?
             .with_notes(notes)

@@ -1,7 +1,6 @@
 //! `git quorum allowed-signers`: prints the members' keys for stock Git.
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{AllowedSigners, allowed_signers};
@@ -23,11 +22,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<AllowedSigners>();
 
 pub fn run(_args: AllowedSignersArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
-    reply(allowed_signers(&session)?, text, never)
-}
-
-fn text(view: &AllowedSigners) -> Text {
-    Text::from(view.allowed_signers.join("\n"))
+    let session = shell::open_session(&shell::context())?;
+    let answer = allowed_signers(&session)?;
+    reply(answer, |view| view.allowed_signers.join("\n"), never)
 }

@@ -4,7 +4,6 @@ use super::propose::proposed_text;
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
@@ -58,7 +57,7 @@ pub fn run(args: AnswerArgs) -> CommandResult {
     reply(propose_answer(&mut writer, &request)?, proposed_text, never)
 }
 
-fn answer_plan_text(plan: &AnswerPlan) -> Text {
+fn answer_plan_text(plan: &AnswerPlan) -> String {
     let mut text = format!(
         "nothing was signed; {} members would have to approve this answer to: {}",
         plan.q, plan.title
@@ -72,5 +71,5 @@ fn answer_plan_text(plan: &AnswerPlan) -> Text {
             "\n    these proposals rest on the old answer: {outdated}"
         ));
     }
-    Text::from(text)
+    text
 }

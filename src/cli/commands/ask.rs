@@ -3,7 +3,6 @@
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
 use crate::cli::texts::question::ids;
@@ -62,28 +61,24 @@ pub fn run(args: AskArgs) -> CommandResult {
     reply(ask(&mut writer, question)?, asked_text, never)
 }
 
-fn asked_text(asked: &Asked) -> Text {
+fn asked_text(asked: &Asked) -> String {
     let first = if asked.existing {
         "asked before"
     } else {
         "asked"
     };
-    Text::from(format!(
-        "{first}: {}, question {}",
-        asked.slug,
-        asked.id.short()
-    ))
+    format!("{first}: {}, question {}", asked.slug, asked.id.short())
 }
 
-fn ask_plan_text(plan: &AskPlan) -> Text {
+fn ask_plan_text(plan: &AskPlan) -> String {
     let slug = &plan.slug;
     let same = ids(&plan.same_slug);
-    Text::from(if same.is_empty() {
+    if same.is_empty() {
         format!("nothing was signed; {slug} would be a new question")
     } else {
         format!(
             "nothing was signed; {slug} would be the short name of several questions: {same}\n    one \
              answer can settle all of them"
         )
-    })
+    }
 }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::attest::{Attest, Attested, attest};
@@ -71,8 +70,8 @@ pub fn run(args: AttestArgs) -> CommandResult {
     reply(answer, attested_text, never)
 }
 
-fn attested_text(attested: &Attested) -> Text {
-    Text::from(format!(
+fn attested_text(attested: &Attested) -> String {
+    format!(
         "{}: {} is {}, as decided in {}\n    levels: {}\n    repository: {}\n    verifier: {}\n    key: {}",
         quote::path(&attested.file),
         attested.name,
@@ -82,5 +81,5 @@ fn attested_text(attested: &Attested) -> Text {
         quote::line(&attested.resource),
         quote::line(&attested.verifier),
         attested.keyid
-    ))
+    )
 }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::certificate::{Certified, write_certificate};
@@ -39,13 +38,13 @@ pub fn run(args: CertificateArgs) -> CommandResult {
     reply(answer, written_text, never)
 }
 
-fn written_text(written: &Certified) -> Text {
+fn written_text(written: &Certified) -> String {
     let asked = if written.asked == written.proposal {
         String::new()
     } else {
         format!("\n    it brought the change of {}", written.asked.short())
     };
-    Text::from(format!(
+    format!(
         "{}: {} was decided, signed by at least {} of {} members{}\n    {:#}  {}{asked}\ncharter {}",
         quote::path(&written.file),
         written.proposal.short(),
@@ -55,5 +54,5 @@ fn written_text(written: &Certified) -> Text {
         written.subject,
         written.title,
         written.charter
-    ))
+    )
 }

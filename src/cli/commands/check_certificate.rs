@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
+use super::check_proof::pin_state;
 use crate::cli::reply::reply;
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, texts};
 use crate::client::evidence::certificate::{
@@ -39,7 +39,7 @@ pub fn run(args: CheckCertificateArgs) -> CommandResult {
     reply(check_certificate(&request)?, checked_text, refusal)
 }
 
-fn checked_text(checked: &CheckedCertificate) -> Text {
+fn checked_text(checked: &CheckedCertificate) -> String {
     let agreed = &checked.agreed;
     let what = match (&agreed.name, &agreed.answer) {
         (Some(name), _) => format!(
@@ -50,12 +50,8 @@ fn checked_text(checked: &CheckedCertificate) -> Text {
         (None, Some(answer)) => format!("the answer {answer:?}"),
         (None, None) => "a charter".to_owned(),
     };
-    let pin = if checked.pinned {
-        "as asked for"
-    } else {
-        "UNPINNED"
-    };
-    Text::from(format!(
+    let pin = pin_state(checked.pinned);
+    format!(
         "decided: {what}\n    proposal {} in round {}, ledger {}\n    signed by {}; {} make a quorum\n    charter {} ({pin})",
         agreed.proposal,
         agreed.round,
@@ -63,7 +59,7 @@ fn checked_text(checked: &CheckedCertificate) -> Text {
         with_commas(&agreed.signers),
         agreed.quorum,
         agreed.charter
-    ))
+    )
 }
 
 /// Why the result is negative.

@@ -56,12 +56,12 @@ fn refusal(checked: &CheckedProof) -> String {
     )
 }
 
+pub(super) fn pin_state(pinned: bool) -> &'static str {
+    if pinned { "as asked for" } else { "UNPINNED" }
+}
+
 fn checked_text(checked: &CheckedProof) -> Text {
-    let pin = if checked.pinned {
-        "as asked for"
-    } else {
-        "UNPINNED"
-    };
+    let pin = pin_state(checked.pinned);
     let convicted = with_commas(&checked.convicted);
     let mut lines = vec![
         Text::from(format!(

@@ -1,7 +1,6 @@
 //! `git quorum checkout`: checks a proposal out in the working tree. Does no network.
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::runtime::jobs::{Switched, checkout};
@@ -26,21 +25,18 @@ pub const DATA: Data = Data::of::<Switched>();
 
 pub fn run(args: CheckoutArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
-    reply(
-        checkout(&session, session.change(&args.id)?)?,
-        text_of,
-        never,
-    )
+    let id = session.change(&args.id)?;
+    reply(checkout(&session, id)?, text_of, never)
 }
 
-fn text_of(view: &Switched) -> Text {
+fn text_of(view: &Switched) -> String {
     let saved = match &view.saved {
         Some(name) => format!("\nyour commits were on no branch, and are kept as {name}"),
         None => String::new(),
     };
-    Text::from(format!(
+    format!(
         "HEAD is at {}, the commit of {}{saved}",
         view.commit,
         view.change_id.short()
-    ))
+    )
 }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::evidence::checkpoint::{Checkpointed, write_checkpoint};
@@ -43,16 +42,16 @@ pub fn run(args: CheckpointArgs) -> CommandResult {
     reply(answer, summary, never)
 }
 
-fn summary(written: &Checkpointed) -> Text {
+fn summary(written: &Checkpointed) -> String {
     let signed = match &written.signed_by {
         Some(member) => format!("signed by {member}"),
         None => "not signed, because this clone has no member".to_owned(),
     };
-    Text::from(format!(
+    format!(
         "{}: ledger {}, lanes: {}, protected refs: {}, {signed}",
         quote::path(&written.file),
         written.ledger.short(),
         written.lanes,
         written.refs
-    ))
+    )
 }

@@ -3,7 +3,6 @@
 use std::io::IsTerminal as _;
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::{CommandResult, shell};
@@ -88,7 +87,7 @@ pub fn run(args: DiffArgs) -> CommandResult {
             notes.push(format!("{} {fact}", view.change_id.short()));
         }
         let document = raw(&patch, view)?;
-        let reply = reply(answer, |_| Text::default(), never)?;
+        let reply = reply(answer, |_| "", never)?;
         return Ok(reply.with_document(document).with_notes(notes));
     }
     if args.stat && patch.is_some() {
@@ -118,7 +117,7 @@ fn danger(view: &ProposalDiff) -> Option<&'static str> {
     }
 }
 
-fn text_of(view: &ProposalDiff, args: &DiffArgs) -> Text {
+fn text_of(view: &ProposalDiff, args: &DiffArgs) -> String {
     let is_charter = view.from.is_none() && view.to.is_none();
     let what = match danger(view) {
         Some(danger) => danger,
@@ -140,5 +139,5 @@ fn text_of(view: &ProposalDiff, args: &DiffArgs) -> Text {
     } else {
         text += &patch::lines(&view.text, &view.stat);
     }
-    Text::from(text)
+    text
 }

@@ -7,7 +7,6 @@ use super::man;
 use super::policy_args::PolicyArgs;
 use crate::charter::{Charter, Member, MemberKind, Policy, Version};
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::cli::{CommandResult, Failure, people, shell};
@@ -306,26 +305,26 @@ fn parse_member(text: &str) -> std::result::Result<Member, Failure> {
     Ok(member)
 }
 
-pub(super) fn text(founded: &Founded) -> Text {
+pub(super) fn text(founded: &Founded) -> String {
     let pushed = match &founded.pushed_to {
         Some(remote) => format!("pushed to {}", quote::line(remote)),
         None => "not pushed".to_owned(),
     };
-    Text::from(format!(
+    format!(
         "ledger {}\n{} voting members: up to {} may be faulty, {} make a quorum\nprotects {}\n{pushed}",
         founded.ledger,
         founded.n,
         founded.f,
         founded.q,
         with_commas(founded.protect.iter().map(|p| p.as_str())),
-    ))
+    )
 }
 
 /// The output, and who runs the command that follows it.
-fn text_for_members(founded: &Founded) -> Text {
+fn text_for_members(founded: &Founded) -> String {
     let who = match founded.pushed_to {
         Some(_) => "each other member joins in a clone of its own:",
         None => "`git quorum sync` pushes it; then each other member joins in a clone of its own:",
     };
-    Text::lines([text(founded), Text::from(who.to_owned())])
+    format!("{}\n{who}", text(founded))
 }

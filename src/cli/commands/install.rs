@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use super::man;
 use super::prime::AGENTS_LINE;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::{Role, Text};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::setup::install::{Install, Installed, install, install_gate};
@@ -97,7 +96,7 @@ pub fn run(args: InstallArgs) -> CommandResult {
         return reply(answer, render, never);
     }
     let line = format!("For agents, add this line to AGENTS.md:\n  {AGENTS_LINE}\n");
-    let reply = reply(answer, |it| render(it).with(Role::Plain, line), never)?;
+    let reply = reply(answer, |it| render(it) + &line, never)?;
     Ok(reply.with_notes(man::advice()))
 }
 
@@ -119,23 +118,23 @@ pub(super) fn this_program() -> Result<PathBuf, Failure> {
     })
 }
 
-fn text(installed: &Installed) -> Text {
-    Text::from(match installed {
+fn text(installed: &Installed) -> String {
+    match installed {
         Installed::Clone(installed) => clone_text(installed),
         Installed::Server(installed) => server_text(installed),
-    })
+    }
 }
 
 /// The output for `--into`.
-fn files_text(installed: &Installed) -> Text {
+fn files_text(installed: &Installed) -> String {
     let Installed::Server(gate) = installed else {
         return text(installed);
     };
-    Text::from(format!(
+    format!(
         "The hooks for ledger {} are written. The forge does not run them yet.\n{}",
         gate.ledger,
         change_lines(&gate.changes)
-    ))
+    )
 }
 
 fn clone_text(installed: &InstalledClone) -> String {
@@ -158,12 +157,11 @@ fn clone_text(installed: &InstalledClone) -> String {
 }
 
 fn server_text(installed: &InstalledServer) -> String {
+    let (place, ledger) = (quote::path(&installed.repository), installed.ledger);
+    let changes = change_lines(&installed.changes);
     if installed.shadow {
         return format!(
-            "The gate is in shadow mode in {}: ledger {}.\n{}It refuses nothing.\n",
-            quote::path(&installed.repository),
-            installed.ledger,
-            change_lines(&installed.changes)
+            "The gate is in shadow mode in {place}: ledger {ledger}.\n{changes}It refuses nothing.\n"
         );
     }
     let landing = if installed.auto_land {
@@ -172,12 +170,9 @@ fn server_text(installed: &InstalledServer) -> String {
         "decided refs are pushed"
     };
     format!(
-        "The gate is in place in {}: ledger {}, {landing}.\n{}\
+        "The gate is in place in {place}: ledger {ledger}, {landing}.\n{changes}\
          Whoever can write the repository's files or settings gets past it: \
-         give people git push alone.\n",
-        quote::path(&installed.repository),
-        installed.ledger,
-        change_lines(&installed.changes)
+         give people git push alone.\n"
     )
 }
 

@@ -7,7 +7,6 @@ use super::man;
 use crate::cli::hints::Hint;
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply};
 use crate::client::setup::join::{Join, Joined, join};
@@ -94,13 +93,13 @@ pub fn run(args: JoinArgs) -> CommandResult {
         .with_notes(man::advice()))
 }
 
-fn text(joined: &Joined) -> Text {
+fn text(joined: &Joined) -> String {
     let who = match &joined.member {
         Some(member) => format!("as {member}"),
         None => "as an observer".to_owned(),
     };
-    Text::from(format!(
+    format!(
         "joined ledger {} {who}\n{} voting members, {} may be faulty, {} make a quorum",
         joined.ledger, joined.n, joined.f, joined.q
-    ))
+    )
 }

@@ -6,7 +6,6 @@ use super::man;
 use crate::cli::CommandResult;
 use crate::cli::hints::Hint;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::client::parse_name;
 use crate::client::setup::keygen::{NewKey, keygen};
@@ -57,10 +56,10 @@ fn working_tree_warning(directory: &Path, key: &NewKey) -> Option<String> {
     ))
 }
 
-fn text(key: &NewKey) -> Text {
-    Text::from(format!(
+fn text(key: &NewKey) -> String {
+    format!(
         "private key {}\npublic key  {}",
         quote::path(&key.private),
         quote::path(&key.public)
-    ))
+    )
 }

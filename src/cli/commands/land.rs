@@ -3,7 +3,6 @@
 use crate::cli::CommandResult;
 use crate::cli::reply::{incomplete, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::question::ids;
 use crate::client::Participant;
@@ -49,17 +48,17 @@ pub fn run(args: LandArgs) -> CommandResult {
     reply(answer, text, refusal)
 }
 
-fn text(answer: &LandAnswer) -> Text {
+fn text(answer: &LandAnswer) -> String {
     if answer.landed.is_empty() && answer.stuck.is_empty() {
-        return Text::from("nothing to land");
+        return "nothing to land".to_owned();
     }
-    Text::lines(answer.landed.iter().map(line))
+    Vec::from_iter(answer.landed.iter().map(line)).join("\n")
 }
 
-fn line(landed: &Landed) -> Text {
+fn line(landed: &Landed) -> String {
     let value = landed.to.map_or("deleted".to_owned(), |oid| oid.short());
     let decisions = ids(&landed.change_ids);
-    Text::from(format!("{} is now {value}: {decisions}", landed.name))
+    format!("{} is now {value}: {decisions}", landed.name)
 }
 
 /// Why not everything that is decided could land.

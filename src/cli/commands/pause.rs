@@ -3,7 +3,6 @@
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::client::changes::pause::{Pauses, set_paused};
 use crate::client::{WriteOptions, Writer, configured_owner, parse_name};
@@ -46,9 +45,9 @@ pub fn run(args: PauseArgs) -> CommandResult {
     reply(answer, text_of, never)
 }
 
-fn text_of(pauses: &Pauses) -> Text {
+fn text_of(pauses: &Pauses) -> String {
     if pauses.paused.is_empty() {
-        return Text::from("no reviewer is paused");
+        return "no reviewer is paused".to_owned();
     }
-    Text::from(format!("paused: {}", with_commas(&pauses.paused)))
+    format!("paused: {}", with_commas(&pauses.paused))
 }

@@ -37,8 +37,7 @@ pub const EXAMPLES: Examples = &[
 pub const DATA: Data = Data::of::<QuestionList>();
 
 pub fn run(args: QuestionsArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
+    let session = shell::open_session(&shell::context())?;
     let limit = if args.all { usize::MAX } else { SHOWN };
     let found = questions(&session, args.question.as_deref(), limit)?;
     let text = if args.format == "md" {

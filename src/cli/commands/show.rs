@@ -1,7 +1,6 @@
 //! `git quorum show`: an entry or a proposal with everything that is known. Does no network.
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::patch;
 use crate::cli::texts::shown::{changed_files, shown_text};
@@ -64,7 +63,7 @@ pub fn run(args: ShowArgs) -> CommandResult {
 }
 
 /// The changed files, then the patch.
-fn since_text(view: &Since, is_rewrite: bool) -> Text {
+fn since_text(view: &Since, is_rewrite: bool) -> String {
     let (id, mut old) = (view.id.short(), view.since.short());
     if let Some(value) = view.merged_with {
         old.push_str(&format!(" merged with {}", value.short()));
@@ -82,5 +81,5 @@ fn since_text(view: &Since, is_rewrite: bool) -> Text {
     if let Some(difference) = &view.difference {
         text += &patch::lines(&difference.text, &difference.stat);
     }
-    Text::from(text)
+    text
 }

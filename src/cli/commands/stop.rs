@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use crate::cli::person::at_site;
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::host;
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, environment};
 use crate::quote;
@@ -43,18 +42,14 @@ pub fn run(args: StopArgs) -> CommandResult {
             reply(remove(site)?, removed, never)
         });
     }
-    let (home, host) = (environment::home()?, host(false)?);
-    reply(
-        stop(&Service {
-            home: &home,
-            host: &host,
-        })?,
-        stopped,
-        never,
-    )
+    let service = Service {
+        home: &environment::home()?,
+        host: &host(false)?,
+    };
+    reply(stop(&service)?, stopped, never)
 }
 
-fn stopped(view: &Stopped) -> Text {
+fn stopped(view: &Stopped) -> String {
     let mut text = String::from(if view.ended {
         "The service has ended."
     } else {
@@ -63,10 +58,10 @@ fn stopped(view: &Stopped) -> Text {
     if !view.panels.is_empty() {
         text += &format!(" Nothing lands in {} until: git quorum start", names(view));
     }
-    text.into()
+    text
 }
 
-fn removed(view: &Stopped) -> Text {
+fn removed(view: &Stopped) -> String {
     let mut lines = vec!["The panel is removed. This clone keeps the ledger.".to_owned()];
     if let Some(directory) = &view.kept {
         let panel = quote::path(directory);
@@ -91,7 +86,7 @@ fn removed(view: &Stopped) -> Text {
     } else if !view.panels.is_empty() {
         lines.push(format!("The service still has {}.", names(view)));
     }
-    lines.join("\n").into()
+    lines.join("\n")
 }
 
 fn names(view: &Stopped) -> String {

@@ -5,7 +5,6 @@ use std::ffi::OsString;
 use crate::cli::quoted_output::QuotedOutput;
 use crate::cli::reply::reply;
 use crate::cli::run_options::{TIMEOUT, check_options, trial_options};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, confining, shell};
 use crate::client::runtime::jobs::{Trial, Tried, try_confined, try_proposal};
@@ -94,7 +93,7 @@ impl TrialArgs {
     }
 }
 
-fn text_of(tried: &Tried) -> Text {
+fn text_of(tried: &Tried) -> String {
     let result = if tried.passed { "passed" } else { "failed" };
     let mut text = format!("{result} on {}", tried.change_id.short());
     if tried.merged_with.is_some() {
@@ -103,5 +102,5 @@ fn text_of(tried: &Tried) -> Text {
     if !tried.lacking.is_empty() {
         text.push_str(&format!(", without {}", tried.lacking));
     }
-    Text::from(format!("{text}, in {}", quote::path(&tried.folder)))
+    format!("{text}, in {}", quote::path(&tried.folder))
 }

@@ -2,7 +2,6 @@
 
 use super::install::change_lines;
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::setup::install::{Uninstall, uninstall};
@@ -41,10 +40,10 @@ pub fn run(args: UninstallArgs) -> CommandResult {
     reply(uninstall(&repo, request)?, |view| text(view, what), never)
 }
 
-fn text(uninstalled: &Uninstalled, what: &str) -> Text {
+fn text(uninstalled: &Uninstalled, what: &str) -> String {
     let head = format!(
         "Removed the {what} of git-quorum from {}.\n",
         quote::path(&uninstalled.repository)
     );
-    Text::from(head + &change_lines(&uninstalled.changes))
+    head + &change_lines(&uninstalled.changes)
 }

@@ -9,7 +9,6 @@ use crate::cli::output::{note, note_if_possible, print_one};
 use crate::cli::reply::{never, reply};
 use crate::cli::run_options::{TIMEOUT, check_options};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::texts::event::{event_text, goes_on};
 use crate::cli::{CommandResult, Reply, confining, notes};
@@ -111,9 +110,9 @@ fn print_news(news: News) -> ControlFlow<()> {
     })
 }
 
-fn watched_text(watched: &Watched) -> Text {
+fn watched_text(watched: &Watched) -> &'static str {
     match watched.events {
-        0 => Text::from("nothing new"),
-        _ => Text::default(),
+        0 => "nothing new",
+        _ => "",
     }
 }

@@ -4,7 +4,6 @@ use super::review::text_of;
 use crate::cli::CommandResult;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::parse_text;
 use crate::client::Writer;
@@ -61,7 +60,7 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
     reply(withdraw_because(&mut writer, id, &reason)?, text_of, never)
 }
 
-fn withdrawn_question_text(answer: &ProposalAnswer) -> Text {
+fn withdrawn_question_text(answer: &ProposalAnswer) -> String {
     let question = &answer.proposal.subject;
-    Text::from(format!("withdrawn: {question:#}"))
+    format!("withdrawn: {question:#}")
 }

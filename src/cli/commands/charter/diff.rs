@@ -1,8 +1,8 @@
 //! `git quorum charter diff`: compares two charters.
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
+use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, shell};
 use crate::client::charter::show::{CharterDiff, charter_diff};
 
@@ -24,15 +24,12 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<CharterDiff>();
 
 pub fn run(args: DiffArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
+    let session = shell::open_session(&shell::context())?;
     let answer = charter_diff(&session, &args.id, args.from.as_deref())?;
     reply(answer, text, never)
 }
 
-fn text(view: &CharterDiff) -> Text {
+fn text(view: &CharterDiff) -> String {
     let (to, from) = (view.to.short(), view.from.short());
-    let first = format!("{to} against {from}:");
-    let changes = view.changes.iter().map(|change| format!("    {change}"));
-    Text::lines(std::iter::once(first).chain(changes).map(Text::from))
+    format!("{to} against {from}:{}", indented(&view.changes))
 }

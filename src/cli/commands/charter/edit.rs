@@ -52,8 +52,7 @@ pub fn run(args: EditCharterArgs) -> CommandResult {
              then: git quorum charter propose --file next.toml -m TITLE",
         ));
     }
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
+    let session = shell::open_session(&shell::context())?;
     let (base, charter) = session.charter()?;
     let before = to_toml(base, charter);
     let file = create_file(&before)?;

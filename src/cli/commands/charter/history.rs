@@ -19,8 +19,7 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<CharterHistory>();
 
 pub fn run(_args: HistoryArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
+    let session = shell::open_session(&shell::context())?;
     reply(charter_history(&session)?, text, never)
 }
 

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
@@ -80,14 +79,14 @@ pub fn run(args: ImportCharterArgs) -> CommandResult {
     reply(answer, text, never)
 }
 
-fn text(draft: &ImportedCharter) -> Text {
+fn text(draft: &ImportedCharter) -> String {
     let Some(file) = &draft.file else {
-        return Text::from(draft.toml.as_str());
+        return draft.toml.clone();
     };
-    Text::from(format!(
+    format!(
         "{}: a draft with {} new requirements and {} new checks",
         quote::path(file),
         draft.requirements,
         draft.checks
-    ))
+    )
 }

@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 use crate::cli::commands::propose::proposed_text;
 use crate::cli::reply::{never, reply};
 use crate::cli::shell::{self, WriteArgs};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text};
+use crate::cli::texts::patch::indented;
 use crate::cli::{CommandResult, Failure};
 use crate::client::Writer;
 use crate::client::changes::propose::Proposed;
@@ -88,8 +88,7 @@ pub(super) fn propose_next(next: NextCharter, title: String, args: DraftArgs) ->
     reply(answer, proposed_text, never)
 }
 
-pub(super) fn plan_text(plan: &CharterPlan) -> Text {
-    let lines = plan.changes.iter().map(|change| format!("    {change}"));
-    let first = "nothing was signed. The charter would change as follows:".to_owned();
-    Text::lines(std::iter::once(first).chain(lines).map(Text::from))
+pub(super) fn plan_text(plan: &CharterPlan) -> String {
+    let changes = indented(&plan.changes);
+    format!("nothing was signed. The charter would change as follows:{changes}")
 }

@@ -26,13 +26,12 @@ pub const EXAMPLES: Examples = &[(
 pub const DATA: Data = Data::of::<CharterView>();
 
 pub fn run(args: ShowCharterArgs) -> CommandResult {
-    let context = shell::context();
-    let session = shell::open_session(&context)?;
+    let session = shell::open_session(&shell::context())?;
     let answer = show_charter(&session, args.id.as_deref())?;
     if args.toml {
-        reply(answer, |view| to_toml(view.id, &view.charter).into(), never)
+        reply(answer, |view| to_toml(view.id, &view.charter), never)
     } else {
-        reply(answer, |view| describe(view).into(), never)
+        reply(answer, describe, never)
     }
 }
 

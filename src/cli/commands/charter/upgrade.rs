@@ -44,11 +44,8 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
     let context = shell::context();
     let session = shell::open_session(&context)?;
     if args.draft.dry_run {
-        return reply(
-            plan_upgrade_towards(&session, args.format)?,
-            plan_text,
-            never,
-        );
+        let plan = plan_upgrade_towards(&session, args.format)?;
+        return reply(plan, plan_text, never);
     }
     let request = ProposeUpgrade {
         text: args.draft.description,
@@ -56,9 +53,6 @@ pub fn run(args: UpgradeArgs) -> CommandResult {
         confirmed: args.yes,
     };
     let mut writer = Writer::open(session, &context, &args.draft.write.into())?;
-    reply(
-        propose_upgrade_towards(&mut writer, &request, args.format)?,
-        proposed_text,
-        never,
-    )
+    let answer = propose_upgrade_towards(&mut writer, &request, args.format)?;
+    reply(answer, proposed_text, never)
 }

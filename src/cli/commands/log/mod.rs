@@ -75,11 +75,8 @@ pub fn run(args: LogArgs) -> CommandResult {
         proposal: args.proposal,
         decisions: args.decisions,
     };
-    reply(
-        log(&session, &request)?,
-        |view| text(view, &request, args.graph),
-        never,
-    )
+    let answer = log(&session, &request)?;
+    reply(answer, |view| text(view, &request, args.graph), never)
 }
 
 fn text(view: &LogView, request: &Log, graph: bool) -> Text {

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use crate::cli::commands::policy_args::PolicyArgs;
 use crate::cli::commands::{init, install, man};
 use crate::cli::reply::{never, reply};
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::Code;
@@ -95,11 +94,11 @@ pub fn run(args: NewArgs) -> CommandResult {
     Ok(reply(team, text, never)?.with_notes(man::advice()))
 }
 
-fn text(team: &Team) -> Text {
+fn text(team: &Team) -> String {
     let checks = if team.checks { " --checks" } else { "" };
     let mut lines = vec![
         init::text(&team.founded),
-        format!("keys in {}", quote::path(&team.keys)).into(),
+        format!("keys in {}", quote::path(&team.keys)),
     ];
     if team.hooks {
         lines.push("the hooks are installed".into());
@@ -107,8 +106,8 @@ fn text(team: &Team) -> Text {
     lines.push("keep one command running for each member:".into());
     for member in &team.members {
         let folder = quote::shell_path(&member.folder);
-        lines.push(format!("  git -C {folder} quorum watch --land{checks}").into());
+        lines.push(format!("  git -C {folder} quorum watch --land{checks}"));
     }
     lines.push("then start an agent in each directory; its first command is `prime`:".into());
-    Text::lines(lines)
+    lines.join("\n")
 }

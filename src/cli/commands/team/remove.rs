@@ -1,7 +1,6 @@
 //! `git quorum team remove`: ends a membership, and then deletes the worktree and the key.
 
 use crate::cli::reply::reply;
-use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
 use crate::client::parse_name;
@@ -42,18 +41,15 @@ pub fn run(args: RemoveArgs) -> CommandResult {
     };
     let context = shell::context();
     let session = shell::open_session(&context)?;
-    reply(
-        remove_from_team(session, &context, &request)?,
-        text,
-        refusal,
-    )
+    let answer = remove_from_team(session, &context, &request)?;
+    reply(answer, text, refusal)
 }
 
-fn text(view: &Departure) -> Text {
+fn text(view: &Departure) -> String {
     let member = &view.member;
     if let Some(proposal) = &view.proposal {
         let (id, proposer) = (proposal.change_id.short(), &proposal.proposer);
-        return format!("{id}  {proposer} proposes to remove {member}").into();
+        return format!("{id}  {proposer} proposes to remove {member}");
     }
     let mut lines = vec![format!("{member} is no longer a member")];
     if let Some(folder) = &view.folder {
@@ -70,7 +66,7 @@ fn text(view: &Departure) -> Text {
     for path in &view.deleted {
         lines.push(format!("deleted {}", quote::path(path)));
     }
-    lines.join("\n").into()
+    lines.join("\n")
 }
 
 fn refusal(view: &Departure) -> String {
