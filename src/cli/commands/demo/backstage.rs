@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use super::cue::Cue;
-use super::failure::failed;
+use super::failed;
 use super::liar::LIAR;
 use super::play::Play;
 use super::stage::SERVER;
@@ -40,7 +40,7 @@ pub fn prepare(play: &Play) -> Result<(), Failure> {
         "protect = [\"main\"]\n{}",
         MEMBERS.map(member_toml).concat()
     );
-    write(&play.stage.directory().join("charter.toml"), &charter)?;
+    write(&play.stage.directory.join("charter.toml"), &charter)?;
     commit(play, "alice", "fetch.txt", "retries = 0\n", "Fetch")?;
     play.run(&Cue::git(
         "alice",
@@ -78,7 +78,7 @@ pub fn commit(
     text: &str,
     title: &str,
 ) -> Result<(), Failure> {
-    write(&play.stage.directory().join(who).join(file), text)?;
+    write(&play.stage.directory.join(who).join(file), text)?;
     play.run(&Cue::git(who, &["add", file]))?;
     play.run(&Cue::git(who, &["commit", "--quiet", "-m", title]))
         .map(drop)

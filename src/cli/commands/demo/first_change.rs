@@ -5,7 +5,6 @@ use serde_json::json;
 use super::backstage::{HONEST, MAIN, MEMBERS, branch, commit, sync_until_decided};
 use super::cue::Cue;
 use super::play::Play;
-use super::values::id;
 use crate::cli::Failure;
 use crate::id::EntryId;
 
@@ -19,6 +18,10 @@ pub fn play(play: &mut Play) -> Result<EntryId, Failure> {
     let proposal = propose(play)?;
     approve(play, proposal)?;
     decide(play, proposal)?;
+    play.step(
+        "first-landing",
+        "The gate lets a decided change through, so main moves.",
+    )?;
     land(play, proposal)?;
     Ok(ledger)
 }
@@ -43,7 +46,7 @@ fn found(play: &mut Play) -> Result<EntryId, Failure> {
     )?;
     play.show(&Cue::quorum("server", &["install", "--server"]).prints(&["The gate is in place"]))?;
     let status = play.ask("alice", &["status"], "")?;
-    let ledger = id(play, status.get("ledger"))?;
+    let ledger = play.id(&status["ledger"])?;
     let text = ledger.to_string();
     for member in MEMBERS.iter().skip(1) {
         let key = format!("../keys/{member}");
@@ -52,8 +55,7 @@ fn found(play: &mut Play) -> Result<EntryId, Failure> {
             &["join", "--as", member, "--key", &key, "--genesis", &text],
         ))?;
     }
-    let numbers = json!([status.get("n"), status.get("f"), status.get("q")]);
-    play.fact("n_f_q", numbers.clone(), numbers == json!([4, 1, 3]))?;
+    play.check("n_f_q", ["n", "f", "q"].map(|it| &status[it]), [4, 1, 3])?;
     Ok(ledger)
 }
 
@@ -78,7 +80,7 @@ fn propose(play: &mut Play) -> Result<EntryId, Failure> {
     play.show(&propose.prints(&[&title, "1 of 3 approvals"]))?;
     let proposal = play.ask("alice", &["status"], "/proposals/shown/0/id")?;
     play.fact("proposal", proposal.clone(), true)?;
-    id(play, Some(&proposal))
+    play.id(&proposal)
 }
 
 fn approve(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
@@ -91,7 +93,7 @@ fn approve(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
     play.show(&Cue::quorum("bob", &approve).prints(&["2 of 3 approvals"]))?;
     play.show(&Cue::quorum("carol", &approve).prints(&["3 of 3 approvals"]))?;
     let approvals = play.ask("carol", &["status", &short], "/proposal/approvals")?;
-    play.fact("approvals", approvals.clone(), approvals == json!(HONEST))
+    play.check("approvals", approvals, HONEST)
 }
 
 fn decide(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
@@ -110,14 +112,11 @@ fn decide(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
     play.fact("decided", json!(proposal), true)
 }
 
-fn land(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
-    play.step(
-        "first-landing",
-        "The gate lets a decided change through, so main moves.",
-    )?;
+/// Lands a decision, and checks that the server has it.
+pub fn land(play: &mut Play, proposal: EntryId) -> Result<(), Failure> {
     let landed = format!("{MAIN} is now");
     play.show(&Cue::quorum("alice", &["land"]).prints(&[&landed]))?;
     let to = play.ask("alice", &["show", &proposal.to_string()], "/proposal/to")?;
     let main = play.server_refs()?.get(MAIN).cloned().unwrap_or_default();
-    play.fact("main", json!(main), to == json!(main))
+    play.check("main", main, to)
 }

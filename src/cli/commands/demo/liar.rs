@@ -40,11 +40,9 @@ pub struct Seen {
 impl Liar {
     /// Returns a liar with the key in this file.
     pub fn with_key(play: &Play, file: &str, ledger: EntryId) -> Result<Liar, Failure> {
-        let signer = Signer::from_file(
-            &play.stage.directory().join(file),
-            &PassphraseSource::none(),
-        )?;
-        let key = PublicKey::admit(signer.public()).map_err(|e| play.wrong(&e.to_string()))?;
+        let signer =
+            Signer::from_file(&play.stage.directory.join(file), &PassphraseSource::none())?;
+        let key = PublicKey::admit(signer.public()).map_err(|e| play.wrong(e))?;
         Ok(Liar {
             signer,
             key,
@@ -89,42 +87,35 @@ impl Liar {
             v: Version::LATEST.number,
         };
         let oids: Vec<_> = parents.iter().map(|p| p.oid).collect();
-        let unsigned = encode(&payload, &oids, shell::context().clock.entry_time())
-            .map_err(|e| unwritable(play, &e))?;
+        let unwritable = |e| play.wrong(format!("the lie cannot be written down: {e}"));
+        let time = shell::context().clock.entry_time();
+        let unsigned = encode(&payload, &oids, time).map_err(unwritable)?;
         let signature = self.signer.sign_entry(&unsigned.signed_bytes)?;
-        self.store(
-            play,
-            unsigned
-                .with_signature(&self.key, &signature)
-                .map_err(|e| unwritable(play, &e))?,
-        )
+        let signed = unsigned.with_signature(&self.key, &signature);
+        self.store(play, signed.map_err(unwritable)?)
     }
 
     /// Returns the entry with another first parent, and with the old signature.
     pub fn transplant(&self, play: &Play, entry: &Seen, parent: Oid) -> Result<Seen, Failure> {
-        let text = String::from_utf8_lossy(&entry.raw).into_owned();
-        let old = text
-            .lines()
-            .find(|line| line.starts_with("parent "))
-            .unwrap_or_default()
-            .to_owned();
-        self.store(
-            play,
-            text.replacen(&old, &format!("parent {parent}"), 1)
-                .into_bytes(),
-        )
+        let text = String::from_utf8_lossy(&entry.raw);
+        let old = text.lines().find(|line| line.starts_with("parent "));
+        let changed = text.replacen(old.unwrap_or_default(), &format!("parent {parent}"), 1);
+        self.store(play, changed.into_bytes())
+    }
+
+    /// Returns the command that pushes an entry to a member's lane.
+    pub fn push(&self, entry: &Seen, member: &str) -> Result<Cue, Failure> {
+        let refspec = format!("{}:{}", entry.oid, self.refs.lane(&parse_name(member)?));
+        Ok(Cue::git(LIAR, &["push", "origin", &refspec]))
     }
 
     fn store(&self, play: &Play, raw: Vec<u8>) -> Result<Seen, Failure> {
         let cue =
             Cue::git(LIAR, &["hash-object", "-t", "commit", "-w", "--stdin"]).input(raw.clone());
-        let printed = String::from_utf8_lossy(&play.run(&cue)?.stdout)
-            .trim()
-            .to_owned();
-        let oid: Oid = printed
-            .parse()
-            .map_err(|e: crate::id::IdError| play.wrong(&e.to_string()))?;
-        let entry = parse(&raw).map_err(|e| play.wrong(&e.to_string()))?;
+        let ran = play.run(&cue)?;
+        let printed = String::from_utf8_lossy(&ran.stdout);
+        let oid: Oid = printed.trim().parse().map_err(|e| play.wrong(e))?;
+        let entry = parse(&raw).map_err(|e| play.wrong(e))?;
         Ok(Seen {
             id: entry.id,
             oid,
@@ -132,10 +123,6 @@ impl Liar {
             raw,
         })
     }
-}
-
-fn unwritable(play: &Play, e: &crate::ledger::Reject) -> Failure {
-    play.wrong(&format!("the lie cannot be written down: {e}"))
 }
 
 /// Returns an approval.

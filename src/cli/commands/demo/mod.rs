@@ -4,7 +4,6 @@
 
 mod backstage;
 mod cue;
-mod failure;
 mod first_change;
 mod janitor;
 mod liar;
@@ -12,7 +11,6 @@ mod panel;
 mod play;
 mod stage;
 mod story;
-mod values;
 
 use std::path::PathBuf;
 use std::time::Instant;
@@ -21,12 +19,11 @@ use serde_json::{Map, Value, json};
 
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
+use crate::client::Code;
 use crate::quote::shell_word;
-use failure::failed;
 use janitor::Janitor;
 use play::Play;
 use stage::Stage;
-use story::Ending;
 
 /// Show how it works, in a temporary directory.
 ///
@@ -70,13 +67,13 @@ pub fn run(args: DemoArgs) -> CommandResult {
         return run_panel(args.keep);
     }
     let start = Instant::now();
-    let (play, played) = on_stage(args.keep, perform)?;
+    let (play, played) = on_stage(args.keep, story::play)?;
     let explore = if args.keep {
         explore(&play.stage)
     } else {
         Vec::new()
     };
-    let kept = args.keep.then(|| play.stage.directory());
+    let kept = args.keep.then_some(&play.stage.directory);
     let mut data = json!({
         "members": backstage::MEMBERS, "faulty": [backstage::FAULTY], "steps": play.steps, "explore": explore, "folder": kept,
     });
@@ -86,7 +83,11 @@ pub fn run(args: DemoArgs) -> CommandResult {
             .data(&data),
         None => failure.data(&data),
     })?;
-    add_ending(&mut data, &ending, start);
+    data["ledger"] = json!(ending.ledger);
+    data["decided"] = json!(ending.decided);
+    data["rival"] = json!(ending.rival);
+    data["round"] = json!(ending.round);
+    data["milliseconds"] = json!(u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX));
     Reply::new(&data, closing(play.steps.len(), start, &explore))
 }
 
@@ -99,9 +100,12 @@ fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, 
     directory.disable_cleanup(keep);
     // Git and the program show paths without symbolic links in them.
     let stage = Stage::set(directory.path().canonicalize().map_err(no_directory)?)?;
-    let janitor = (!keep).then(|| Janitor::start(stage.program(), stage.directory()));
+    let janitor = (!keep).then(|| Janitor::start(&stage.program, &stage.directory));
     let janitor = janitor.transpose().map_err(no_directory)?;
-    let mut play = Play::new(stage);
+    let mut play = Play {
+        stage,
+        steps: Vec::new(),
+    };
     let played = story(&mut play);
     if let Some(janitor) = janitor {
         directory
@@ -133,7 +137,7 @@ fn run_panel(keep: bool) -> CommandResult {
         }
         url
     })?;
-    let (url, kept) = (played?, keep.then(|| play.stage.directory()));
+    let (url, kept) = (played?, keep.then_some(&play.stage.directory));
     let text = match kept {
         Some(directory) => format!(
             "\nThe dashboard shows all of it: {url}\nIts service ends when you remove {}",
@@ -152,22 +156,10 @@ fn no_directory(e: std::io::Error) -> Failure {
     failed(format!("no temporary directory: {e}"))
 }
 
-fn perform(play: &mut Play) -> Result<Ending, Failure> {
-    play.print("", "", story::INTRODUCTION)?;
-    play.print("", "", "")?;
-    story::play(play)
-}
-
-fn add_ending(data: &mut Value, ending: &Ending, start: Instant) {
-    let Value::Object(fields) = data else { return };
-    fields.insert("ledger".to_owned(), json!(ending.ledger));
-    fields.insert("decided".to_owned(), json!(ending.decided));
-    fields.insert("rival".to_owned(), json!(ending.rival));
-    fields.insert("round".to_owned(), json!(ending.round));
-    fields.insert(
-        "milliseconds".to_owned(),
-        json!(u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX)),
-    );
+/// A failure of the demonstration.
+fn failed(what: impl Into<String>) -> Failure {
+    Failure::of_code(Code::DemoFailed, what)
+        .hint("run it again with --keep to look into its directory")
 }
 
 fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {
@@ -175,21 +167,13 @@ fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {
         "\nTwo changes are decided, and the liar is found: {steps} steps in {:.1} s",
         start.elapsed().as_secs_f64()
     );
-    match explore {
-        [] => text.push_str(". The directory is removed."),
-        commands => {
-            text.push_str(".\nThe directory is kept. To explore it:");
-            text.extend(commands.iter().map(|words| {
-                format!(
-                    "\n  {}",
-                    words
-                        .iter()
-                        .map(|word| shell_word(word))
-                        .collect::<Vec<_>>()
-                        .join(" ")
-                )
-            }));
-        }
+    if explore.is_empty() {
+        return text + ". The directory is removed.";
+    }
+    text.push_str(".\nThe directory is kept. To explore it:");
+    for command in explore {
+        let words: Vec<_> = command.iter().map(|word| shell_word(word)).collect();
+        text.push_str(&format!("\n  {}", words.join(" ")));
     }
     text
 }
@@ -197,24 +181,19 @@ fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {
 /// Returns commands that show what is in the directory. They also work in a shell without the
 /// demonstration's environment.
 fn explore(stage: &Stage) -> Vec<Vec<String>> {
-    let program = stage.program().display().to_string();
-    let reader = stage.directory().join("reader").display().to_string();
+    let program = stage.program.display().to_string();
+    let reader = stage.directory.join("reader").display().to_string();
+    let command = |program: &str, args: &[&str]| {
+        let words = [&[program, "-C", &reader], args].concat();
+        words.into_iter().map(str::to_owned).collect()
+    };
     vec![
-        words(&[&program, "-C", &reader, "log"]),
-        words(&[&program, "-C", &reader, "status"]),
-        words(&[&program, "-C", &reader, "verify"]),
-        words(&[
+        command(&program, &["log"]),
+        command(&program, &["status"]),
+        command(&program, &["verify"]),
+        command(
             "git",
-            "-C",
-            &reader,
-            "log",
-            "--oneline",
-            "--graph",
-            "--glob=refs/quorum",
-        ]),
+            &["log", "--oneline", "--graph", "--glob=refs/quorum"],
+        ),
     ]
-}
-
-fn words(words: &[&str]) -> Vec<String> {
-    words.iter().map(ToString::to_string).collect::<Vec<_>>()
 }

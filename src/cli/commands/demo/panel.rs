@@ -27,8 +27,7 @@ printf '{"words": [%s], "summary": "A script looked for one pattern.", "findings
 
 /// Plays the story. Returns the address of the dashboard.
 pub fn play(play: &mut Play) -> Result<String, Failure> {
-    play.print("", "", INTRODUCTION)?;
-    play.print("", "", "")?;
+    play.narrate(INTRODUCTION)?;
     prepare(play)?;
     start(play)?;
     land_a_change(play)?;
@@ -38,8 +37,8 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
         "Some files need the owner, such as the instructions for reviewers.",
     )?;
     play.run(&Cue::git(AGENT, &["switch", "--quiet", "-c", "relax"]))?;
-    let directory = play.stage.directory().join(AGENT).join(".quorum");
-    std::fs::create_dir(directory).map_err(|error| play.wrong(&error.to_string()))?;
+    let directory = play.stage.directory.join(AGENT).join(".quorum");
+    std::fs::create_dir(directory).map_err(|error| play.wrong(error))?;
     let title = "Relax the reviews";
     commit(
         play,
@@ -57,7 +56,7 @@ pub fn play(play: &mut Play) -> Result<String, Failure> {
 
 /// Creates the person's clone with one commit, and her key.
 fn prepare(play: &Play) -> Result<(), Failure> {
-    write(&play.stage.directory().join("review.sh"), REVIEWER)?;
+    write(&play.stage.directory.join("review.sh"), REVIEWER)?;
     play.run(&Cue::quorum("", &["keygen", "owner", "--dir", "keys"]))?;
     play.run(&Cue::git("", &["init", "--quiet", PERSON]))?;
     for (name, value) in [("user.name", PERSON), ("user.email", "you@example.org")] {
@@ -108,5 +107,4 @@ fn land_a_change(play: &mut Play) -> Result<(), Failure> {
     play.show(&Cue::quorum(AGENT, &["propose", "--wait"]).prints(&["landed as … on main"]))?;
     let log = Cue::git(AGENT, &["log", "--format=%h %s", "quorum/main"]);
     play.show(&log.prints(&[title, "Tell coding agents", "Begin"]))
-        .map(drop)
 }

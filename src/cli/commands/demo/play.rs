@@ -4,13 +4,15 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::cue::{Cue, Run, StoryStep};
-use super::failure::failed;
+use super::failed;
 use super::stage::{Ran, SERVER, Stage};
 use crate::cli::output::print_line;
 use crate::cli::{Failure, progress, shell};
+use crate::id::EntryId;
 use crate::wording::fill_lines;
 
 /// The width of the printed text, in columns.
@@ -28,12 +30,10 @@ pub struct Play {
 }
 
 impl Play {
-    /// Returns a play without steps.
-    pub fn new(stage: Stage) -> Play {
-        Play {
-            stage,
-            steps: Vec::new(),
-        }
+    /// Prints a paragraph, and an empty line after it.
+    pub fn narrate(&self, text: &str) -> Result<(), Failure> {
+        self.print("", "", text)?;
+        self.print("", "", "")
     }
 
     /// Prints a text. Lines are wrapped. `first` prefixes the first line, and `rest` the others.
@@ -62,9 +62,9 @@ impl Play {
     }
 
     /// Runs a command and shows it.
-    pub fn show(&mut self, cue: &Cue) -> Result<Ran, Failure> {
+    pub fn show(&mut self, cue: &Cue) -> Result<(), Failure> {
         let ran = self.run(cue)?;
-        let text = unwrapped(&ran.text());
+        let text = unwrapped(&ran.text);
         let shown = text
             .iter()
             .filter(|line| cue.wants(line))
@@ -84,29 +84,21 @@ impl Play {
         if let Some(step) = self.steps.last_mut() {
             step.runs.push(run);
         }
-        Ok(ran)
+        Ok(())
     }
 
     /// Runs a command without showing it.
     pub fn run(&self, cue: &Cue) -> Result<Ran, Failure> {
         let ran = self.stage.run(cue)?;
         let command = format!("{}$ {}", cue.who, cue.line());
-        if ran.exit != cue.exit {
-            let what = format!(
-                "`{command}` ended with {}, and {} was expected:\n{}",
-                ran.exit,
-                cue.exit,
-                ran.text().trim()
-            );
-            return Err(self.wrong(&what));
-        }
-        match cue.missing(&ran.text()) {
-            Some(line) => Err(self.wrong(&format!(
-                "`{command}` did not print {line:?}:\n{}",
-                ran.text().trim()
-            ))),
-            None => Ok(ran),
-        }
+        let what = if ran.exit != cue.exit {
+            format!("ended with {}, and {} was expected", ran.exit, cue.exit)
+        } else if let Some(line) = cue.missing(&ran.text) {
+            format!("did not print {line:?}")
+        } else {
+            return Ok(ran);
+        };
+        Err(self.wrong(format!("`{command}` {what}:\n{}", ran.text.trim())))
     }
 
     /// Runs a git-quorum command with `--json`, and returns the value at this JSON pointer in its
@@ -114,13 +106,11 @@ impl Play {
     pub fn ask(&self, who: &'static str, args: &[&str], pointer: &str) -> Result<Value, Failure> {
         let cue = Cue::quorum(who, &[args, &["--json"]].concat());
         let envelope: Value = serde_json::from_slice(&self.run(&cue)?.stdout)
-            .map_err(|e| self.wrong(&format!("`{}` printed no JSON: {e}", cue.line())))?;
-        let found = envelope
-            .pointer("/data")
-            .and_then(|data| data.pointer(pointer));
-        found
+            .map_err(|e| self.wrong(format!("`{}` printed no JSON: {e}", cue.line())))?;
+        envelope
+            .pointer(&format!("/data{pointer}"))
             .cloned()
-            .ok_or_else(|| self.wrong(&format!("`{}` says nothing at {pointer:?}", cue.line())))
+            .ok_or_else(|| self.wrong(format!("`{}` says nothing at {pointer:?}", cue.line())))
     }
 
     /// Runs and shows a command that must not change any ref of the server.
@@ -128,7 +118,7 @@ impl Play {
         let before = self.server_refs()?;
         self.show(cue)?;
         let same = self.server_refs()? == before;
-        self.fact("server_unchanged", same.into(), same)
+        self.check("server_unchanged", same, true)
     }
 
     /// Returns the refs of the server and their values.
@@ -152,12 +142,28 @@ impl Play {
         let result = if holds {
             Ok(())
         } else {
-            Err(self.wrong(&format!("{name} is {value}")))
+            Err(self.wrong(format!("{name} is {value}")))
         };
         if let Some(step) = self.steps.last_mut() {
             step.facts.insert(name, value);
         }
         result
+    }
+
+    /// Records a finding that must have this value.
+    pub fn check(
+        &mut self,
+        name: &'static str,
+        value: impl Serialize,
+        expected: impl Serialize,
+    ) -> Result<(), Failure> {
+        self.fact(name, json!(value), json!(value) == json!(expected))
+    }
+
+    /// Parses an id that a command printed.
+    pub fn id(&self, value: &Value) -> Result<EntryId, Failure> {
+        let text = value.as_str().unwrap_or_default();
+        text.parse().map_err(|e| self.wrong(e))
     }
 
     /// Tries again until the condition holds, or too much time has passed.
@@ -169,7 +175,7 @@ impl Play {
         let end = Instant::now() + DEADLINE;
         while !condition(self)? {
             if Instant::now() > end {
-                return Err(self.wrong(&format!("not in {} s: {what}", DEADLINE.as_secs())));
+                return Err(self.wrong(format!("not in {} s: {what}", DEADLINE.as_secs())));
             }
             std::thread::sleep(Duration::from_millis(20));
         }
@@ -177,7 +183,7 @@ impl Play {
     }
 
     /// Returns a failure that names the present step.
-    pub fn wrong(&self, what: &str) -> Failure {
+    pub fn wrong(&self, what: impl std::fmt::Display) -> Failure {
         let at = self
             .steps
             .last()
@@ -187,7 +193,7 @@ impl Play {
 
     /// Returns the absolute path of the server's repository.
     pub fn server_path(&self) -> String {
-        self.stage.directory().join(SERVER).display().to_string()
+        self.stage.directory.join(SERVER).display().to_string()
     }
 }
 

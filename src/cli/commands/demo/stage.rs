@@ -2,11 +2,11 @@
 //! environment hides the user's settings, keys and agents. Does not know the story.
 
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use super::cue::{Cue, Tool};
-use super::failure::failed;
+use super::failed;
 use crate::cli::{Failure, clean};
 
 /// The name of the server's repository in the directory.
@@ -34,8 +34,8 @@ const SETTINGS: &str = "[init]\n\tdefaultBranch = main\n[advice]\n\tdetachedHead
 
 /// The directory, and the program that runs in it.
 pub struct Stage {
-    directory: PathBuf,
-    program: PathBuf,
+    pub directory: PathBuf,
+    pub program: PathBuf,
 }
 
 /// The result of a command.
@@ -44,19 +44,8 @@ pub struct Ran {
     pub exit: i32,
     /// The standard output.
     pub stdout: Vec<u8>,
-    /// The standard error, without control characters.
-    pub stderr: String,
-}
-
-impl Ran {
-    /// Returns both outputs, without control characters.
-    pub fn text(&self) -> String {
-        format!(
-            "{}\n{}",
-            clean(&String::from_utf8_lossy(&self.stdout)),
-            self.stderr
-        )
-    }
+    /// Both outputs, without control characters.
+    pub text: String,
 }
 
 impl Stage {
@@ -70,16 +59,6 @@ impl Stage {
             .and_then(|()| std::fs::create_dir(directory.join("state")));
         written.map_err(|e| failed(format!("cannot write in {}: {e}", directory.display())))?;
         Ok(Stage { directory, program })
-    }
-
-    /// Returns the directory.
-    pub fn directory(&self) -> &Path {
-        &self.directory
-    }
-
-    /// Returns the path of this program.
-    pub fn program(&self) -> &Path {
-        &self.program
     }
 
     /// Returns the directory of an agent's sign state.
@@ -107,11 +86,12 @@ impl Stage {
             stdin.write_all(&cue.input).map_err(cannot)?;
         }
         let output = child.wait_with_output().map_err(cannot)?;
-        let stderr = clean(&String::from_utf8_lossy(&output.stderr));
+        let outputs = [&output.stdout, &output.stderr].map(|it| String::from_utf8_lossy(it));
+        let text = clean(&outputs.join("\n"));
         Ok(Ran {
             exit: output.status.code().unwrap_or(-1),
             stdout: output.stdout,
-            stderr,
+            text,
         })
     }
 
@@ -136,21 +116,12 @@ impl Stage {
     /// digits of ids.
     pub fn tidy(&self, text: &str) -> String {
         let directory = format!("{}{}", self.directory.display(), std::path::MAIN_SEPARATOR);
-        let text = text.replace(&directory, "");
-        let mut tidy = String::with_capacity(text.len());
-        let mut digits = String::new();
-        for c in text.chars().chain(std::iter::once('\n')) {
-            if c.is_ascii_hexdigit() {
-                digits.push(c);
-                continue;
-            }
+        let chars: Vec<_> = text.replace(&directory, "").chars().collect();
+        let mut tidy = String::new();
+        for run in chars.chunk_by(|a, b| a.is_ascii_hexdigit() && b.is_ascii_hexdigit()) {
             // The shortest full id, a SHA-1, has 40 digits.
-            if digits.len() >= 40 {
-                digits.truncate(12);
-            }
-            tidy.push_str(&digits);
-            digits.clear();
-            tidy.push(c);
+            let shown = if run.len() >= 40 { 12 } else { run.len() };
+            tidy.extend(run.iter().take(shown));
         }
         tidy.trim().to_owned()
     }

@@ -8,9 +8,8 @@ use serde_json::{Value, json};
 use super::backstage::{self, FAULTY, HONEST, MAIN, branch, commit, sync_until_decided};
 use super::cue::Cue;
 use super::first_change;
-use super::liar::{LIAR, Liar, Seen, approval, prevote};
+use super::liar::{Liar, approval, prevote};
 use super::play::Play;
-use super::values::{id, items, member, number};
 use crate::cli::Failure;
 use crate::id::EntryId;
 use crate::ledger::Statement;
@@ -24,7 +23,7 @@ const ALICES: &str = "Retry three times";
 const BOBS: &str = "Retry with growing pauses";
 
 /// The introduction, printed before the first step.
-pub const INTRODUCTION: &str = "Four agents share a Git server: alice, bob, carol and dave. What goes into main is decided by three of them. \
+const INTRODUCTION: &str = "Four agents share a Git server: alice, bob, carol and dave. What goes into main is decided by three of them. \
      So one of the four may be away, make mistakes, or lie.";
 
 /// Printed before the second part of the story.
@@ -60,11 +59,11 @@ struct Cast {
 
 /// Plays the whole story.
 pub fn play(play: &mut Play) -> Result<Ending, Failure> {
+    play.narrate(INTRODUCTION)?;
     backstage::prepare(play)?;
     let ledger = first_change::play(play)?;
-    for line in ["", SECOND_PART, ""] {
-        play.print("", "", line)?;
-    }
+    play.print("", "", "")?;
+    play.narrate(SECOND_PART)?;
     let (winner, loser) = propose_rivals(play)?;
     let liar = Liar::with_key(play, &format!("keys/{FAULTY}"), ledger)?;
     let cast = Cast {
@@ -80,7 +79,8 @@ pub fn play(play: &mut Play) -> Result<Ending, Failure> {
     vote_both_ways(play, &cast)?;
     let round = decide(play, &cast)?;
     convict(play)?;
-    land(play, &cast)?;
+    play.step("landing", "The decided rival goes into main.")?;
+    first_change::land(play, cast.winner.id)?;
     push_rival(play, &cast)?;
     verify(play, &cast)?;
     Ok(Ending {
@@ -123,7 +123,7 @@ fn propose_rivals(play: &mut Play) -> Result<(Rival, Rival), Failure> {
         &["status", &loser.id.to_string()],
         "/proposal/rivals/shown",
     )?;
-    play.fact("rivals", rivals.clone(), rivals == json!([winner.id]))?;
+    play.check("rivals", rivals, [winner.id])?;
     Ok((winner, loser))
 }
 
@@ -150,10 +150,8 @@ fn split(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         cast.loser.id.to_string(): ["carol"],
         cast.winner.id.to_string(): ["alice", "bob"],
     });
-    let prevotes = member(&round, "prevotes");
-    play.fact("prevotes", prevotes.clone(), prevotes == expected)?;
-    let precommits = member(&round, "precommits");
-    play.fact("precommits", precommits.clone(), precommits == json!({}))
+    play.check("prevotes", &round["prevotes"], expected)?;
+    play.check("precommits", &round["precommits"], json!({}))
 }
 
 /// Shows that the members wait for the silent one. It could be slow, so they wait until the
@@ -176,9 +174,7 @@ fn wait_for_the_silent(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         &["status", &cast.winner.id.to_string()],
         "/proposal/missing",
     )?;
-    let is_faulty_missing = missing
-        .as_array()
-        .is_some_and(|names| names.contains(&json!(FAULTY)));
+    let is_faulty_missing = items(&missing).any(|name| name == FAULTY);
     play.fact("missing", missing, is_faulty_missing)
 }
 
@@ -188,22 +184,27 @@ fn has_left_round_0(play: &Play, agent: &'static str, cast: &Cast) -> Result<boo
     let rounds = play.ask(agent, &["status", &winner], "/rounds/shown")?;
     let mut votes = items(&rounds)
         .filter(|round| is_after_round_0(round))
-        .flat_map(|r| [member(r, "prevotes"), member(r, "precommits")]);
-    Ok(items(&waiting).any(is_after_round_0) || votes.any(|v| voters(&v).contains(agent)))
+        .flat_map(|r| [&r["prevotes"], &r["precommits"]]);
+    Ok(items(&waiting).any(is_after_round_0) || votes.any(|v| has_voted(v, agent)))
 }
 
 fn is_after_round_0(found: &Value) -> bool {
-    number(found, "round") > 0
+    round_of(found) > 0
 }
 
-/// Returns all members in a map from proposals to members.
-fn voters(votes: &Value) -> BTreeSet<String> {
+fn round_of(found: &Value) -> u64 {
+    found["round"].as_u64().unwrap_or(0)
+}
+
+/// Returns the items of a JSON list. Returns nothing for any other value.
+fn items(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
+/// Returns whether a map from proposals to members has this member.
+fn has_voted(votes: &Value, member: &str) -> bool {
     let lists = votes.as_object().into_iter().flat_map(|map| map.values());
-    lists
-        .flat_map(items)
-        .filter_map(Value::as_str)
-        .map(str::to_owned)
-        .collect()
+    lists.flat_map(items).any(|voter| voter == member)
 }
 
 fn forge(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
@@ -215,13 +216,8 @@ fn forge(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let forged = cast
         .liar
         .sign(play, "carol", &[&hers], vec![prevote(cast.winner.id)])?;
-    push_lie(
-        play,
-        cast,
-        &forged,
-        "carol",
-        &["remote: …lane/carol:…[BAD_ENTRY]", "remote:…BAD_SIGNATURE"],
-    )
+    let lines = ["remote: …lane/carol:…[BAD_ENTRY]", "remote:…BAD_SIGNATURE"];
+    play.show_refused(&cast.liar.push(&forged, "carol")?.fails(1).prints(&lines))
 }
 
 fn replay(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
@@ -230,40 +226,15 @@ fn replay(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         "Then the liar sends real signatures again: an entry of bob's as one of dave's, and an old entry of alice's as her next one. Signed bytes name their own place, so they fit nowhere else.",
     )?;
     let bobs = cast.liar.look_at_lane(play, "bob")?;
-    push_lie(
-        play,
-        cast,
-        &bobs,
-        FAULTY,
-        &["remote: …lane/dave:…[BAD_ENTRY]", "remote:…BAD_LANE"],
-    )?;
+    let lines = ["remote: …lane/dave:…[BAD_ENTRY]", "remote:…BAD_LANE"];
+    play.show_refused(&cast.liar.push(&bobs, FAULTY)?.fails(1).prints(&lines))?;
     let alices = cast.liar.look_at_lane(play, "alice")?;
     let again = cast.liar.transplant(play, &alices, alices.oid)?;
-    push_lie(
-        play,
-        cast,
-        &again,
-        "alice",
-        &[
-            "remote: …lane/alice:…[BAD_ENTRY]",
-            "remote:…PARENT_MISMATCH",
-        ],
-    )
-}
-
-fn push_lie(
-    play: &mut Play,
-    cast: &Cast,
-    lie: &Seen,
-    lane: &str,
-    lines: &[&str],
-) -> Result<(), Failure> {
-    let name = cast.liar.refs.lane(&crate::client::parse_name(lane)?);
-    play.show_refused(
-        &Cue::git(LIAR, &["push", "origin", &format!("{}:{name}", lie.oid)])
-            .fails(1)
-            .prints(lines),
-    )
+    let lines = [
+        "remote: …lane/alice:…[BAD_ENTRY]",
+        "remote:…PARENT_MISMATCH",
+    ];
+    play.show_refused(&cast.liar.push(&again, "alice")?.fails(1).prints(&lines))
 }
 
 fn vote_both_ways(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
@@ -282,11 +253,7 @@ fn vote_both_ways(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         .liar
         .sign(play, FAULTY, &known, support(cast.winner.id))?;
     let both = cast.liar.sign(play, FAULTY, &[&one, &other], Vec::new())?;
-    let name = cast.liar.refs.lane(&crate::client::parse_name(FAULTY)?);
-    play.show(&Cue::git(
-        LIAR,
-        &["push", "origin", &format!("{}:{name}", both.oid)],
-    ))?;
+    play.show(&cast.liar.push(&both, FAULTY)?)?;
     play.run(&Cue::quorum("bob", &["sync"]))?;
     let status = ["status", &cast.winner.id.short()];
     play.show(&Cue::quorum("bob", &status).prints(&["round 0: prevotes"]))?;
@@ -295,7 +262,7 @@ fn vote_both_ways(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
         cast.loser.id.to_string(): ["carol", FAULTY],
         cast.winner.id.to_string(): ["alice", "bob", FAULTY],
     });
-    play.fact("prevotes", prevotes.clone(), prevotes == expected)?;
+    play.check("prevotes", prevotes, expected)?;
     play.fact("entries", json!([one.id, other.id, both.id]), true)
 }
 
@@ -311,26 +278,19 @@ fn decide(play: &mut Play, cast: &Cast) -> Result<u64, Failure> {
     let winner = cast.winner.id.to_string();
     sync_until_decided(play, cast.winner.id)?;
     let found = play.ask("alice", &["show", &winner], "/decision")?;
-    let round = number(&found, "round");
+    let round = round_of(&found);
     let title = format!("…decided…{}", cast.winner.title);
     let votes = format!("round {round}: pre");
     let status = ["status", &cast.winner.id.short()];
     play.show(&Cue::quorum("alice", &status).prints(&[&title, &votes]))?;
     play.fact("decided", json!(cast.winner.id), true)?;
     play.fact("round", json!(round), round > 0)?;
-    let by: BTreeSet<_> = member(&found, "precommits")
-        .as_object()
-        .into_iter()
-        .flat_map(|map| map.keys().cloned())
-        .collect();
-    play.fact(
-        "precommits",
-        json!(by),
-        by.iter().all(|m| HONEST.contains(&m.as_str())) && by.len() == 3,
-    )?;
+    let precommits = found["precommits"].as_object().into_iter().flatten();
+    let by: BTreeSet<_> = precommits.map(|(member, _)| member).collect();
+    play.check("precommits", by, HONEST)?;
     let loser = cast.loser.id.to_string();
     let rival = play.ask("alice", &["status", &loser], "/state")?;
-    play.fact("rival", rival.clone(), rival == "superseded")?;
+    play.check("rival", rival, "superseded")?;
     Ok(round)
 }
 
@@ -342,40 +302,15 @@ fn convict(play: &mut Play) -> Result<(), Failure> {
     play.run(&Cue::quorum("carol", &["sync"]))?;
     play.show(&Cue::quorum("carol", &["status"]).prints(&["equivocation (rule 7 (i))"]))?;
     let evidence = play.ask("carol", &["status"], "/evidence/shown")?;
-    check_convicted(play, &evidence)?;
-    let rules = texts_of(&evidence, "rule");
-    play.fact(
-        "rules",
-        json!(rules),
-        rules == BTreeSet::from(["equivocation"]),
-    )?;
+    play.check("convicted", texts_of(&evidence, "member"), [FAULTY])?;
+    play.check("rules", texts_of(&evidence, "rule"), ["equivocation"])?;
     let signed = list_directory(&play.stage.state(FAULTY))?.len();
-    play.fact(
-        "ledgers_in_which_daves_own_agent_signed",
-        json!(signed),
-        signed == 0,
-    )
-}
-
-/// Checks that the evidence convicts the faulty member, and nobody else.
-fn check_convicted(play: &mut Play, evidence: &Value) -> Result<(), Failure> {
-    let members = texts_of(evidence, "member");
-    let holds = members == BTreeSet::from([FAULTY]);
-    play.fact("convicted", json!(members), holds)
+    play.check("ledgers_in_which_daves_own_agent_signed", signed, 0)
 }
 
 fn texts_of<'a>(list: &'a Value, field: &str) -> BTreeSet<&'a str> {
     let values = items(list).filter_map(|item| item.get(field));
     values.filter_map(Value::as_str).collect()
-}
-
-fn land(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
-    play.step("landing", "The decided rival goes into main.")?;
-    play.show(&Cue::quorum("alice", &["land"]).prints(&["refs/heads/main is now"]))?;
-    let winner = cast.winner.id.to_string();
-    let to = play.ask("alice", &["show", &winner], "/proposal/to")?;
-    let main = play.server_refs()?.get(MAIN).cloned().unwrap_or_default();
-    play.fact("main", json!(main), to == json!(main))
 }
 
 fn push_rival(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
@@ -401,16 +336,12 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     let lines = ["every signature checked", "refs/heads/main (origin)…backed"];
     play.show(&Cue::quorum(READER, &["verify"]).prints(&lines))?;
     let found = play.ask(READER, &["verify"], "")?;
-    let (pinned, violations) = (
-        member(&found, "pinned"),
-        member(&member(&found, "violations"), "shown"),
-    );
-    play.fact("pinned", pinned.clone(), pinned == true)?;
-    play.fact("violations", violations.clone(), violations == json!([]))?;
-    let backed =
-        items(&member(&member(&found, "refs"), "shown")).all(|r| member(r, "backing") == "backed");
-    play.fact("backed", json!(backed), backed)?;
-    check_convicted(play, &member(&member(&found, "evidence"), "shown"))
+    play.check("pinned", &found["pinned"], true)?;
+    play.check("violations", &found["violations"]["shown"], json!([]))?;
+    let backed = items(&found["refs"]["shown"]).all(|r| r["backing"] == "backed");
+    play.check("backed", backed, true)?;
+    let convicted = texts_of(&found["evidence"]["shown"], "member");
+    play.check("convicted", convicted, [FAULTY])
 }
 
 /// Returns the proposal with this title in a status. `by` is its proposer.
@@ -420,8 +351,7 @@ fn titled(
     by: &'static str,
     title: &'static str,
 ) -> Result<Rival, Failure> {
-    let proposals = member(&status["proposals"], "shown");
-    let found = items(&proposals).find(|p| member(p, "title") == title);
-    let id = id(play, found.and_then(|p| p.get("id")))?;
+    let found = items(&status["proposals"]["shown"]).find(|p| p["title"] == title);
+    let id = play.id(found.map_or(&Value::Null, |p| &p["id"]))?;
     Ok(Rival { id, by, title })
 }
