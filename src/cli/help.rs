@@ -2,6 +2,7 @@
 //! environment, settings and files. The examples of a command are in the file of that command.
 
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
 use clap::{Arg, ArgAction, Command};
 
@@ -158,13 +159,7 @@ pub fn complete(root: Command, table: Table) -> Command {
     let more = format!(
         "{}\n\n{}\n\n{}\n\nMore: git quorum help COMMAND\nMan pages, for `git quorum --help`: git quorum man --install",
         example_lines(EXAMPLES),
-        section(
-            "Exit status",
-            &statuses()
-                .iter()
-                .map(|(s, m)| (s.as_str(), *m))
-                .collect::<Vec<_>>()
-        ),
+        section("Exit status", &statuses()),
         section("Environment", ENVIRONMENT),
     );
     // `before-help` is the only part of a template above the options that differs between `-h` and
@@ -275,8 +270,9 @@ fn example_lines(rows: &[Row]) -> String {
     format!("Examples:{}", lines.collect::<String>())
 }
 
-fn section(title: &str, rows: &[(&str, &str)]) -> String {
-    let width = rows.iter().map(|(name, _)| name.len()).max().unwrap_or(0);
+fn section(title: &str, rows: &[(impl AsRef<str> + Display, &str)]) -> String {
+    let widths = rows.iter().map(|(name, _)| name.as_ref().len());
+    let width = widths.max().unwrap_or(0);
     let lines = rows
         .iter()
         .map(|(name, meaning)| format!("\n  {name:<width$}  {meaning}"));

@@ -321,22 +321,19 @@ fn sentences(note: &Note) -> String {
 /// Says how the holders of a requirement get a say in changes of the charter.
 fn how_to_guard(by: &Holders, domains_lacking: usize) -> String {
     let command = "git quorum charter require NAME --charter";
-    match by {
-        Holders::Kind(kind) if domains_lacking == 0 => {
-            format!("To prevent that: {command} --kind {}", kind_name(*kind))
-        }
-        Holders::Role(role) if domains_lacking == 0 => {
-            format!("To prevent that: {command} --role {role}")
-        }
-        Holders::Member(name) if domains_lacking == 0 => {
-            format!("To prevent that: {command} --member {name}")
-        }
-        _ => format!(
+    if domains_lacking > 0 {
+        return format!(
             "No single holder may block a change of the charter. To guard the rule, give its \
              holders and {domains_lacking} more in other fault domains one role, then: \
              {command} --role ROLE"
-        ),
+        );
     }
+    let option = match by {
+        Holders::Kind(kind) => format!("--kind {}", kind_name(*kind)),
+        Holders::Role(role) => format!("--role {role}"),
+        Holders::Member(name) => format!("--member {name}"),
+    };
+    format!("To prevent that: {command} {option}")
 }
 
 fn quoted(patterns: &[String]) -> String {

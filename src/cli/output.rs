@@ -195,9 +195,8 @@ pub fn render(command: &str, answer: CommandResult, as_json: bool) -> ExitCode {
     };
     progress::clear();
     let written = match (answer, as_json) {
-        (Ok(reply), true) => print_json(&reply.notes, &reply_envelope(command, &reply)),
+        (Ok(reply), _) => print_one(command, &reply, as_json),
         (Err(failure), true) => print_json(&failure.notes, &failure_envelope(command, &failure)),
-        (Ok(reply), false) => print_reply(&reply),
         (Err(failure), false) => print_failure(&failure),
     };
     // A reader that went away (`| head`) is no failure of the command.
@@ -242,9 +241,8 @@ fn reply_envelope(command: &str, reply: &Reply) -> Value {
     let mut envelope = json!({
         "ok": true, "command": command, "data": reply.data, "notes": reply.notes,
     });
-    let next = reply.next.as_ref().and_then(|hint| hint.command.as_ref());
-    if let (Some(next), Value::Object(fields)) = (next, &mut envelope) {
-        fields.insert("next".to_owned(), json!(next));
+    if let Some(next) = reply.next.as_ref().and_then(|hint| hint.command.as_ref()) {
+        envelope["next"] = json!(next);
     }
     envelope
 }
@@ -254,13 +252,11 @@ fn failure_envelope(command: &str, failure: &Failure) -> Value {
         "ok": false, "command": command, "code": failure.code, "retry": failure.retry.as_str(),
         "message": failure.message, "hint": failure.hint.text, "notes": failure.notes,
     });
-    if let Value::Object(fields) = &mut envelope {
-        if let Some(next) = &failure.hint.command {
-            fields.insert("next".to_owned(), json!(next));
-        }
-        if let Some(data) = &failure.data {
-            fields.insert("data".to_owned(), (**data).clone());
-        }
+    if let Some(next) = &failure.hint.command {
+        envelope["next"] = json!(next);
+    }
+    if let Some(data) = &failure.data {
+        envelope["data"] = (**data).clone();
     }
     envelope
 }

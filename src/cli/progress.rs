@@ -64,12 +64,7 @@ pub fn watcher() -> Watcher {
 
 /// Shows what the command waits for or does.
 pub fn say(text: &str) {
-    with_line(|line| {
-        let now = Instant::now();
-        if line.is_due(text, now) {
-            line.show(text, &clean(text).replace(['\n', '\t'], " "), now);
-        }
-    });
+    with_line(|line| line.show(text, || clean(text).replace(['\n', '\t'], " ")));
 }
 
 /// Removes the line, before something else is printed or asked.
@@ -85,12 +80,7 @@ struct Terminal;
 
 impl Watch for Terminal {
     fn at(&self, progress: &WorkDone) {
-        with_line(|line| {
-            let now = Instant::now();
-            if line.is_due(&progress.what, now) {
-                line.show(&progress.what, &describe(progress), now);
-            }
-        });
+        with_line(|line| line.show(&progress.what, || describe(progress)));
     }
 }
 
@@ -118,10 +108,14 @@ impl Line {
         waited && is_stale
     }
 
-    fn show(&mut self, what: &str, text: &str, now: Instant) {
-        what.clone_into(&mut self.what);
-        self.drawn = Some(now);
-        self.draw(text);
+    /// Draws the text if that is due.
+    fn show(&mut self, what: &str, text: impl FnOnce() -> String) {
+        let now = Instant::now();
+        if self.is_due(what, now) {
+            what.clone_into(&mut self.what);
+            self.drawn = Some(now);
+            self.draw(&text());
+        }
     }
 
     fn draw(&mut self, text: &str) {

@@ -15,7 +15,7 @@ use crate::cli::shell::{self, WriteArgs};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::text_input::{parse_line, parse_text, text_input};
-use crate::cli::{CommandResult, Failure, confining, texts};
+use crate::cli::{CommandResult, confining, texts};
 use crate::client::changes::by_hand::{is_waiver, mark_if_by_hand};
 use crate::client::changes::check::{
     check, check_anyway, check_is_tested, check_may_report, check_may_report_anyway, check_whole,
@@ -27,7 +27,7 @@ use crate::client::changes::review::note_on_renewal;
 use crate::client::changes::status::Blocker;
 use crate::client::file::digest_and_size;
 use crate::client::runtime::jobs::{RunLog, SecondOpinion, charter_command};
-use crate::client::{Answer, Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
+use crate::client::{Code, Error, Outcome, Session, Writer, check_may_judge, parse_name};
 use crate::confine::Confinement;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::ledger::{CheckReport, limits};
@@ -155,6 +155,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         text,
     };
     let name = report.name.clone();
+    let sign = if args.anyway { check_anyway } else { check };
     if args.pass || args.fail {
         let session = writer.session();
         let (_, charter) = session.charter()?;
@@ -165,7 +166,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
         if !is_waiver(charter, writer.member(), &report) {
             check_is_tested(session, session.proposal(&args.id)?, &report)?;
         }
-        let answer = add_report(&mut writer, report, args.anyway)?;
+        let answer = sign(&mut writer, report)?;
         return reply(answer, |view| text_of(view, &name, args.pass), never);
     }
     if args.anyway {
@@ -187,7 +188,7 @@ pub fn run(args: CheckArgs) -> CommandResult {
     let passed = report.passed;
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
-    let mut answer = add_report(&mut writer, report, args.anyway)?.notes(renewal);
+    let mut answer = sign(&mut writer, report)?.notes(renewal);
     if passed {
         return reply(answer, |view| text_of(view, &name, true), never);
     }
@@ -210,19 +211,6 @@ fn failure(answer: &ProposalAnswer, name: &MemberName) -> String {
         None => "",
     };
     format!("The check failed{consequence}.")
-}
-
-/// Signs a report. With `anyway`, also about a withdrawn proposal.
-fn add_report(
-    writer: &mut Writer,
-    report: CheckReport,
-    anyway: bool,
-) -> Result<Answer<ProposalAnswer>, Failure> {
-    Ok(if anyway {
-        check_anyway(writer, report)?
-    } else {
-        check(writer, report)?
-    })
 }
 
 /// Runs the command on the files of the proposal, and puts the result into the report.

@@ -80,16 +80,11 @@ fn refusal(comparison: &Comparison) -> String {
             moved.name
         );
     }
+    let other = quote::path(&comparison.other);
     if comparison.faults.shown.is_empty() && comparison.broken.shown.is_empty() {
-        return format!(
-            "A lane of {} does not lead to an entry of its owner.",
-            quote::path(&comparison.other)
-        );
+        return format!("A lane of {other} does not lead to an entry of its owner.");
     }
-    format!(
-        "{} has entries that convict members, and that are missing here.",
-        quote::path(&comparison.other)
-    )
+    format!("{other} has entries that convict members, and that are missing here.")
 }
 
 fn compared_text(comparison: &Comparison) -> Text {

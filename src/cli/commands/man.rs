@@ -119,9 +119,12 @@ fn default_directory() -> Result<PathBuf, Failure> {
 fn install(pages: &[Page], dir: &Path) -> CommandResult {
     let dir = shell::absolute(dir)?;
     std::fs::create_dir_all(&dir).map_err(|e| write_failed(&dir, e))?;
+    let mut names = Vec::new();
     for page in pages {
-        let path = dir.join(format!("{}.{SECTION}", page.name));
+        let name = format!("{}.{SECTION}", page.name);
+        let path = dir.join(&name);
         std::fs::write(&path, &page.roff).map_err(|e| write_failed(&path, e))?;
+        names.push(name);
     }
     let found = installed_page();
     let is_found = found

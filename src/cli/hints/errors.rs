@@ -52,10 +52,7 @@ pub fn usual(code: Code) -> Hint {
         Code::BadRef => Hint::words(
             "name a branch, such as main, or a full ref, such as refs/heads/main or refs/heads/release/*",
         ),
-        Code::BadLedger => Hint::both(
-            "repair the ledger first: git quorum verify",
-            "git quorum verify",
-        ),
+        Code::BadLedger => Hint::after("repair the ledger first", "git quorum verify"),
         Code::BadMember => Hint::words("--member alice=alice.pub,role=security,domain=team-a"),
         Code::RateLimited => Hint::both(
             "wait some minutes, then run `git quorum sync`; what was signed is kept here. If this recurs, poll less often: git quorum watch --interval 60",

@@ -8,6 +8,7 @@ use crate::charter::MemberName;
 use crate::client::{NextStep, Repeat, Replacement, Ruling};
 use crate::id::{EntryId, Oid};
 use crate::quote::{shell_path, shell_word};
+use crate::wording::with_commas;
 
 const PROPOSE_AND_WAIT: &str = "git quorum propose --wait";
 
@@ -162,13 +163,10 @@ pub fn step(next: &NextStep) -> Hint {
             wait_for(id),
         ),
         NextStep::OthersCheck(id) => Hint::after("to wait for its checks", wait_for(id)),
-        NextStep::AuthorRevises { proposal, author } => {
-            let command = wait_for(proposal);
-            Hint::both(
-                format!("{author} has to revise it; to wait for that: {command}"),
-                command,
-            )
-        }
+        NextStep::AuthorRevises { proposal, author } => Hint::after(
+            &format!("{author} has to revise it; to wait for that"),
+            wait_for(proposal),
+        ),
         NextStep::RejectFalse { proposal, field } => Hint::command(format!(
             "git quorum review {} --reject -m '{field} is false'",
             proposal.short()
@@ -231,7 +229,7 @@ pub fn step(next: &NextStep) -> Hint {
         NextStep::SwitchBack { to, detach } => {
             let option = if *detach { "--detach " } else { "" };
             let command = format!("git switch {option}{}", shell_word(to));
-            Hint::both(format!("to go back: {command}"), command)
+            Hint::after("to go back", command)
         }
         NextStep::FastForward(Some(to)) => {
             // Git would take a short id for a tag of that name.
@@ -279,22 +277,16 @@ pub fn step(next: &NextStep) -> Hint {
             format!("git quorum verify --genesis {ledger}"),
         ),
         NextStep::FindWhoMovedIt => Hint::words("find out who moved the ref past the gate"),
-        NextStep::ProposeDecidedValue { name, to } => {
-            let command = format!(
+        NextStep::ProposeDecidedValue { name, to } => Hint::after(
+            "find out who moved the ref past the gate; to give it the decided value again",
+            format!(
                 "git quorum propose {} --onto {} --rewrite -m TITLE",
                 to.short(),
                 shell_word(name.as_str())
-            );
-            Hint::both(
-                format!(
-                    "find out who moved the ref past the gate; to give it the decided value \
-                     again: {command}"
-                ),
-                command,
-            )
-        }
+            ),
+        ),
         NextStep::Convicted(members) => Hint::both(
-            format!("convicted by their own votes: {}", joined(members)),
+            format!("convicted by their own votes: {}", with_commas(members)),
             "git quorum faults",
         ),
         NextStep::JoinGenesis(Some(ledger)) => {
@@ -355,7 +347,7 @@ pub fn step(next: &NextStep) -> Hint {
             let commands = format!(
                 "git update-ref -d {genesis}; git config --unset quorum.ledger; git quorum join"
             );
-            Hint::both(format!("to join it: {commands}"), commands)
+            Hint::after("to join it", commands)
         }
         NextStep::DeleteOnRemote { remote, name } => Hint::command(format!(
             "git push {} --delete {}",
@@ -537,11 +529,9 @@ fn more_memory(file: &Path, option: &str) -> Hint {
 
 /// What a removed member can do. The command makes it an observer.
 fn observe(command: String) -> Hint {
-    let words = format!(
-        "a new charter can add you under another name, with another key; to follow the ledger \
-         without signing: {command}"
-    );
-    Hint::both(words, command)
+    let words = "a new charter can add you under another name, with another key; to follow the \
+                 ledger without signing";
+    Hint::after(words, command)
 }
 
 /// The same as [`repeat_command`], with what the author does before or after.
@@ -599,9 +589,4 @@ pub fn withdraw_command(proposal: EntryId) -> String {
 
 fn wait_for(proposal: &EntryId) -> String {
     format!("git quorum wait {}", proposal.short())
-}
-
-fn joined(members: &[MemberName]) -> String {
-    let names: Vec<_> = members.iter().map(ToString::to_string).collect();
-    names.join(", ")
 }
