@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::events::Event;
-use super::jobs::Checker;
+use super::jobs::{CheckNews, Checker};
 use super::landing::Lander;
 use super::tick::{Node, Tick, Ticker, open_changes};
 use crate::backoff::time_between;
@@ -323,11 +323,18 @@ impl<'a> CloneNode<'a> {
         )
     }
 
-    fn checker_and_writer(&mut self) -> Option<(&mut Checker, &mut Writer)> {
-        Some((
-            self.plan.checker.as_mut()?,
-            self.participant.as_mut()?.writer()?,
-        ))
+    /// Lets the checker act for the member. Does nothing without one of them.
+    fn with_checker(
+        &mut self,
+        act: impl FnOnce(&mut Checker, &mut Writer, i64) -> Result<Option<CheckNews>>,
+    ) -> Result<Vec<Event>> {
+        let now = self.context.clock.now();
+        let writer = self.participant.as_mut().and_then(Participant::writer);
+        let (Some(checker), Some(writer)) = (&mut self.plan.checker, writer) else {
+            return Ok(Vec::new());
+        };
+        let event = act(checker, writer, now)?.map(|it| Event::of_check(writer.session(), it));
+        Ok(Vec::from_iter(event))
     }
 }
 
@@ -371,14 +378,7 @@ impl Node for CloneNode<'_> {
     }
 
     fn collect_jobs(&mut self) -> Result<Vec<Event>> {
-        let now = self.context.clock.now();
-        let Some((checker, writer)) = self.checker_and_writer() else {
-            return Ok(Vec::new());
-        };
-        let news = checker.collect(writer, now)?;
-        Ok(Vec::from_iter(
-            news.map(|it| Event::of_check(writer.session(), it)),
-        ))
+        self.with_checker(Checker::collect)
     }
 
     fn propose_stacked(&mut self) -> Result<bool> {
@@ -386,14 +386,7 @@ impl Node for CloneNode<'_> {
     }
 
     fn start_jobs(&mut self, awaited: &BTreeSet<Slot>) -> Result<Vec<Event>> {
-        let now = self.context.clock.now();
-        let Some((checker, writer)) = self.checker_and_writer() else {
-            return Ok(Vec::new());
-        };
-        let news = checker.start(writer, awaited, now)?;
-        Ok(Vec::from_iter(
-            news.map(|it| Event::of_check(writer.session(), it)),
-        ))
+        self.with_checker(|checker, writer, now| checker.start(writer, awaited, now))
     }
 
     fn has_jobs(&self) -> bool {

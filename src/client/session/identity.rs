@@ -192,8 +192,7 @@ pub(crate) fn check_may_judge(session: &Session, member: &MemberName) -> Result<
         return Ok(());
     };
     let (_, charter) = session.charter()?;
-    let rules = charter.rules();
-    let mut conditions = rules.requirements.iter().chain(&rules.checks);
+    let mut conditions = charter.rules().conditions();
     let has_say = charter.member(member).is_some_and(|own| {
         own.vote || charter.may_override(member) || conditions.any(|it| it.by.include(own))
     });

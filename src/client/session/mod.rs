@@ -182,8 +182,7 @@ impl Session {
     /// when none is pinned.
     pub fn open_afresh(repo: Repo, context: &Context, asked: Option<&str>) -> Result<Session> {
         let mut session = Session::open_with(repo, context, asked, Trust::Nothing)?;
-        let replacement_notes = replacement_notes(&session.repo)?;
-        session.notes.extend(replacement_notes);
+        session.notes.extend(replacement_notes(&session.repo)?);
         Ok(session)
     }
 
@@ -217,12 +216,8 @@ impl Session {
                 reject: problem.reject.clone(),
             })
             .collect();
-        if let Some(note) = hooks_note(&repo) {
-            notes.push(note);
-        }
-        if let Some(note) = settings_note(&repo) {
-            notes.push(note);
-        }
+        notes.extend(hooks_note(&repo));
+        notes.extend(settings_note(&repo));
         Ok(Session {
             repo,
             loaded,

@@ -80,10 +80,7 @@ impl Participant {
 
     /// Whether there is a remote to sync with.
     pub fn has_remote(&self) -> bool {
-        match self {
-            Participant::Member(writer) => writer.remote().is_some(),
-            Participant::Observer(observer) => observer.remote.is_some(),
-        }
+        self.remote().is_some()
     }
 
     /// The member that signs. `None` for an observer.
@@ -112,12 +109,9 @@ impl Participant {
 
     /// The value of a ref on the remote. Without a remote, its value here.
     pub fn current(&self, name: &str) -> Result<Option<Oid>> {
-        match self {
-            Participant::Member(writer) => writer.current(name),
-            Participant::Observer(observer) => match &observer.remote {
-                Some(remote) => Ok(remote.value(name)),
-                None => Ok(observer.session.repo.read(name)?),
-            },
+        match self.remote() {
+            Some(remote) => Ok(remote.value(name)),
+            None => Ok(self.session().repo.read(name)?),
         }
     }
 
@@ -207,14 +201,11 @@ impl Observer {
         let mut last = PushReply::default();
         for _ in 0..PUSH_TRIES {
             match remote.push_from(&mut self.session, None, updates)? {
-                PushOutcome::Done => return Ok(()),
                 PushOutcome::Behind { reasons, lines } => {
                     last = PushReply::new(reasons, lines);
                     remote.fetch_into(&mut self.session)?;
                 }
-                outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
-                    return PushReply::require_done(outcome, &name);
-                }
+                outcome => return PushReply::require_done(outcome, &name),
             }
         }
         Err(last.busy(&name))

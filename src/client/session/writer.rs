@@ -196,15 +196,12 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
                 return Ok(());
             }
             match self.push(&[])? {
-                PushOutcome::Done => return Ok(()),
                 // The member must be able to withdraw the proposal that blocks its lane.
                 PushOutcome::Refused { .. } if !self.refused_proposals().is_empty() => {
                     return Ok(());
                 }
                 PushOutcome::Behind { reasons, lines } => last = PushReply::new(reasons, lines),
-                outcome @ (PushOutcome::Refused { .. } | PushOutcome::Elsewhere(_)) => {
-                    return PushReply::require_done(outcome, self.remote_name());
-                }
+                outcome => return PushReply::require_done(outcome, self.remote_name()),
             }
         }
         Err(last.busy(self.remote_name()))

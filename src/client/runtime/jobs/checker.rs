@@ -25,9 +25,6 @@ use crate::confine::Confinement;
 use crate::consensus::{Slot, State};
 use crate::id::EntryId;
 
-/// The file with the timers of turns.
-const TURNS: &str = "turns.json";
-
 /// What happened to a check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CheckNews {
@@ -71,7 +68,6 @@ struct Run {
     check: CheckOf,
     id: CheckId,
     job: Job<CheckOutcome>,
-    description: String,
 }
 
 impl Checker {
@@ -178,12 +174,10 @@ impl Checker {
         {
             // Any member can propose a command that never ends. It gives way, and runs again later.
             self.run = None;
-            news = Some(
-                match Run::start(writer, &check, &self.options, self.confinement.as_ref()) {
-                    Ok(run) => self.run.insert(run).news_of_start(),
-                    Err(error) => self.give_up(writer, &check, &error, now)?,
-                },
-            );
+            news = Some(match self.launch(writer, &check) {
+                Ok(started) => started,
+                Err(error) => self.give_up(writer, &check, &error, now)?,
+            });
         }
         mark_given_up(
             &writer.session().repo,
@@ -191,6 +185,26 @@ impl Checker {
             self.given_up.keys(),
         );
         Ok(news)
+    }
+
+    /// Starts the command of the charter.
+    fn launch(&mut self, writer: &Writer, check: &CheckOf) -> Result<CheckNews> {
+        let (session, proposal, name) = (writer.session(), check.0, &check.1);
+        let request = charter_command(session, proposal, name, &self.options)?;
+        let confined = self.options.confine(request, self.confinement.as_ref())?;
+        let logs = Logs::of(&session.repo);
+        let run = CheckRun::on_proposal(session, proposal, name, confined.into(), &logs)?;
+        let text = describe_run(name, run.log.path());
+        self.run = Some(Run {
+            check: check.clone(),
+            id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
+            job: Job::start(move |stop| run.run(stop)),
+        });
+        Ok(CheckNews {
+            proposal,
+            stage: CheckStage::Started,
+            text,
+        })
     }
 
     /// Tells the authors that a check has no result, and pauses it.
@@ -226,7 +240,7 @@ impl Checker {
         self.bound
             .retain(|id| tally.state(*id) == Some(State::Open));
         self.is_waiting = false;
-        let file = cache_file(writer, TURNS)?;
+        let file = turns_file(writer)?;
         let mut turns = Turns::read(&file);
         turns.begin_look();
         let mut due = Vec::new();
@@ -295,34 +309,6 @@ fn is_approved(session: &Session, id: EntryId) -> bool {
 }
 
 impl Run {
-    /// Starts the command of the charter.
-    fn start(
-        writer: &Writer,
-        check: &CheckOf,
-        options: &RunOptions,
-        confinement: Option<&Confinement>,
-    ) -> Result<Self> {
-        let (session, proposal, name) = (writer.session(), check.0, &check.1);
-        let request = charter_command(session, proposal, name, options)?;
-        let command = options.confine(request, confinement)?.into();
-        let run =
-            CheckRun::on_proposal(session, proposal, name, command, &Logs::of(&session.repo))?;
-        Ok(Self {
-            check: check.clone(),
-            id: CheckId::new(&session.loaded.tally, proposal, name, writer.member()),
-            description: describe_run(name, run.log.path()),
-            job: Job::start(move |stop| run.run(stop)),
-        })
-    }
-
-    fn news_of_start(&self) -> CheckNews {
-        CheckNews {
-            proposal: self.check.0,
-            stage: CheckStage::Started,
-            text: self.description.clone(),
-        }
-    }
-
     /// Whether the member's report can still matter.
     fn is_wanted(&self, writer: &Writer) -> bool {
         let tally = &writer.session().loaded.tally;
@@ -339,7 +325,7 @@ fn sign(
 ) -> Result<CheckNews> {
     check(writer, check_report(*proposal, name, outcome))?;
     if outcome.passed {
-        let file = cache_file(writer, TURNS)?;
+        let file = turns_file(writer)?;
         let mut turns = Turns::read(&file);
         turns.record_run(name, took);
         turns.save(&file)?;
@@ -351,8 +337,8 @@ fn sign(
     })
 }
 
-/// Returns the path of one of the member's files in the cache.
-fn cache_file(writer: &Writer, suffix: &str) -> Result<PathBuf> {
+/// Returns the path of the file with the member's timers of turns.
+fn turns_file(writer: &Writer) -> Result<PathBuf> {
     let directory = writer.session().repo.cache_folder()?;
-    Ok(directory.join(format!("{}.{suffix}", writer.member())))
+    Ok(directory.join(format!("{}.turns.json", writer.member())))
 }
