@@ -130,10 +130,6 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
     let is_found = found
         .as_ref()
         .is_some_and(|path| path.parent().is_some_and(|at| is_same(at, &dir)));
-    let names: Vec<_> = pages
-        .iter()
-        .map(|page| format!("{}.{SECTION}", page.name))
-        .collect();
     let note = match (is_found, &found) {
         (true, _) => None,
         (false, Some(other)) => Some(format!(

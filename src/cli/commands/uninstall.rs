@@ -41,9 +41,7 @@ pub fn run(args: UninstallArgs) -> CommandResult {
 }
 
 fn text(uninstalled: &Uninstalled, what: &str) -> String {
-    let head = format!(
-        "Removed the {what} of git-quorum from {}.\n",
-        quote::path(&uninstalled.repository)
-    );
-    head + &change_lines(&uninstalled.changes)
+    let repository = quote::path(&uninstalled.repository);
+    let changes = change_lines(&uninstalled.changes);
+    format!("Removed the {what} of git-quorum from {repository}.\n{changes}")
 }

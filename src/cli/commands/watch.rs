@@ -94,7 +94,8 @@ pub fn run(args: WatchArgs) -> CommandResult {
         }
     });
     let answer = watch_and_check(&repo, &context, &options, request, checker, print_news)?;
-    reply(answer, watched_text, never)
+    let text = |it: &Watched| if it.events == 0 { "nothing new" } else { "" };
+    reply(answer, text, never)
 }
 
 /// Prints an event or a note. Breaks when nobody reads any more.
@@ -108,11 +109,4 @@ fn print_news(news: News) -> ControlFlow<()> {
             Err(_) => Ok(()),
         },
     })
-}
-
-fn watched_text(watched: &Watched) -> &'static str {
-    match watched.events {
-        0 => "nothing new",
-        _ => "",
-    }
 }

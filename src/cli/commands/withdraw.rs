@@ -54,13 +54,9 @@ pub fn run(args: WithdrawArgs) -> CommandResult {
                 return Err(error.into());
             };
             let answer = withdraw_question_because(&mut writer, question, &reason)?;
-            return reply(answer, withdrawn_question_text, never);
+            let text = |it: &ProposalAnswer| format!("withdrawn: {:#}", it.proposal.subject);
+            return reply(answer, text, never);
         }
     };
     reply(withdraw_because(&mut writer, id, &reason)?, text_of, never)
-}
-
-fn withdrawn_question_text(answer: &ProposalAnswer) -> String {
-    let question = &answer.proposal.subject;
-    format!("withdrawn: {question:#}")
 }

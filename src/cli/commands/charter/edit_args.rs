@@ -65,13 +65,10 @@ pub fn propose(edit: CharterEdit, args: EditArgs) -> CommandResult {
 
 /// A public key from a file, or from its text.
 pub fn key_of(text: &str) -> Result<PublicKey, Failure> {
-    let is_key = text.starts_with("ssh-");
-    let key = if is_key {
-        parse_key(text)
-    } else {
-        public_key(Path::new(text))
-    };
-    Ok(key?)
+    if text.starts_with("ssh-") {
+        return Ok(parse_key(text)?);
+    }
+    Ok(public_key(Path::new(text))?)
 }
 
 /// The kind of this name. The parser of the command line has checked it.

@@ -20,9 +20,6 @@ pub const DATA: Data = Data::of::<CharterHistory>();
 
 pub fn run(_args: HistoryArgs) -> CommandResult {
     let session = shell::open_session(&shell::context())?;
+    let text = |view: &CharterHistory| Text::lines(view.charters.iter().map(period_text));
     reply(charter_history(&session)?, text, never)
-}
-
-fn text(view: &CharterHistory) -> Text {
-    Text::lines(view.charters.iter().map(period_text))
 }

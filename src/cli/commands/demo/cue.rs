@@ -37,19 +37,18 @@ pub struct Cue {
 impl Cue {
     /// Returns a Git command that must succeed.
     pub fn git(who: &'static str, args: &[&str]) -> Cue {
-        Cue::of(who, Tool::Git, args)
+        Cue {
+            tool: Tool::Git,
+            ..Cue::quorum(who, args)
+        }
     }
 
     /// Returns a git-quorum command that must succeed.
     pub fn quorum(who: &'static str, args: &[&str]) -> Cue {
-        Cue::of(who, Tool::Quorum, args)
-    }
-
-    fn of(who: &'static str, tool: Tool, args: &[&str]) -> Cue {
         let args = args.iter().map(ToString::to_string).collect();
         Cue {
             who,
-            tool,
+            tool: Tool::Quorum,
             args,
             input: Vec::new(),
             exit: 0,

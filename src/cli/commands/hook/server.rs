@@ -77,13 +77,11 @@ fn named_ledger(args: &[OsString]) -> Result<EntryId, Failure> {
 }
 
 fn answer(judged: Result<(), Vec<String>>) -> CommandResult {
-    match judged {
-        Ok(()) => Reply::new((), ""),
-        Err(messages) => {
-            print(&messages);
-            Err(Failure::silent())
-        }
+    if let Err(messages) = judged {
+        print(&messages);
+        return Err(Failure::silent());
     }
+    Reply::new((), "")
 }
 
 /// Holds the conversation with receive-pack on standard output. People read standard error.
