@@ -137,14 +137,7 @@ impl Section {
     }
 }
 
-impl<'a> Group<'a> {
-    fn of(line: &'a OwnerLine) -> Self {
-        Self {
-            first: line,
-            lines: vec![line],
-        }
-    }
-
+impl Group<'_> {
     /// Returns the patterns in the order that a charter needs, without those that others cover.
     fn patterns(&self) -> Vec<PathPattern> {
         let mut patterns = BTreeMap::new();
@@ -189,7 +182,10 @@ impl Compiler<'_> {
                 .find(|group| group.first.asks_for_the_same_as(line));
             match same {
                 Some(group) => group.lines.push(line),
-                None => groups.push(Group::of(line)),
+                None => groups.push(Group {
+                    first: line,
+                    lines: vec![line],
+                }),
             }
         }
         for group in &groups {
@@ -253,12 +249,7 @@ impl Compiler<'_> {
                 paths: Vec::new(),
                 refs: scope.clone(),
             };
-            if !self.remark_if_in_force(&condition, &rules.place) {
-                self.draft.checks.push(DraftCondition {
-                    condition,
-                    origin: format!("{}: {check}", rules.place),
-                });
-            }
+            self.require(condition, &rules.place, format!("{}: {check}", rules.place));
         }
     }
 
@@ -270,33 +261,25 @@ impl Compiler<'_> {
         })
     }
 
+    /// Adds a check or a requirement, unless the charter in force has it.
     fn require(&mut self, condition: Condition, place: &Place, origin: String) {
-        if !self.remark_if_in_force(&condition, place) {
-            let requirement = DraftCondition { condition, origin };
-            self.draft.requirements.push(requirement);
-        }
-    }
-
-    /// Adds a remark if the charter in force has this condition under another name. Returns whether
-    /// it has.
-    fn remark_if_in_force(&mut self, condition: &Condition, place: &Place) -> bool {
-        let Some(rules) = self.in_force.map(Charter::rules) else {
-            return false;
-        };
         // In a draft, checks name a kind of member, and requirements never do.
-        let known = match condition.by {
-            Holders::Kind(_) => &rules.checks,
-            Holders::Member(_) | Holders::Role(_) => &rules.requirements,
+        let rules = self.in_force.map(Charter::rules);
+        let (known, added) = match condition.by {
+            Holders::Kind(_) => (rules.map(|it| &it.checks), &mut self.draft.checks),
+            Holders::Member(_) | Holders::Role(_) => (
+                rules.map(|it| &it.requirements),
+                &mut self.draft.requirements,
+            ),
         };
-        let Some(same) = known
-            .iter()
-            .find(|old| is_same_but_for_name(old, condition))
-        else {
-            return false;
-        };
-        let text = format!("The charter in force has this already, as {}.", same.name);
-        self.remark(place, Effect::Covered, text);
-        true
+        let mut old = known.into_iter().flatten();
+        match old.find(|old| is_same_but_for_name(old, &condition)) {
+            Some(same) => {
+                let text = format!("The charter in force has this already, as {}.", same.name);
+                self.remark(place, Effect::Covered, text);
+            }
+            None => added.push(DraftCondition { condition, origin }),
+        }
     }
 
     /// Returns the role that stands for any one of these owners.

@@ -47,13 +47,8 @@ pub fn parse(file: &str, text: &str) -> Ownership {
     let mut remarks = Vec::new();
     for (place, line) in lines(file, text) {
         if line.starts_with('[') || line.starts_with("^[") {
-            match Heading::parse(line) {
-                Some(found) => {
-                    heading = Heading {
-                        place: Some(place),
-                        ..found
-                    }
-                }
+            match Heading::parse(&place, line) {
+                Some(found) => heading = found,
                 None => {
                     let text = "GitLab ignores this heading, because it is malformed.";
                     remarks.push(Remark::new(&place, Effect::LeftOut, text));
@@ -95,7 +90,11 @@ pub fn parse(file: &str, text: &str) -> Ownership {
             let text = "The section is optional, so nobody has to approve.";
             remarks.push(Remark::new(&draft.place, Effect::LeftOut, text));
         } else {
-            sections.push(draft.section());
+            sections.push(Section {
+                name: draft.name.filter(|name| !name.trim().is_empty()),
+                not_author: true,
+                lines: draft.lines.into_iter().chain(draft.exclusions).collect(),
+            });
         }
     }
     Ownership {
@@ -107,14 +106,14 @@ pub fn parse(file: &str, text: &str) -> Ownership {
 
 impl Heading {
     /// Reads a heading. `None` if it is malformed.
-    fn parse(line: &str) -> Option<Self> {
+    fn parse(place: &Place, line: &str) -> Option<Self> {
         let optional = line.strip_prefix('^');
         let text = optional.unwrap_or(line).strip_prefix('[')?;
         let (name, rest) = text.split_once(']')?;
         let (count, rest) = split_count(rest);
         let owners = rest.split(ends_owners).next().unwrap_or_default();
         Some(Self {
-            place: None,
+            place: Some(place.clone()),
             name: Some(name.to_owned()),
             is_optional: optional.is_some(),
             count,
@@ -140,17 +139,6 @@ fn split_count(rest: &str) -> (usize, &str) {
     // Only a number that is too large does not parse. Then nobody can approve.
     let count = number.parse().unwrap_or(usize::MAX);
     (count.max(1), after)
-}
-
-impl Draft {
-    fn section(self) -> Section {
-        let title = self.name.filter(|name| !name.trim().is_empty());
-        Section {
-            name: title,
-            not_author: true,
-            lines: self.lines.into_iter().chain(self.exclusions).collect(),
-        }
-    }
 }
 
 fn owner_line(place: &Place, line: &str, heading: &Heading) -> Result<OwnerLine, PathPatternError> {
