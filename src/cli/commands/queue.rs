@@ -63,7 +63,11 @@ fn change_text(change: &QueuedChange) -> Text {
     let proposal = &change.proposal;
     let mut text = proposal_text(proposal);
     match &change.conflicts {
-        Some(conflicts) => text.append(String::from_iter(conflicts.iter().map(conflict_text))),
+        Some(conflicts) => {
+            for conflict in conflicts {
+                text.push_str(&conflict_text(conflict));
+            }
+        }
         None => text.push_str("\n    its files are not in this clone: git quorum sync"),
     }
     if change.more_conflicts > 0 {
