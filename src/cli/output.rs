@@ -241,8 +241,9 @@ fn reply_envelope(command: &str, reply: &Reply) -> Value {
     let mut envelope = json!({
         "ok": true, "command": command, "data": reply.data, "notes": reply.notes,
     });
-    if let Some(next) = reply.next.as_ref().and_then(|hint| hint.command.as_ref()) {
-        envelope["next"] = json!(next);
+    let next = reply.next.as_ref().and_then(|hint| hint.command.as_ref());
+    if let (Some(next), Value::Object(fields)) = (next, &mut envelope) {
+        fields.insert("next".to_owned(), json!(next));
     }
     envelope
 }
@@ -252,11 +253,13 @@ fn failure_envelope(command: &str, failure: &Failure) -> Value {
         "ok": false, "command": command, "code": failure.code, "retry": failure.retry.as_str(),
         "message": failure.message, "hint": failure.hint.text, "notes": failure.notes,
     });
-    if let Some(next) = &failure.hint.command {
-        envelope["next"] = json!(next);
-    }
-    if let Some(data) = &failure.data {
-        envelope["data"] = (**data).clone();
+    if let Value::Object(fields) = &mut envelope {
+        if let Some(next) = &failure.hint.command {
+            fields.insert("next".to_owned(), json!(next));
+        }
+        if let Some(data) = &failure.data {
+            fields.insert("data".to_owned(), (**data).clone());
+        }
     }
     envelope
 }

@@ -46,7 +46,10 @@ fn schema_of(command: &str, table: Table) -> Result<Value, Failure> {
         data_schema(command, table, &mut generator)?
     };
     let mut schema = envelope(data);
-    schema["$defs"] = Value::Object(generator.take_definitions(true));
+    let definitions = generator.take_definitions(true);
+    if let Value::Object(fields) = &mut schema {
+        fields.insert("$defs".to_owned(), Value::Object(definitions));
+    }
     Ok(schema)
 }
 

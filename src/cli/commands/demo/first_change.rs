@@ -45,7 +45,7 @@ fn found(play: &mut Play) -> Result<EntryId, Failure> {
             .prints(&["4 voting members: up to 1 may be faulty, 3 make a quorum"]),
     )?;
     play.show(&Cue::quorum("server", &["install", "--server"]).prints(&["The gate is in place"]))?;
-    let status = play.ask("alice", &["status"], "")?;
+    let status = &play.ask("alice", &["status"], "")?;
     let ledger = play.id(&status["ledger"])?;
     let text = ledger.to_string();
     for member in MEMBERS.iter().skip(1) {

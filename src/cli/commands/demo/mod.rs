@@ -83,11 +83,14 @@ pub fn run(args: DemoArgs) -> CommandResult {
             .data(&data),
         None => failure.data(&data),
     })?;
-    data["ledger"] = json!(ending.ledger);
-    data["decided"] = json!(ending.decided);
-    data["rival"] = json!(ending.rival);
-    data["round"] = json!(ending.round);
-    data["milliseconds"] = json!(u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX));
+    if let Value::Object(fields) = &mut data {
+        fields.insert("ledger".to_owned(), json!(ending.ledger));
+        fields.insert("decided".to_owned(), json!(ending.decided));
+        fields.insert("rival".to_owned(), json!(ending.rival));
+        fields.insert("round".to_owned(), json!(ending.round));
+        let elapsed = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
+        fields.insert("milliseconds".to_owned(), json!(elapsed));
+    }
     Reply::new(&data, closing(play.steps.len(), start, &explore))
 }
 

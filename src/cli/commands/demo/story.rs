@@ -145,7 +145,7 @@ fn split(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     play.run(&Cue::quorum(cast.winner.by, &["sync"]))?;
     play.run(&Cue::quorum("carol", &["sync"]))?;
     play.show(&Cue::quorum("carol", &["status", &winner]).prints(&["round 0: prevotes"]))?;
-    let round = play.ask("carol", &["status", &winner], "/rounds/shown/0")?;
+    let round = &play.ask("carol", &["status", &winner], "/rounds/shown/0")?;
     let expected = json!({
         cast.loser.id.to_string(): ["carol"],
         cast.winner.id.to_string(): ["alice", "bob"],
@@ -194,6 +194,11 @@ fn is_after_round_0(found: &Value) -> bool {
 
 fn round_of(found: &Value) -> u64 {
     found["round"].as_u64().unwrap_or(0)
+}
+
+/// Returns the shown part of a bounded list in a JSON object. Returns null if there is none.
+fn shown<'a>(object: &'a Value, name: &str) -> &'a Value {
+    object[name].get("shown").unwrap_or(&Value::Null)
 }
 
 /// Returns the items of a JSON list. Returns nothing for any other value.
@@ -277,8 +282,8 @@ fn decide(play: &mut Play, cast: &Cast) -> Result<u64, Failure> {
     )?;
     let winner = cast.winner.id.to_string();
     sync_until_decided(play, cast.winner.id)?;
-    let found = play.ask("alice", &["show", &winner], "/decision")?;
-    let round = round_of(&found);
+    let found = &play.ask("alice", &["show", &winner], "/decision")?;
+    let round = round_of(found);
     let title = format!("…decided…{}", cast.winner.title);
     let votes = format!("round {round}: pre");
     let status = ["status", &cast.winner.id.short()];
@@ -335,12 +340,12 @@ fn verify(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
     play.show(&Cue::quorum(READER, &["join", "--genesis", &ledger]))?;
     let lines = ["every signature checked", "refs/heads/main (origin)…backed"];
     play.show(&Cue::quorum(READER, &["verify"]).prints(&lines))?;
-    let found = play.ask(READER, &["verify"], "")?;
+    let found = &play.ask(READER, &["verify"], "")?;
     play.check("pinned", &found["pinned"], true)?;
-    play.check("violations", &found["violations"]["shown"], json!([]))?;
-    let backed = items(&found["refs"]["shown"]).all(|r| r["backing"] == "backed");
+    play.check("violations", shown(found, "violations"), json!([]))?;
+    let backed = items(shown(found, "refs")).all(|r| r["backing"] == "backed");
     play.check("backed", backed, true)?;
-    let convicted = texts_of(&found["evidence"]["shown"], "member");
+    let convicted = texts_of(shown(found, "evidence"), "member");
     play.check("convicted", convicted, [FAULTY])
 }
 
@@ -351,7 +356,7 @@ fn titled(
     by: &'static str,
     title: &'static str,
 ) -> Result<Rival, Failure> {
-    let found = items(&status["proposals"]["shown"]).find(|p| p["title"] == title);
+    let found = items(shown(status, "proposals")).find(|p| p["title"] == title);
     let id = play.id(found.map_or(&Value::Null, |p| &p["id"]))?;
     Ok(Rival { id, by, title })
 }
