@@ -47,10 +47,11 @@ mod armed {
     use std::fs::{self, OpenOptions};
     use std::io::{self, Write as _};
     use std::path::{Path, PathBuf};
-    use std::process::{Command, Stdio};
     use std::sync::OnceLock;
     use std::sync::atomic::{AtomicUsize, Ordering};
     use std::time::{Duration, Instant};
+
+    use rustix::process::{Signal, getpid, kill_process};
 
     /// The longest that a process waits for a test.
     const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -114,13 +115,7 @@ mod armed {
     /// Kills this process with `SIGKILL`, which no handler sees. A test can distinguish that from
     /// an abort.
     fn die() -> ! {
-        if cfg!(unix) {
-            let mut kill = Command::new("/bin/sh");
-            kill.args(["-c", "kill -9 $PPID"]);
-            kill.stdin(Stdio::null());
-            kill.stdout(Stdio::null()).stderr(Stdio::null());
-            let _ = kill.status();
-        }
+        let _ = kill_process(getpid(), Signal::KILL);
         std::process::abort();
     }
 

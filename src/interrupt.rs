@@ -9,323 +9,251 @@
 //! Also ends one child with its descendants, and measures their work. Knows nothing of what is
 //! interrupted.
 
-#[cfg(unix)]
 mod processes;
 mod usage;
 
-#[cfg(unix)]
-pub(crate) use processes::{end_tree, tree_usage};
-#[cfg(unix)]
-pub use unix::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
-#[cfg(unix)]
-pub(crate) use unix::{PromptDetector, extend_grace};
+use std::fs::{self, File};
+use std::io;
+use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::thread;
+use std::time::{Duration, Instant};
 
+use rustix::process::{Signal, getpgrp};
+use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
+use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
+use signal_hook::iterator::Signals;
+use signal_hook::low_level::emulate_default_handler;
+
+pub(crate) use processes::{end_tree, tree_usage};
 pub(crate) use usage::Usage;
+
+/// How long the process may take to remove its files after its children have ended.
+const GRACE: Duration = Duration::from_millis(300);
+
+/// The same for a command that needs longer. `None` for all others.
+static LONG_GRACE: OnceLock<Duration> = OnceLock::new();
+
+/// The signal that asked the process to end. 0 if none did.
+static ASKED: AtomicI32 = AtomicI32::new(0);
+
+/// Whether the command has nothing left to remove.
+static IS_DONE: AtomicBool = AtomicBool::new(false);
+
+/// Whether a signal is the usual way to end this command.
+static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
+
+/// The settings of the terminal while something is typed that must not be shown.
+static TERMINAL: Mutex<Option<Termios>> = Mutex::new(None);
+
+/// Handles the signals that ask a process to end, from now on. Only a whole program should call
+/// this, never a library.
+pub fn handle_signals() {
+    let ignored = ignored_signals();
+    let wanted = [SIGINT, SIGTERM, SIGHUP];
+    // `nohup` and shells let commands ignore a signal. That must stay.
+    let handled = wanted
+        .into_iter()
+        .filter(|signal| !is_in_mask(*signal, ignored));
+    end_on(handled.collect());
+}
 
 /// Makes this process independent of the terminal and the process group that started it. Its children
 /// do not inherit that `nohup` or a shell ignores a signal, nor the shell's umask.
 pub(crate) fn leave_session() {
-    #[cfg(unix)]
-    {
-        // This fails only in a process that already leads a group of its own.
-        let _ = rustix::process::setsid();
-        // The usual one, which systemd sets too. The data directory is private all the same.
-        rustix::process::umask(rustix::fs::Mode::WGRP | rustix::fs::Mode::WOTH);
-        unix::catch_ignored_signals();
-    }
+    // This fails only in a process that already leads a group of its own.
+    let _ = rustix::process::setsid();
+    // The usual one, which systemd sets too. The data directory is private all the same.
+    rustix::process::umask(rustix::fs::Mode::WGRP | rustix::fs::Mode::WOTH);
+    catch_ignored_signals();
 }
 
-#[cfg(unix)]
-mod unix {
-    use std::fs::{self, File};
-    use std::io;
-    use std::sync::atomic::{AtomicBool, AtomicI32, Ordering};
-    use std::sync::{Arc, Mutex, OnceLock};
-    use std::thread;
-    use std::time::{Duration, Instant};
-
-    use rustix::process::{Signal, getpgrp};
-    use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
-    use signal_hook::iterator::Signals;
-    use signal_hook::low_level::emulate_default_handler;
-
-    use super::processes;
-
-    /// How long the process may take to remove its files after its children have ended.
-    const GRACE: Duration = Duration::from_millis(300);
-
-    /// The same for a command that needs longer. `None` for all others.
-    static LONG_GRACE: OnceLock<Duration> = OnceLock::new();
-
-    /// The signal that asked the process to end. 0 if none did.
-    static ASKED: AtomicI32 = AtomicI32::new(0);
-
-    /// Whether the command has nothing left to remove.
-    static IS_DONE: AtomicBool = AtomicBool::new(false);
-
-    /// Whether a signal is the usual way to end this command.
-    static IS_EXPECTED: AtomicBool = AtomicBool::new(false);
-
-    /// The settings of the terminal while something is typed that must not be shown.
-    static TERMINAL: Mutex<Option<Termios>> = Mutex::new(None);
-
-    /// Handles the signals that ask a process to end, from now on. Only a whole program should call
-    /// this, never a library.
-    pub fn handle_signals() {
-        let ignored = ignored_signals();
-        let wanted = [SIGINT, SIGTERM, SIGHUP];
-        // `nohup` and shells let commands ignore a signal. That must stay.
-        let handled = wanted
-            .into_iter()
-            .filter(|signal| !is_in_mask(*signal, ignored));
-        end_on(handled.collect());
-    }
-
-    /// Gives ignored signals a handler that does nothing, because a new program keeps no handler.
-    /// [`expect_end`] does the like for SIGINT and SIGTERM.
-    pub(super) fn catch_ignored_signals() {
-        let ignored = ignored_signals();
-        for signal in [SIGHUP, SIGQUIT] {
-            if is_in_mask(signal, ignored) {
-                // If this fails, the signal stays ignored.
-                let _ = signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false)));
-            }
-        }
-    }
-
-    /// Starts a thread that ends the process when one of these signals arrives.
-    fn end_on(signals: Vec<i32>) {
-        if signals.is_empty() {
-            return;
-        }
-        // Without a handler the system ends the process, as it does with other programs.
-        let Ok(mut signals) = Signals::new(signals) else {
-            return;
-        };
-        thread::spawn(move || {
-            if let Some(signal) = signals.forever().next() {
-                end(signal);
-            }
-        });
-    }
-
-    /// Fails if the process was asked to end. Call this before a new process is started.
-    pub fn check() -> io::Result<()> {
-        if ASKED.load(Ordering::SeqCst) == 0 {
-            Ok(())
-        } else {
-            Err(io::Error::new(
-                io::ErrorKind::Interrupted,
-                "this process was asked to end",
-            ))
-        }
-    }
-
-    /// Ends the process by the signal that asked for it, if one did. Call this when nothing is left
-    /// to remove.
-    pub fn end_if_asked() {
-        if ASKED.load(Ordering::SeqCst) != 0 {
-            IS_DONE.store(true, Ordering::SeqCst);
-            // The thread of the signal ends the process as soon as no child is left.
-            thread::sleep(GRACE * 4);
-        }
-    }
-
-    /// Makes a signal end the process with exit status 0 from now on. For commands that run until
-    /// they are interrupted. Returns whether SIGHUP stays ignored, as `nohup` wants it.
-    ///
-    /// SIGINT and SIGTERM end the process even if it was started to ignore them. A command that a
-    /// script starts with `&` ignores SIGINT, so the script could not interrupt it otherwise.
-    pub fn expect_end() -> bool {
-        IS_EXPECTED.store(true, Ordering::SeqCst);
-        let ignored = ignored_signals();
-        let unhandled = [SIGINT, SIGTERM]
-            .into_iter()
-            .filter(|signal| is_in_mask(*signal, ignored));
-        end_on(unhandled.collect());
-        is_in_mask(SIGHUP, ignored)
-    }
-
-    /// Gives the command this much time to remove its files after a signal. The first call counts.
-    pub(crate) fn extend_grace(grace: Duration) {
-        let _ = LONG_GRACE.set(grace);
-    }
-
-    /// Returns whether a mask of signals contains `signal`. The lowest bit is signal 1.
-    fn is_in_mask(signal: i32, mask: u64) -> bool {
-        mask & (1 << (signal - 1)) != 0
-    }
-
-    fn end(signal: i32) {
-        ASKED.store(signal, Ordering::SeqCst);
-        restore_terminal();
-        adopt_orphans();
-        let start = Instant::now();
-        while start.elapsed() < *LONG_GRACE.get().unwrap_or(&GRACE) {
-            // A child can start another one while it ends. So the process ends only when a search
-            // finds no more children.
-            let is_done = IS_DONE.load(Ordering::SeqCst);
-            if end_children() == 0 && is_done {
-                break;
-            }
-            thread::sleep(Duration::from_millis(10));
-        }
-        if IS_EXPECTED.load(Ordering::SeqCst) {
-            std::process::exit(0);
-        }
-        let _ = emulate_default_handler(signal);
-    }
-
-    /// Makes processes children of this one when their own parent ends, so that they are found.
-    fn adopt_orphans() {
-        #[cfg(target_os = "linux")]
-        {
-            let own = rustix::process::getpid();
-            // Without it, only a process that is started at this very moment can be left behind.
-            let _ = rustix::process::set_child_subreaper(Some(own));
-        }
-    }
-
-    /// Asks all processes below this one to end, if they belong to its group. A process that has
-    /// left the group is meant to keep running. Returns the number of asked processes.
-    fn end_children() -> usize {
-        let own = std::process::id();
-        let group = getpgrp().as_raw_nonzero().get().unsigned_abs();
-        let mut running = processes::running();
-        running.retain(|process| process.group == group);
-        let mut below = processes::trees(&running, &[own]);
-        below.retain(|process| process.id != own);
-        for process in &below {
-            processes::send(process.id, Signal::TERM);
-        }
-        below.len()
-    }
-
-    /// Returns the signals that this process was started to ignore, as a bit mask. 0 where the
-    /// system does not say.
-    fn ignored_signals() -> u64 {
-        let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-        let mut lines = status.lines();
-        let mask = lines.find_map(|line| line.strip_prefix("SigIgn:"));
-        mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
-            .unwrap_or(0)
-    }
-
-    /// Remembers the settings of the terminal until it is dropped. A signal restores them.
-    #[derive(Debug)]
-    pub struct EchoGuard(());
-
-    impl EchoGuard {
-        /// Call this before a program turns the echo of the terminal off.
-        pub fn start() -> Self {
-            if let Ok(mut kept) = TERMINAL.lock() {
-                *kept = terminal_settings();
-            }
-            Self(())
-        }
-    }
-
-    impl Drop for EchoGuard {
-        fn drop(&mut self) {
-            if let Ok(mut kept) = TERMINAL.lock() {
-                *kept = None;
-            }
-        }
-    }
-
-    /// Detects that a child asks for a passphrase: it turns the echo of the terminal off.
-    pub(crate) struct PromptDetector {
-        had_echo: bool,
-    }
-
-    impl PromptDetector {
-        /// Call this before the child starts.
-        pub fn start() -> Self {
-            let modes = terminal_settings().map(|settings| settings.local_modes);
-            Self {
-                had_echo: modes.is_some_and(|modes| modes.contains(LocalModes::ECHO)),
-            }
-        }
-
-        pub fn is_asking(&self) -> bool {
-            let Some(Termios { local_modes, .. }) = terminal_settings() else {
-                return false;
-            };
-            // A shell or an editor also turns the echo off, but it does not read whole lines.
-            self.had_echo
-                && !local_modes.contains(LocalModes::ECHO)
-                && local_modes.contains(LocalModes::ICANON)
-        }
-    }
-
-    /// Returns the settings of the controlling terminal. Returns `None` if there is none.
-    fn terminal_settings() -> Option<Termios> {
-        tcgetattr(File::open("/dev/tty").ok()?).ok()
-    }
-
-    fn restore_terminal() {
-        let kept = TERMINAL.lock().ok().and_then(|mut kept| kept.take());
-        if let (Some(settings), Ok(tty)) = (kept, File::open("/dev/tty")) {
-            // The process ends anyway.
-            let _ = tcsetattr(tty, OptionalActions::Now, &settings);
+/// Gives ignored signals a handler that does nothing, because a new program keeps no handler.
+/// [`expect_end`] does the like for SIGINT and SIGTERM.
+fn catch_ignored_signals() {
+    let ignored = ignored_signals();
+    for signal in [SIGHUP, SIGQUIT] {
+        if is_in_mask(signal, ignored) {
+            // If this fails, the signal stays ignored.
+            let _ = signal_hook::flag::register(signal, Arc::new(AtomicBool::new(false)));
         }
     }
 }
 
-/// Without signals there is nothing to handle.
-#[cfg(not(unix))]
-mod other {
-    pub(crate) fn end_tree(_root: u32) {}
-
-    pub(crate) fn extend_grace(_grace: std::time::Duration) {}
-
-    pub(crate) fn tree_usage(_root: u32) -> super::Usage {
-        super::Usage::default()
+/// Starts a thread that ends the process when one of these signals arrives.
+fn end_on(signals: Vec<i32>) {
+    if signals.is_empty() {
+        return;
     }
-
-    pub(crate) struct PromptDetector;
-
-    impl PromptDetector {
-        pub fn start() -> Self {
-            Self
+    // Without a handler the system ends the process, as it does with other programs.
+    let Ok(mut signals) = Signals::new(signals) else {
+        return;
+    };
+    thread::spawn(move || {
+        if let Some(signal) = signals.forever().next() {
+            end(signal);
         }
+    });
+}
 
-        /// Returns true, because silence cannot be measured here.
-        pub fn is_asking(&self) -> bool {
-            true
-        }
-    }
-
-    /// Does nothing.
-    pub fn handle_signals() {}
-
-    /// Succeeds.
-    pub fn check() -> std::io::Result<()> {
+/// Fails if the process was asked to end. Call this before a new process is started.
+pub fn check() -> io::Result<()> {
+    if ASKED.load(Ordering::SeqCst) == 0 {
         Ok(())
+    } else {
+        Err(io::Error::new(
+            io::ErrorKind::Interrupted,
+            "this process was asked to end",
+        ))
     }
+}
 
-    /// Does nothing.
-    pub fn end_if_asked() {}
-
-    /// Does nothing.
-    pub fn expect_end() -> bool {
-        false
+/// Ends the process by the signal that asked for it, if one did. Call this when nothing is left
+/// to remove.
+pub fn end_if_asked() {
+    if ASKED.load(Ordering::SeqCst) != 0 {
+        IS_DONE.store(true, Ordering::SeqCst);
+        // The thread of the signal ends the process as soon as no child is left.
+        thread::sleep(GRACE * 4);
     }
+}
 
-    /// Does nothing.
-    #[derive(Debug)]
-    pub struct EchoGuard(());
+/// Makes a signal end the process with exit status 0 from now on. For commands that run until
+/// they are interrupted. Returns whether SIGHUP stays ignored, as `nohup` wants it.
+///
+/// SIGINT and SIGTERM end the process even if it was started to ignore them. A command that a
+/// script starts with `&` ignores SIGINT, so the script could not interrupt it otherwise.
+pub fn expect_end() -> bool {
+    IS_EXPECTED.store(true, Ordering::SeqCst);
+    let ignored = ignored_signals();
+    let unhandled = [SIGINT, SIGTERM]
+        .into_iter()
+        .filter(|signal| is_in_mask(*signal, ignored));
+    end_on(unhandled.collect());
+    is_in_mask(SIGHUP, ignored)
+}
 
-    impl EchoGuard {
-        /// Does nothing.
-        pub fn start() -> Self {
-            Self(())
+/// Gives the command this much time to remove its files after a signal. The first call counts.
+pub(crate) fn extend_grace(grace: Duration) {
+    let _ = LONG_GRACE.set(grace);
+}
+
+/// Returns whether a mask of signals contains `signal`. The lowest bit is signal 1.
+fn is_in_mask(signal: i32, mask: u64) -> bool {
+    mask & (1 << (signal - 1)) != 0
+}
+
+fn end(signal: i32) {
+    ASKED.store(signal, Ordering::SeqCst);
+    restore_terminal();
+    adopt_orphans();
+    let start = Instant::now();
+    while start.elapsed() < *LONG_GRACE.get().unwrap_or(&GRACE) {
+        // A child can start another one while it ends. So the process ends only when a search
+        // finds no more children.
+        let is_done = IS_DONE.load(Ordering::SeqCst);
+        if end_children() == 0 && is_done {
+            break;
+        }
+        thread::sleep(Duration::from_millis(10));
+    }
+    if IS_EXPECTED.load(Ordering::SeqCst) {
+        std::process::exit(0);
+    }
+    let _ = emulate_default_handler(signal);
+}
+
+/// Makes processes children of this one when their own parent ends, so that they are found.
+fn adopt_orphans() {
+    #[cfg(target_os = "linux")]
+    {
+        let own = rustix::process::getpid();
+        // Without it, only a process that is started at this very moment can be left behind.
+        let _ = rustix::process::set_child_subreaper(Some(own));
+    }
+}
+
+/// Asks all processes below this one to end, if they belong to its group. A process that has
+/// left the group is meant to keep running. Returns the number of asked processes.
+fn end_children() -> usize {
+    let own = std::process::id();
+    let group = getpgrp().as_raw_nonzero().get().unsigned_abs();
+    let mut running = processes::running();
+    running.retain(|process| process.group == group);
+    let mut below = processes::trees(&running, &[own]);
+    below.retain(|process| process.id != own);
+    for process in &below {
+        processes::send(process.id, Signal::TERM);
+    }
+    below.len()
+}
+
+/// Returns the signals that this process was started to ignore, as a bit mask. 0 where the
+/// system does not say.
+fn ignored_signals() -> u64 {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mut lines = status.lines();
+    let mask = lines.find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok())
+        .unwrap_or(0)
+}
+
+/// Remembers the settings of the terminal until it is dropped. A signal restores them.
+#[derive(Debug)]
+pub struct EchoGuard(());
+
+impl EchoGuard {
+    /// Call this before a program turns the echo of the terminal off.
+    pub fn start() -> Self {
+        if let Ok(mut kept) = TERMINAL.lock() {
+            *kept = terminal_settings();
+        }
+        Self(())
+    }
+}
+
+impl Drop for EchoGuard {
+    fn drop(&mut self) {
+        if let Ok(mut kept) = TERMINAL.lock() {
+            *kept = None;
         }
     }
 }
 
-#[cfg(not(unix))]
-pub use other::{EchoGuard, check, end_if_asked, expect_end, handle_signals};
-#[cfg(not(unix))]
-pub(crate) use other::{PromptDetector, end_tree, extend_grace, tree_usage};
+/// Detects that a child asks for a passphrase: it turns the echo of the terminal off.
+pub(crate) struct PromptDetector {
+    had_echo: bool,
+}
+
+impl PromptDetector {
+    /// Call this before the child starts.
+    pub fn start() -> Self {
+        let modes = terminal_settings().map(|settings| settings.local_modes);
+        Self {
+            had_echo: modes.is_some_and(|modes| modes.contains(LocalModes::ECHO)),
+        }
+    }
+
+    pub fn is_asking(&self) -> bool {
+        let Some(Termios { local_modes, .. }) = terminal_settings() else {
+            return false;
+        };
+        // A shell or an editor also turns the echo off, but it does not read whole lines.
+        self.had_echo
+            && !local_modes.contains(LocalModes::ECHO)
+            && local_modes.contains(LocalModes::ICANON)
+    }
+}
+
+/// Returns the settings of the controlling terminal. Returns `None` if there is none.
+fn terminal_settings() -> Option<Termios> {
+    tcgetattr(File::open("/dev/tty").ok()?).ok()
+}
+
+fn restore_terminal() {
+    let kept = TERMINAL.lock().ok().and_then(|mut kept| kept.take());
+    if let (Some(settings), Ok(tty)) = (kept, File::open("/dev/tty")) {
+        // The process ends anyway.
+        let _ = tcsetattr(tty, OptionalActions::Now, &settings);
+    }
+}

@@ -93,6 +93,9 @@
 //! This promise also covers the public modules that these pages hide. They serve the program and
 //! its tests. New programs should use the items below.
 
+#[cfg(not(unix))]
+compile_error!("git-quorum runs only on Linux and macOS.");
+
 // Clippy sees the modules unhidden, because `missing_docs` skips hidden items.
 #[cfg_attr(not(clippy), doc(hidden))]
 pub mod analysis;

@@ -150,7 +150,6 @@ pub(crate) fn run_as_helper(args: &[OsString]) -> Option<Result<u8, ConfineError
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use super::*;
 

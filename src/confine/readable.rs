@@ -188,7 +188,6 @@ impl Readable<'_> {
         }
         let resolved = resolve(directory);
         // The many links of the system's packages stay in the system.
-        #[cfg(unix)]
         if !matches!(
             resolved.to_str(),
             Some("/usr/bin" | "/usr/sbin" | "/bin" | "/sbin")
@@ -208,7 +207,6 @@ impl Readable<'_> {
 
     /// Adds the programs to which links in a directory lead, each with its package or installation.
     /// The installers of Poetry, pipx and npm make such links.
-    #[cfg(unix)]
     fn add_linked_programs(&mut self, directory: &Path) {
         use std::os::unix::fs::MetadataExt as _;
 
@@ -258,7 +256,6 @@ impl Readable<'_> {
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use std::os::unix::fs::symlink;
 

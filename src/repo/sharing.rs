@@ -4,8 +4,9 @@
 //!
 //! Knows nothing of what the files hold.
 
-use std::fs::{self, File};
+use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use tempfile::NamedTempFile;
@@ -123,7 +124,7 @@ impl Sharing {
         if wanted == mode {
             Ok(())
         } else {
-            set_mode(path, wanted)
+            fs::set_permissions(path, Permissions::from_mode(wanted))
         }
     }
 
@@ -154,13 +155,10 @@ impl Sharing {
         let mut builder = tempfile::Builder::new();
         builder.prefix(prefix);
         // The umask takes permissions away. By default only the owner could use the file.
-        #[cfg(unix)]
-        builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(match kind {
+        builder.permissions(Permissions::from_mode(match kind {
             FileKind::Plain => 0o666,
             FileKind::Script => 0o777,
         }));
-        #[cfg(not(unix))]
-        let _ = kind;
         let file = builder.tempfile_in(directory)?;
         self.adjust(file.path())?;
         Ok(file)
@@ -206,32 +204,12 @@ fn letters(mode: u32) -> &'static str {
 }
 
 /// Returns the permissions at a path, and whether a directory is there.
-#[cfg(unix)]
 fn mode_of(path: &Path) -> io::Result<(u32, bool)> {
-    use std::os::unix::fs::PermissionsExt as _;
     let metadata = fs::metadata(path)?;
     Ok((metadata.permissions().mode() & 0o7777, metadata.is_dir()))
 }
 
-#[cfg(unix)]
-fn set_mode(path: &Path, mode: u32) -> io::Result<()> {
-    use std::os::unix::fs::PermissionsExt as _;
-    fs::set_permissions(path, fs::Permissions::from_mode(mode))
-}
-
-/// On systems without Unix permissions, everything has the permissions that it should have.
-#[cfg(not(unix))]
-fn mode_of(path: &Path) -> io::Result<(u32, bool)> {
-    Ok((0o7777, fs::metadata(path)?.is_dir()))
-}
-
-#[cfg(not(unix))]
-fn set_mode(_: &Path, _: u32) -> io::Result<()> {
-    Ok(())
-}
-
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use std::os::unix::fs::PermissionsExt as _;
 

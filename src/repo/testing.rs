@@ -204,14 +204,10 @@ fn isolation(dir: &Path) -> Vec<(&'static str, PathBuf)> {
     ]
 }
 
-#[cfg(unix)]
 fn executable(path: &Path) {
     use std::os::unix::fs::PermissionsExt as _;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
 }
-
-#[cfg(not(unix))]
-fn executable(_: &Path) {}
 
 /// A generator of random numbers. They are the same in each run.
 pub(crate) struct Dice(pub(crate) u64);

@@ -56,14 +56,8 @@ fn shortened(line: String) -> String {
 }
 
 /// Returns the bytes of a path or of an argument as the system takes them.
-#[cfg(unix)]
 pub(super) fn os_string(bytes: &[u8]) -> OsString {
     std::os::unix::ffi::OsStringExt::from_vec(bytes.to_vec())
-}
-
-#[cfg(not(unix))]
-pub(super) fn os_string(bytes: &[u8]) -> OsString {
-    String::from_utf8_lossy(bytes).into_owned().into()
 }
 
 #[cfg(test)]

@@ -103,13 +103,11 @@ impl AgentKey {
             .map_err(|_| self.bad_answer(format!("its length is {}", bytes.len())))
     }
 
-    #[cfg(unix)]
     fn connect(&self) -> Result<Client, SignerError> {
         self.open_socket()
             .map_err(|source| self.unreachable(source))
     }
 
-    #[cfg(unix)]
     fn open_socket(&self) -> io::Result<Client> {
         let stream = std::os::unix::net::UnixStream::connect(&self.socket)?;
         // This ends the thread of a conversation that nobody waits for any more.
@@ -117,11 +115,6 @@ impl AgentKey {
         stream.set_read_timeout(limit)?;
         stream.set_write_timeout(limit)?;
         Ok(Client::with_read_write(Box::new(stream)))
-    }
-
-    #[cfg(not(unix))]
-    fn connect(&self) -> Result<Client, SignerError> {
-        Client::connect(&self.socket).map_err(|error| self.unreachable(io::Error::other(error)))
     }
 
     /// Whether an identity of the agent is this key. A certificate for the key does not count: an
@@ -167,7 +160,6 @@ impl AgentKey {
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use std::io::Write as _;
     use std::os::unix::net::UnixListener;

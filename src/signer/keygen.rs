@@ -124,7 +124,6 @@ fn write_new(path: &Path, mode: u32, content: &[u8]) -> Result<(), SignerError> 
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use super::super::testing::{files_in, mode};
     use super::super::{PassphraseSource, Signer, read_public};

@@ -14,10 +14,8 @@ mod passphrase;
 mod private_fs;
 pub mod state;
 #[cfg(test)]
-#[cfg(unix)]
 mod stock_tests;
 #[cfg(test)]
-#[cfg(unix)]
 mod testing;
 
 use std::fmt;

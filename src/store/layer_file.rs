@@ -6,6 +6,7 @@
 use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
+use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use std::time::SystemTime;
@@ -155,7 +156,8 @@ impl LayerFile {
         let before = number.checked_mul(CONTENT as u64)?;
         let content = self.length.checked_sub(before)?.min(CONTENT as u64) as usize;
         let mut block = vec![0; content + CHECKSUM];
-        read_at(&self.file, &mut block, number.checked_mul(BLOCK as u64)?).ok()?;
+        let offset = number.checked_mul(BLOCK as u64)?;
+        self.file.read_exact_at(&mut block, offset).ok()?;
         let found = block.split_off(content);
         if found != checksum(&block, self.seed, number) {
             return None;
@@ -173,19 +175,6 @@ impl LayerFile {
         }
         std::panic::resume_unwind(Box::new(SnapshotDamaged))
     }
-}
-
-#[cfg(unix)]
-fn read_at(file: &File, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-    std::os::unix::fs::FileExt::read_exact_at(file, buffer, offset)
-}
-
-/// Moves the file's position, so only one thread may call this at a time.
-#[cfg(not(unix))]
-fn read_at(mut file: &File, buffer: &mut [u8], offset: u64) -> io::Result<()> {
-    use std::io::{Read as _, Seek as _};
-    file.seek(io::SeekFrom::Start(offset))?;
-    file.read_exact(buffer)
 }
 
 impl Source for LayerFile {

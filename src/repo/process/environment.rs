@@ -100,7 +100,7 @@ impl Environment {
     /// Returns the directory for temporary files.
     pub(in crate::repo) fn temp_dir(&self) -> PathBuf {
         match self.get("TMPDIR") {
-            Some(dir) if cfg!(unix) && !dir.is_empty() => dir.into(),
+            Some(dir) if !dir.is_empty() => dir.into(),
             _ => std::env::temp_dir(),
         }
     }
@@ -114,7 +114,7 @@ impl Environment {
         let path = self.get("PATH").unwrap_or_default();
         let directories = std::env::split_paths(path).filter(|directory| directory.is_absolute());
         let mut places = directories.map(|directory| directory.join(program));
-        let found = places.find(|path| cfg!(unix) && is_executable(path));
+        let found = places.find(|path| is_executable(path));
         found.map_or_else(|| program.into(), OsString::from)
     }
 
@@ -148,18 +148,10 @@ impl Environment {
 }
 
 /// Returns whether the system would run this file. Git ignores a hook that is not executable.
-///
-/// Every regular file counts on systems without executable bits.
-#[cfg(unix)]
 pub fn is_executable(path: &Path) -> bool {
     use std::os::unix::fs::PermissionsExt as _;
     path.metadata()
         .is_ok_and(|meta| meta.is_file() && meta.permissions().mode() & 0o111 != 0)
-}
-
-#[cfg(not(unix))]
-pub fn is_executable(path: &Path) -> bool {
-    path.is_file()
 }
 
 fn value_in<'a>(vars: &'a [(OsString, OsString)], name: &str) -> Option<&'a OsStr> {

@@ -295,7 +295,6 @@ fn follow(
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use super::*;
 

@@ -2,6 +2,7 @@
 
 use std::fs;
 use std::io::{self, ErrorKind};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use tempfile::TempDir;
@@ -49,13 +50,9 @@ fn unlock_all(top: &Path) -> io::Result<()> {
 
 /// Lets the owner of a directory list, enter and change it. The path must not be a link.
 pub(in crate::repo) fn unlock(directory: &Path) -> io::Result<()> {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::PermissionsExt as _;
-        let mode = directory.symlink_metadata()?.permissions().mode();
-        if mode & 0o700 != 0o700 {
-            fs::set_permissions(directory, fs::Permissions::from_mode(mode | 0o700))?;
-        }
+    let mode = directory.symlink_metadata()?.permissions().mode();
+    if mode & 0o700 != 0o700 {
+        fs::set_permissions(directory, fs::Permissions::from_mode(mode | 0o700))?;
     }
     Ok(())
 }

@@ -9,6 +9,7 @@
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::io;
+use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, Stdio};
 
 /// The variable that has the number.
@@ -46,7 +47,8 @@ impl Tether {
     /// Starts a command, and ties it and all that it starts to this process.
     pub fn spawn(command: &mut Command) -> io::Result<(Child, Self)> {
         let mark = MIN_MARK + RandomState::new().hash_one(()) % MIN_MARK;
-        let mut leader = spawn_in_own_group(command.env(MARK, mark.to_string()))?;
+        command.env(MARK, mark.to_string());
+        let mut leader = command.process_group(0).spawn()?;
         #[cfg(target_os = "linux")]
         set_unused_limit(&leader, mark);
         let mut shell = Command::new("/bin/sh");
@@ -58,7 +60,8 @@ impl Tether {
             .stdout(Stdio::null())
             .stderr(Stdio::null());
         // Ctrl-C goes to the group of this process, and the shell must outlive it.
-        let shell = spawn_in_own_group(&mut shell).inspect_err(|_| drop(leader.kill()))?;
+        shell.process_group(0);
+        let shell = shell.spawn().inspect_err(|_| drop(leader.kill()))?;
         Ok((leader, Self(shell)))
     }
 
@@ -79,11 +82,4 @@ fn set_unused_limit(process: &Child, value: u64) {
     };
     // The variable is left if the system refuses.
     let _ = prlimit(Some(Pid::from_child(process)), Resource::Locks, limit);
-}
-
-/// Starts a command as the leader of a new group of processes.
-fn spawn_in_own_group(command: &mut Command) -> io::Result<Child> {
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(command, 0);
-    command.spawn()
 }

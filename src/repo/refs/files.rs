@@ -236,11 +236,8 @@ mod tests {
         repo.set_config("core.ignoreCase", "true").unwrap();
         assert_eq!(repo.list_from_files(&["refs/heads"]), None);
         repo.unset_config("core.ignoreCase").unwrap();
-        #[cfg(unix)]
-        {
-            std::os::unix::fs::symlink("ab", heads.join("link")).unwrap();
-            assert_eq!(repo.list_from_files(&["refs/heads"]), None);
-        }
+        std::os::unix::fs::symlink("ab", heads.join("link")).unwrap();
+        assert_eq!(repo.list_from_files(&["refs/heads"]), None);
     }
 
     /// `git pack-refs` moves refs from their files into one. A reader must never miss one meanwhile.

@@ -322,7 +322,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
     fn symbolic_links_of_the_file_system_count_as_symbolic_refs() {
         use std::os::unix::fs::symlink;
         let sandbox = Sandbox::new();

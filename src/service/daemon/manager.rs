@@ -330,26 +330,14 @@ fn launchd_target() -> String {
     format!("gui/{}/{LABEL}", user_id())
 }
 
-#[cfg(unix)]
 fn user_id() -> String {
     rustix::process::getuid().as_raw().to_string()
 }
 
 /// Returns whether the signal was sent.
-#[cfg(unix)]
 fn terminate(process: u32, by_force: bool) -> bool {
     use rustix::process::{Pid, Signal, kill_process};
     let signal = if by_force { Signal::KILL } else { Signal::TERM };
     let process = i32::try_from(process).ok().and_then(Pid::from_raw);
     process.is_some_and(|process| kill_process(process, signal).is_ok())
-}
-
-#[cfg(not(unix))]
-fn user_id() -> String {
-    String::new()
-}
-
-#[cfg(not(unix))]
-fn terminate(_process: u32, _by_force: bool) -> bool {
-    false
 }

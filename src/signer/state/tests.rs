@@ -399,7 +399,6 @@ fn the_chosen_root_comes_first_then_the_state_directory_then_the_home() {
     }
 }
 
-#[cfg(unix)]
 #[test]
 fn only_the_owner_has_access_even_if_others_had_it_before() {
     use std::os::unix::fs::PermissionsExt as _;

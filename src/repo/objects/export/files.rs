@@ -5,7 +5,8 @@
 
 use std::collections::HashSet;
 use std::fs::{self, OpenOptions};
-use std::io::{self, Write as _};
+use std::io::Write as _;
+use std::os::unix::fs::{OpenOptionsExt as _, symlink};
 use std::path::{Path, PathBuf};
 
 use super::budget::Budget;
@@ -124,20 +125,16 @@ impl Objects {
     ) -> Result<Option<Pointer>, RepoError> {
         if entry.mode == LINK {
             let target = self.expect(entry.oid, ObjectKind::Blob)?;
-            link(&target, path).map_err(RepoError::io(path))?;
+            symlink(os_string(&target), path).map_err(RepoError::io(path))?;
             return Ok(None);
         }
         let mut options = OpenOptions::new();
         options.write(true).create_new(true);
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::OpenOptionsExt as _;
-            options.mode(if entry.mode == EXECUTABLE {
-                0o755
-            } else {
-                0o644
-            });
-        }
+        options.mode(if entry.mode == EXECUTABLE {
+            0o755
+        } else {
+            0o644
+        });
         let mut file = options.open(path).map_err(RepoError::io(path))?;
         let mut start = Vec::new();
         self.copy_blob(entry.oid, &mut |piece| {
@@ -150,16 +147,4 @@ impl Objects {
 
 pub(in crate::repo) fn path_below(directory: &Path, name: &[u8]) -> PathBuf {
     directory.join(os_string(name))
-}
-
-#[cfg(unix)]
-fn link(target: &[u8], path: &Path) -> io::Result<()> {
-    use std::os::unix::ffi::OsStrExt as _;
-    std::os::unix::fs::symlink(std::ffi::OsStr::from_bytes(target), path)
-}
-
-/// Git does the same where there are no symbolic links: the file holds the target.
-#[cfg(not(unix))]
-fn link(target: &[u8], path: &Path) -> io::Result<()> {
-    fs::write(path, target)
 }
