@@ -9,9 +9,9 @@ use super::loaded::{LaneProblem, Loaded};
 use super::reading::read_entry;
 use super::snapshot::Snapshot;
 use super::spill::Spilled;
-use crate::consensus::Tally;
+use crate::consensus::{Tally, leads_to};
 use crate::id::{EntryId, Oid};
-use crate::ledger::{LedgerRefs, parse};
+use crate::ledger::{EntryIndex, LedgerRefs, parse};
 use crate::repo::{Repo, RepoError};
 
 /// The reason why a ledger cannot be read at all.
@@ -50,19 +50,6 @@ fn list(ids: &[EntryId]) -> String {
 /// The number of new entries that justify a new snapshot. About here, reading them on each run
 /// costs as much as writing a snapshot once.
 const WORTH_A_SNAPSHOT: usize = 16;
-
-/// Where a ledger begins and ends in a repository.
-struct Ends {
-    genesis: Oid,
-    /// The ledger's refs.
-    tips: BTreeMap<String, Oid>,
-}
-
-/// A ledger, and how many of its entries are not in the snapshot.
-struct Extended {
-    loaded: Loaded,
-    new_entries: usize,
-}
 
 /// The result of a refresh.
 #[derive(Debug, PartialEq, Eq)]
@@ -111,7 +98,7 @@ pub fn load_from_tips(
 ) -> Result<Loaded, LoadError> {
     let name = LedgerRefs::of(ledger).genesis();
     let genesis = *tips.get(&name).ok_or(LoadError::NoLedger)?;
-    load_between(repo, ledger, Ends { genesis, tips }, trust)
+    load_between(repo, ledger, genesis, tips, trust)
 }
 
 /// Reads the ledger with this id from its genesis commit, which no ref holds yet.
@@ -122,34 +109,31 @@ pub fn load_from_genesis(
     trust: Trust,
 ) -> Result<Loaded, LoadError> {
     let tips = repo.list(&[LedgerRefs::of(ledger).prefix()])?;
-    load_between(repo, ledger, Ends { genesis, tips }, trust)
+    load_between(repo, ledger, genesis, tips, trust)
 }
 
 fn load_between(
     repo: &Repo,
     ledger: EntryId,
-    ends: Ends,
+    genesis: Oid,
+    tips: BTreeMap<String, Oid>,
     trust: Trust,
 ) -> Result<Loaded, LoadError> {
-    let snapshot = if trust.reads() {
-        Snapshot::read(repo.git_dir(), ledger)
-    } else {
-        None
-    };
-    let extended = match snapshot {
-        Some(snapshot) => extend(repo, snapshot, &ends, trust)?,
-        None => None,
-    };
-    let Extended {
-        mut loaded,
-        new_entries,
-    } = match extended {
+    let mut extended = None;
+    if trust.reads()
+        && let Some(snapshot) = Snapshot::read(repo.git_dir(), ledger)
+    {
+        extended = extend(repo, snapshot, genesis, &tips, trust)?;
+    }
+    let (mut loaded, known_entries) = match extended {
         Some(extended) => extended,
-        None => read_whole(repo, ledger, ends, trust)?,
+        None => (read_whole(repo, ledger, genesis, tips, trust)?, 0),
     };
     if let Some(version) = loaded.tally.upgrade_needed() {
         return Err(LoadError::UpgradeNeeded(version));
     }
+    let entries = loaded.tally.dag().entries().len();
+    let new_entries = entries.saturating_sub(known_entries);
     let is_due = new_entries >= WORTH_A_SNAPSHOT && trust.writes() && loaded.fits_a_snapshot();
     if is_due && loaded.save_snapshot() {
         loaded.cache.clear();
@@ -161,10 +145,10 @@ fn load_between(
 fn read_whole(
     repo: &Repo,
     ledger: EntryId,
-    ends: Ends,
+    genesis: Oid,
+    tips: BTreeMap<String, Oid>,
     trust: Trust,
-) -> Result<Extended, LoadError> {
-    let Ends { genesis, tips } = ends;
+) -> Result<Loaded, LoadError> {
     let wrong = |why: String| LoadError::Genesis {
         ledger: ledger.to_string(),
         why,
@@ -191,32 +175,25 @@ fn read_whole(
     }
     loaded.finish_moving_out(trust);
     loaded.save_cache();
-    let new_entries = loaded.tally.dag().entries().len();
-    Ok(Extended {
-        loaded,
-        new_entries,
-    })
+    Ok(loaded)
 }
 
-/// Adds the entries that are newer than a snapshot.
+/// Adds the entries that are newer than a snapshot. Also returns how many entries the snapshot has.
 ///
 /// Returns `None` if the refs no longer lead to some entry of the snapshot. Then the snapshot would
 /// show more than the refs do.
 fn extend(
     repo: &Repo,
     snapshot: Snapshot,
-    ends: &Ends,
+    genesis: Oid,
+    tips: &BTreeMap<String, Oid>,
     trust: Trust,
-) -> Result<Option<Extended>, LoadError> {
-    let Snapshot {
-        tips: covered,
-        tally,
-        stored,
-    } = snapshot;
+) -> Result<Option<(Loaded, usize)>, LoadError> {
+    let (covered, tally) = (snapshot.tips, snapshot.tally);
     let known_entries = tally.dag().entries().len();
-    let mut loaded = Loaded::new(tally, ends.tips.clone(), repo.objects()?, trust);
-    loaded.stored = Some(stored);
-    if covered.get(&loaded.refs.genesis()) != Some(&ends.genesis) {
+    let mut loaded = Loaded::new(tally, tips.clone(), repo.objects()?, trust);
+    loaded.stored = Some(snapshot.stored);
+    if covered.get(&loaded.refs.genesis()) != Some(&genesis) {
         return Ok(None);
     }
     loaded.load_all_lanes()?;
@@ -224,11 +201,7 @@ fn extend(
     if !loaded.holds(&covered)? {
         return Ok(None);
     }
-    let entries = loaded.tally.dag().entries().len();
-    Ok(Some(Extended {
-        loaded,
-        new_entries: entries.saturating_sub(known_entries),
-    }))
+    Ok(Some((loaded, known_entries)))
 }
 
 impl Loaded {
@@ -245,11 +218,16 @@ impl Loaded {
     /// refuses, and a snapshot must not show more than the refs do.
     fn is_covered(&self) -> bool {
         let dag = self.tally.dag();
-        let covered = self.covered().into_values();
-        let ends: Vec<_> = covered.filter_map(|oid| dag.find_oid(oid)).collect();
+        let ends = self.entries_at(self.covered().into_values());
         dag.authors()
             .flat_map(|member| dag.tips(member))
-            .all(|tip| ends.iter().any(|end| dag.reaches(tip, *end)))
+            .all(|tip| leads_to(dag, &ends, tip))
+    }
+
+    /// Returns the entries among these commits.
+    fn entries_at(&self, commits: impl Iterator<Item = Oid>) -> Vec<EntryIndex> {
+        let dag = self.tally.dag();
+        commits.filter_map(|oid| dag.find_oid(oid)).collect()
     }
 
     /// Returns whether the refs still lead to every entry of these earlier values. A ref that moved
@@ -260,11 +238,7 @@ impl Loaded {
         if dag.has_doubles() {
             return Ok(false);
         }
-        let tips_now: Vec<_> = self
-            .covered()
-            .values()
-            .filter_map(|oid| dag.find_oid(*oid))
-            .collect();
+        let tips_now = self.entries_at(self.covered().into_values());
         for (name, oid) in covered {
             let Some(tip) = dag.find_oid(*oid) else {
                 return Ok(false);
@@ -335,19 +309,11 @@ impl Loaded {
     /// Returns whether the refs lead to every entry of these earlier values.
     fn builds_on(&self, before: &BTreeMap<String, Oid>) -> bool {
         let dag = self.tally.dag();
-        let ends_now: Vec<_> = self
-            .lane_ends(&self.tips)
-            .filter_map(|oid| dag.find_oid(oid))
-            .collect();
-        for oid in self.lane_ends(before) {
-            let Some(end) = dag.find_oid(oid) else {
-                return false;
-            };
-            if !ends_now.iter().any(|now| dag.reaches(end, *now)) {
-                return false;
-            }
-        }
-        true
+        let ends_now = self.entries_at(self.lane_ends(&self.tips));
+        self.lane_ends(before).all(|oid| {
+            dag.find_oid(oid)
+                .is_some_and(|end| leads_to(dag, &ends_now, end))
+        })
     }
 
     /// Returns the commits at the ends of the lanes among these refs.

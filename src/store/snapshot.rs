@@ -206,10 +206,7 @@ fn write(
             return Err(io::Error::other("another process wrote a layer"));
         }
     }
-    let mut layers = match stored {
-        Some(stored) => stored.layers.clone(),
-        None => Vec::new(),
-    };
+    let mut layers = stored.map_or(Vec::new(), |stored| stored.layers.clone());
     let sizes: Vec<_> = layers.iter().map(|layer| layer.entries).collect();
     let kept = layers_to_keep(&sizes, tally.dag().entries().len());
     layers.truncate(kept);

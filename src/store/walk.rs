@@ -53,6 +53,7 @@ enum WalkTask {
 }
 
 /// The state of a walk.
+#[derive(Default)]
 struct Walk {
     /// A stack: the last task comes first.
     tasks: Vec<WalkTask>,
@@ -68,17 +69,6 @@ struct Walk {
 }
 
 impl Walk {
-    fn from(tip: Oid) -> Self {
-        Self {
-            tasks: vec![WalkTask::Open(tip)],
-            opened: HashSet::new(),
-            held: 0,
-            queue: Vec::new(),
-            queued: 0,
-            judged: 0,
-        }
-    }
-
     fn enqueue(&mut self, read: ReadEntry) {
         self.queued += read.size;
         self.queue.push(read);
@@ -138,7 +128,8 @@ impl Loaded {
     /// Adds the entry of this commit after its parents. The inner error says why the commit is not
     /// an entry of the ledger.
     pub fn load_entry(&mut self, tip: Oid) -> Result<Result<EntryIndex, BadEntry>, RepoError> {
-        let mut walk = Walk::from(tip);
+        let mut walk = Walk::default();
+        walk.tasks.push(WalkTask::Open(tip));
         while let Some(task) = walk.tasks.pop() {
             if self.budget.is_exceeded() {
                 let why = "more entries than may come at once";
