@@ -13,9 +13,9 @@ use super::kept_refs::update_kept;
 use super::lane_events::{FetchedLane, LaneEvent, adopt_lane, lost_lanes};
 use super::load::find_ledgers;
 use super::loaded::{Loaded, note_moves};
-use super::set_back::{Shown, keep_set_back};
-use super::tracking::{ShownRefs, Untracked, track};
-use crate::charter::RefPattern;
+use super::set_back::keep_set_back;
+use super::tracking::{Untracked, track};
+use crate::charter::{Charter, RefPattern};
 use crate::id::{EntryId, Oid};
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::{
@@ -90,8 +90,7 @@ fn fetch_and_adopt(
     loaded: &mut Loaded,
     remote: &str,
 ) -> Result<Exchange, ExchangeError> {
-    let protect = protected_patterns(loaded);
-    let mut found = list_remote(repo, &loaded.refs, &protect, remote)?;
+    let mut found = list_remote(repo, loaded, remote)?;
     // Only a remote that answers can take the place of a former one.
     let mut before = repo.list(&[loaded.refs.prefix()])?;
     found.resettled = resettle(repo, loaded, Some(remote), &mut before)?;
@@ -113,31 +112,18 @@ fn fetch_and_adopt(
     loaded.tips.extend(fetched.clone());
     update_kept(repo, loaded, &found.remote_refs);
 
-    let shown = Shown {
-        before: &before,
-        now: &found.remote_refs,
-    };
-    let set_back = keep_set_back(repo, loaded, remote, &shown)?;
-    let events = set_back.into_iter().map(|moved| LaneEvent::RefWentBack {
-        name: moved.name,
-        seen: moved.seen,
-        now: moved.now,
-    });
-    found.events.extend(events);
+    let set_back = keep_set_back(repo, loaded, remote, &before, &found.remote_refs)?;
+    found.events.extend(set_back);
     loaded.save_cache();
 
-    let shown = ShownRefs {
-        values: fetched_values(&loaded.refs, remote, &fetched, &found.remote_refs),
-        gone,
-    };
-    found.untracked = track(repo, loaded.objects(), remote, &shown)?;
+    let values = fetched_values(&loaded.refs, remote, &fetched, &found.remote_refs);
+    found.untracked = track(repo, loaded.objects(), remote, &values, &gone)?;
     Ok(found)
 }
 
 /// Returns the patterns of refs that the charter in force protects.
-fn protected_patterns(loaded: &Loaded) -> Vec<RefPattern> {
-    let charter = loaded.charter();
-    charter.map_or(Vec::new(), |it| it.protected().to_vec())
+fn protected_patterns(loaded: &Loaded) -> &[RefPattern] {
+    loaded.charter().map_or(&[], Charter::protected)
 }
 
 /// Adopts the fetched lanes of all members. Returns edits of refs that keep the new entries.
@@ -201,27 +187,17 @@ fn fetched_values(
     present.map(|(name, oid)| (name.clone(), *oid)).collect()
 }
 
-/// Returns the refs of a remote that a sync looks at. Fetches nothing.
+/// Returns the refs of a remote that a sync looks at: those of the ledger, protected refs, and refs
+/// whose names end like theirs. Fetches nothing.
 pub fn shown_refs(
     repo: &Repo,
     loaded: &Loaded,
     remote: &str,
 ) -> Result<BTreeMap<String, Oid>, TransportError> {
-    let protect = protected_patterns(loaded);
-    poll(repo, &loaded.refs, &protect, remote)
-}
-
-/// Lists the refs of the ledger, protected refs, and refs whose names end like theirs.
-fn poll(
-    repo: &Repo,
-    refs: &LedgerRefs,
-    protect: &[RefPattern],
-    remote: &str,
-) -> Result<BTreeMap<String, Oid>, TransportError> {
     // Git's patterns match the end of a name, so they also find `refs/heads/refs/heads/main`. It
     // can take `refs/remotes/refs/heads/main/HEAD` for main too.
-    let mut patterns = vec![format!("{}*", refs.prefix())];
-    for protected in protect {
+    let mut patterns = vec![format!("{}*", loaded.refs.prefix())];
+    for protected in protected_patterns(loaded) {
         patterns.push(protected.to_string());
         patterns.push(format!("{protected}/HEAD"));
     }
@@ -230,16 +206,12 @@ fn poll(
 }
 
 /// Lists the refs of the ledger and protected refs, and reports refs that Git can take for them.
-fn list_remote(
-    repo: &Repo,
-    refs: &LedgerRefs,
-    protect: &[RefPattern],
-    remote: &str,
-) -> Result<Exchange, ExchangeError> {
+fn list_remote(repo: &Repo, loaded: &Loaded, remote: &str) -> Result<Exchange, ExchangeError> {
+    let (refs, protect) = (&loaded.refs, protected_patterns(loaded));
     let is_wanted =
         |name: &str| refs.read(name).is_some() || protect.iter().any(|p| p.matches(name));
     let mut found = Exchange::default();
-    for (name, oid) in poll(repo, refs, protect, remote)? {
+    for (name, oid) in shown_refs(repo, loaded, remote)? {
         if is_wanted(&name) {
             found.remote_refs.insert(name, oid);
             continue;

@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::loaded::{Loaded, note_moves};
+use crate::consensus::leads_to;
 use crate::id::Oid;
 use crate::ledger::{LaneRef, LedgerRefs, remote_part};
 use crate::repo::{ObjectKind, Objects, RefEdit, RefError, Repo, RepoError, public_address};
@@ -169,10 +170,7 @@ pub fn resettle(
     tips: &mut BTreeMap<String, Oid>,
 ) -> Result<Vec<Resettled>, RefError> {
     let refs = loaded.refs.clone();
-    let now = match remote {
-        Some(remote) => Some(KeptRemote::now(repo, remote)?),
-        None => None,
-    };
+    let now = remote.map(|it| KeptRemote::now(repo, it)).transpose()?;
     let kept = KeptRemotes::read(loaded.objects(), &refs, tips, remote)?;
     let mut has_no_refs_yet = remote.is_some_and(|remote| !kept.holds(remote));
     let mut moves = Moves::new(loaded, tips);
@@ -195,7 +193,7 @@ pub fn resettle(
                 to: remote.to_owned(),
             });
         } else {
-            moves.forget(directory);
+            moves.forgotten.insert(directory.clone());
             resettled.push(Resettled::Forgotten(was.clone()));
         }
     }
@@ -204,7 +202,7 @@ pub fn resettle(
         let recorded = KeptRemote::read(loaded.objects(), blob, &remote_part(remote))?;
         if recorded != *now {
             let blob = loaded.objects().write_blob(now.to_blob().as_bytes())?;
-            moves.set(refs.address(remote), blob);
+            moves.new.insert(refs.address(remote), blob);
         }
     }
     let edits = moves.edits();
@@ -242,11 +240,6 @@ impl<'a> Moves<'a> {
         }
     }
 
-    /// Drops all refs of a directory.
-    fn forget(&mut self, directory: &str) {
-        self.forgotten.insert(directory.to_owned());
-    }
-
     /// Moves all refs of a directory to the directory of `remote`.
     fn rename(&mut self, directory: &str, remote: &str) {
         let refs = &self.loaded.refs;
@@ -259,10 +252,6 @@ impl<'a> Moves<'a> {
                 self.renamed.insert(name.clone());
             }
         }
-    }
-
-    fn set(&mut self, name: String, value: Oid) {
-        self.new.insert(name, value);
     }
 
     fn is_forgotten(&self, name: &str) -> bool {
@@ -293,7 +282,7 @@ impl<'a> Moves<'a> {
             let Some(entry) = dag.find_oid(*oid) else {
                 continue;
             };
-            if !kept_ends.iter().any(|end| dag.reaches(entry, *end)) {
+            if !leads_to(dag, &kept_ends, entry) {
                 forks.insert(refs.fork(&member, dag.entry(entry).id), *oid);
             }
         }

@@ -9,7 +9,7 @@ use crate::charter::MemberName;
 use crate::consensus::Admission;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{Dag, EntryIndex, LaneRef, Reject, RejectReason};
-use crate::repo::{Expect, RefEdit, RepoError};
+use crate::repo::{RefEdit, RepoError};
 
 /// An irregularity in a remote's lanes that their owners or the remote should explain.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -100,13 +100,7 @@ pub(super) fn adopt_lane(
     let seen = seen_oid.and_then(|oid| dag.find_oid(oid));
     let (now, seen) = match (now, seen) {
         (Some(now), Some(seen)) => (now, seen),
-        (Some(now), None) => {
-            return Ok(vec![RefEdit {
-                name,
-                old: Expect::Any,
-                new: Some(dag.entry(now).oid),
-            }]);
-        }
+        (Some(now), None) => return Ok(vec![RefEdit::force(name, Some(dag.entry(now).oid))]),
         (None, None) => return Ok(Vec::new()),
         (None, Some(seen)) => {
             events.push(LaneEvent::WentBack {
@@ -129,11 +123,7 @@ pub(super) fn adopt_lane(
     if !is_sideways {
         return Ok(Vec::new());
     }
-    let keep_seen = RefEdit {
-        name: loaded.refs.fork(member, dag.entry(seen).id),
-        old: Expect::Any,
-        new: seen_oid,
-    };
+    let keep_seen = RefEdit::force(loaded.refs.fork(member, dag.entry(seen).id), seen_oid);
     Ok(vec![move_to_now, keep_seen])
 }
 

@@ -10,7 +10,7 @@ use crate::charter::Charter;
 use crate::consensus::Tally;
 use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, Reject};
-use crate::repo::{Expect, Objects, RefEdit, RefError, Repo};
+use crate::repo::{Objects, RefEdit, RefError, Repo};
 
 /// A lane ref that does not lead to a well-formed entry of its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -122,34 +122,17 @@ impl Loaded {
         Ok(())
     }
 
-    /// Returns the value that a ref of the ledger must have for an edit, as far as this run knows.
-    pub(super) fn expected(&self, name: &str) -> Expect {
-        match self.tips.get(name) {
-            Some(oid) => Expect::Is(*oid),
-            None => Expect::Absent,
-        }
-    }
-
     /// Returns the edit that moves one of the ledger's refs from its value here to `new`.
     pub(super) fn edit(&self, name: String, new: Option<Oid>) -> RefEdit {
-        RefEdit {
-            old: self.expected(&name),
-            name,
-            new,
-        }
-    }
-
-    /// Returns whether a ref leads to entries of the ledger.
-    pub(super) fn holds_entries(&self, name: &str) -> bool {
-        name == self.refs.genesis() || self.refs.owner(name).is_some()
+        let old = self.tips.get(&name).copied();
+        RefEdit::change(name, old, new)
     }
 
     /// Returns the refs that lead to the entries of the ledger.
     pub(super) fn covered(&self) -> BTreeMap<String, Oid> {
-        let tips = self.tips.iter();
-        tips.filter(|(name, _)| self.holds_entries(name))
-            .map(|(name, oid)| (name.clone(), *oid))
-            .collect()
+        let (genesis, mut covered) = (self.refs.genesis(), self.tips.clone());
+        covered.retain(|name, _| *name == genesis || self.refs.owner(name).is_some());
+        covered
     }
 
     /// Returns whether a snapshot can represent the ledger. It has no room for bad lanes, and none

@@ -244,11 +244,7 @@ fn shows_push(
 
 /// Returns edits that record a pushed ref here, as the next fetch would.
 fn as_fetched(refs: &LedgerRefs, remote: &str, push: &RefPush) -> Vec<RefEdit> {
-    let edit = |name| RefEdit {
-        name,
-        old: Expect::Any,
-        new: push.new,
-    };
+    let edit = |name| RefEdit::force(name, push.new);
     let incoming = refs.incoming(remote, &push.name);
     match refs.read(&push.name) {
         Some(LaneRef::Genesis) => Vec::new(),

@@ -5,43 +5,27 @@
 
 use std::collections::BTreeMap;
 
-use super::loaded::{Loaded, note_moves};
+use super::lane_events::LaneEvent;
+use super::loaded::Loaded;
 use crate::id::{EntryId, Oid};
-use crate::repo::{Expect, RefEdit, RefError, Repo};
+use crate::repo::{RefEdit, RefError, Repo};
 
-/// A protected ref that is at an earlier decision than the remote had shown.
-pub(super) struct SetBack {
-    /// The ref.
-    pub name: String,
-    /// The last decision that had landed.
-    pub seen: EntryId,
-    /// The last decision that the ref is at now. `None` if none has landed.
-    pub now: Option<EntryId>,
-}
-
-/// The refs of a remote, before and after a sync.
-pub(super) struct Shown<'a> {
-    /// The ledger's refs in this clone before the sync.
-    pub before: &'a BTreeMap<String, Oid>,
-    /// The refs that the remote shows now, by their names there.
-    pub now: &'a BTreeMap<String, Oid>,
-}
-
-/// Compares protected refs of a remote with what it showed before. Returns those that are at an
-/// earlier decision now, and keeps the later value.
+/// Compares protected refs of a remote with what it showed before. Reports those that are at an
+/// earlier decision now, and keeps the later value. `tips_before` are the ledger's refs in this
+/// clone before the sync.
 ///
 /// If no decision leads to the present value, the later value is kept too, but the ref is not
-/// returned. `verify` reports such a ref as a violation.
+/// reported. `verify` reports such a ref as a violation.
 pub(super) fn keep_set_back(
     repo: &Repo,
     loaded: &mut Loaded,
     remote: &str,
-    shown: &Shown<'_>,
-) -> Result<Vec<SetBack>, RefError> {
+    tips_before: &BTreeMap<String, Oid>,
+    remote_refs: &BTreeMap<String, Oid>,
+) -> Result<Vec<LaneEvent>, RefError> {
     let refs = &loaded.refs;
     let of_remote = refs.incoming_prefix(remote);
-    let kept: BTreeMap<EntryId, Oid> = shown
-        .before
+    let kept: BTreeMap<EntryId, Oid> = tips_before
         .iter()
         .filter(|(name, _)| name.starts_with(&of_remote))
         .filter_map(|(name, oid)| Some((refs.read_landed(name)?, *oid)))
@@ -49,8 +33,8 @@ pub(super) fn keep_set_back(
     let mut set_back = Vec::new();
     let mut keep = BTreeMap::new();
     for name in loaded.tally.proposed_refs() {
-        let before = shown.before.get(&refs.incoming(remote, name.as_str()));
-        let now = shown.now.get(name.as_str());
+        let before = tips_before.get(&refs.incoming(remote, name.as_str()));
+        let now = remote_refs.get(name.as_str());
         // Following a chain takes time, and nearly always nothing went back.
         if kept.is_empty() && (before.is_none() || before == now) {
             continue;
@@ -81,7 +65,7 @@ pub(super) fn keep_set_back(
         if let (Some(seen), Some(value)) = (progress.ahead.get(place), value) {
             keep.insert(*seen, value);
             if landed > 0 || progress.moves.iter().any(|decision| decision.from == now) {
-                set_back.push(SetBack {
+                set_back.push(LaneEvent::RefWentBack {
                     name: name.to_string(),
                     seen: *seen,
                     now: progress.last_landed,
@@ -92,19 +76,14 @@ pub(super) fn keep_set_back(
     let mut edits = Vec::new();
     for (id, oid) in &kept {
         if !keep.contains_key(id) {
-            edits.push(edit(refs.landed(remote, *id), Expect::Is(*oid), None));
+            edits.push(RefEdit::delete(refs.landed(remote, *id), *oid));
         }
     }
     for (id, oid) in &keep {
         if !kept.contains_key(id) {
-            edits.push(edit(refs.landed(remote, *id), Expect::Any, Some(*oid)));
+            edits.push(RefEdit::force(refs.landed(remote, *id), Some(*oid)));
         }
     }
-    repo.transaction(&edits)?;
-    note_moves(&mut loaded.tips, &edits);
+    loaded.move_refs(repo, edits)?;
     Ok(set_back)
-}
-
-fn edit(name: String, old: Expect, new: Option<Oid>) -> RefEdit {
-    RefEdit { name, old, new }
 }

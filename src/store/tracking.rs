@@ -15,31 +15,26 @@ pub struct Untracked {
     pub why: String,
 }
 
-/// What a remote shows of protected refs.
-pub(super) struct ShownRefs {
-    /// The values. Their objects are in this repository.
-    pub values: BTreeMap<String, Oid>,
-    /// Refs that the remote showed before, and that are gone.
-    pub gone: Vec<String>,
-}
-
 /// Moves the remote-tracking refs to these values. Obeys the fetch refspecs of the remote, and its
 /// settings for pruning. Touches no other ref.
+///
+/// The objects of `values` are in this repository. `gone` are refs that the remote no longer shows.
 pub(super) fn track(
     repo: &Repo,
     objects: &Objects,
     remote: &str,
-    shown: &ShownRefs,
+    values: &BTreeMap<String, Oid>,
+    gone: &[String],
 ) -> Result<Vec<Untracked>, RepoError> {
     // The new value of each remote-tracking ref. `None` deletes the ref.
     let mut wanted = BTreeMap::new();
-    for (name, value) in &shown.values {
+    for (name, value) in values {
         for tracking in repo.tracking_refs(remote, name)? {
             wanted.insert(tracking, Some(*value));
         }
     }
     if repo.prunes(remote)? {
-        for name in &shown.gone {
+        for name in gone {
             for tracking in repo.tracking_refs(remote, name)? {
                 wanted.entry(tracking).or_insert(None);
             }

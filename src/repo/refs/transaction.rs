@@ -56,6 +56,12 @@ impl RefEdit {
         Self { name, old, new }
     }
 
+    /// Moves a ref, whatever value it has.
+    pub(crate) fn force(name: String, new: Option<Oid>) -> Self {
+        let old = Expect::Any;
+        Self { name, old, new }
+    }
+
     /// Creates a ref that must not exist.
     pub(crate) fn create(name: String, value: Oid) -> Self {
         Self::change(name, None, Some(value))

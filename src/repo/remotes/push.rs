@@ -183,14 +183,10 @@ impl<'a> Outgoing<'a> {
         outgoing.clear()?;
         let mut edits = Vec::new();
         for pushed in refs {
-            if pushed.new.is_some()
+            if let Some(new) = pushed.new
                 && let Some(rest) = pushed.name.strip_prefix("refs/")
             {
-                edits.push(RefEdit {
-                    name: format!("{OUTGOING}{rest}"),
-                    old: Expect::Absent,
-                    new: pushed.new,
-                });
+                edits.push(RefEdit::create(format!("{OUTGOING}{rest}"), new));
             }
         }
         repo.transaction(&edits)?;
