@@ -40,14 +40,12 @@ fn first_fitting(
     let Carrier { tally, objects, .. } = carrier;
     let mut fitting = Vec::new();
     for id in candidates {
-        let Some(change) = tally.ref_change(*id) else {
-            continue;
-        };
-        let is_here = match change.to {
-            Some(to) => objects.contains(to)?,
-            None => false,
-        };
-        if is_here && fitting.len() < most && carrier.take(change)? {
+        if let Some(change) = tally.ref_change(*id)
+            && let Some(to) = change.to
+            && objects.contains(to)?
+            && fitting.len() < most
+            && carrier.take(change)?
+        {
             fitting.push(*id);
         }
     }

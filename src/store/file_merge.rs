@@ -178,10 +178,7 @@ impl<'a> FileMerger<'a> {
         if let Some(content) = self.results.get(&oid) {
             return Ok(content.len());
         }
-        let (_, size) = self
-            .objects
-            .read_header(oid)?
-            .ok_or(RepoError::Missing(oid))?;
+        let size = self.objects.size_of(oid)?;
         Ok(usize::try_from(size).unwrap_or(usize::MAX))
     }
 

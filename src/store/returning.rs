@@ -42,22 +42,15 @@ impl SortedFiles {
             return Ok(self.equal.first().map(|file| file.path.as_slice()));
         }
         let mut dropped = HashSet::new();
+        let mut add_dropped = |lines: &[&[u8]]| dropped.extend(lines.iter().map(|it| it.to_vec()));
         for file in &self.equal {
             let (old, new) = (merger.text_of(file.old)?, merger.text_of(file.new)?);
-            dropped.extend(
-                deleted_twice(&old, [&new, &new, &new])
-                    .into_iter()
-                    .map(<[u8]>::to_vec),
-            );
+            add_dropped(&deleted_twice(&old, [&new, &new, &new]));
         }
         for (file, latest, result) in &self.merged {
             let (old, new) = (merger.text_of(file.old)?, merger.text_of(file.new)?);
             let latest = merger.text_of(Some(*latest))?;
-            dropped.extend(
-                deleted_twice(&old, [&new, &latest, &result.content])
-                    .into_iter()
-                    .map(<[u8]>::to_vec),
-            );
+            add_dropped(&deleted_twice(&old, [&new, &latest, &result.content]));
         }
         if dropped.is_empty() {
             return Ok(None);
