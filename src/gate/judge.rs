@@ -152,11 +152,7 @@ pub(super) fn check_current(scene: &Scene<'_>, pushed: &PushedRef) -> Result<(),
         Some(oid) => format!("the ref has moved to {} since this push began", oid.short()),
         None => "the ref was deleted since this push began".to_owned(),
     };
-    Err(Refusal::new(
-        RefusalCode::Stale,
-        reason,
-        "fetch, and push again",
-    ))
+    Err(Refusal::stale(reason))
 }
 
 fn judge_genesis(scene: &Scene<'_>, pushed: &PushedRef) -> Result<(), Refusal> {

@@ -30,14 +30,7 @@ impl KeptFindings {
         match self.moves.get(&pushed.name) {
             Some(Ok(_)) => Ok(()),
             Some(Err(refusal)) => Err(refusal.clone()),
-            None => {
-                let reason = "the ref has moved since this push began";
-                Err(Refusal::new(
-                    RefusalCode::Stale,
-                    reason,
-                    "fetch, and push again",
-                ))
-            }
+            None => Err(Refusal::stale("the ref has moved since this push began")),
         }
     }
 

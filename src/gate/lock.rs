@@ -4,7 +4,8 @@ use std::fs::{File, TryLockError};
 use std::io;
 use std::time::{Duration, Instant};
 
-use super::refusal::{Refusal, RefusalCode};
+use super::refusal::{Refusal, RefusalCode, unreadable};
+use super::server_state::number_setting;
 use super::settings::PATIENCE_KEY;
 use crate::repo::Repo;
 
@@ -49,9 +50,7 @@ impl GateLock {
 }
 
 fn open(repo: &Repo) -> Result<File, Refusal> {
-    let sharing = repo
-        .sharing()
-        .map_err(|error| Refusal::unreadable(&error))?;
+    let sharing = repo.sharing().map_err(unreadable)?;
     let path = repo.git_dir().join("quorum").join("gate.lock");
     sharing.open(&path).map_err(failed)
 }
@@ -71,15 +70,6 @@ fn busy(timeout: Duration) -> Refusal {
 }
 
 fn timeout(repo: &Repo) -> Result<Duration, Refusal> {
-    let configured = repo
-        .config(PATIENCE_KEY)
-        .map_err(|error| Refusal::unreadable(&error))?;
-    let Some(text) = configured else {
-        return Ok(DEFAULT_TIMEOUT);
-    };
-    let seconds = text.parse().map_err(|_| {
-        let reason = format!("{PATIENCE_KEY} is {text:?}, which is not a number of seconds");
-        Refusal::unavailable(reason, "the server's operator must correct the setting")
-    })?;
-    Ok(Duration::from_secs(seconds))
+    let seconds = number_setting(repo, PATIENCE_KEY, "seconds")?;
+    Ok(seconds.map_or(DEFAULT_TIMEOUT, Duration::from_secs))
 }

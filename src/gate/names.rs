@@ -175,11 +175,7 @@ impl<'a> GuardedNames<'a> {
             let reason = format!(
                 "a ref of this name would block the creation of {pattern}, which is protected"
             );
-            return Err(Refusal::new(
-                RefusalCode::Blocks,
-                reason,
-                "choose another name",
-            ));
+            return Err(Refusal::bad_name(RefusalCode::Blocks, reason));
         }
         let Some(other) = self.folds_to(name) else {
             return Ok(());
@@ -204,11 +200,7 @@ impl<'a> GuardedNames<'a> {
         let reason = format!(
             "with a ref of this name, Git would take the short name of {other} for this ref"
         );
-        Err(Refusal::new(
-            RefusalCode::Shadows,
-            reason,
-            "choose another name",
-        ))
+        Err(Refusal::bad_name(RefusalCode::Shadows, reason))
     }
 
     /// Whether a charter protects this name by itself, without a wildcard.
@@ -347,7 +339,7 @@ pub(super) fn misleading(name: &str, other: &str, creates: bool, remote: &str) -
     let reason = format!("Git can take a ref of this name for {other}");
     let code = RefusalCode::MisleadingName;
     if creates {
-        return Refusal::new(code, reason, "choose another name");
+        return Refusal::bad_name(code, reason);
     }
     // The pusher may have named the other ref, and Git found this one.
     let help = format!("if you meant {other}, remove this ref, and push again");

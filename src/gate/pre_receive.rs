@@ -13,10 +13,10 @@ use super::plan::plan_updates;
 use super::push::{
     ServerRepository, check_objects_before_lock, landing_messages, lands_automatically,
 };
-use super::refusal::Refusal;
+use super::refusal::{Refusal, unreadable};
 use super::ruling::Ruling;
 use super::scene::Scene;
-use super::server_state::{ServerState, check_repository, links_among, unreadable};
+use super::server_state::{ServerState, check_repository, links_among};
 use super::settings::FOUNDED_KEY;
 use crate::repo::Repo;
 use crate::store::Trust;

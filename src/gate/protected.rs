@@ -29,11 +29,7 @@ pub(super) fn backing_decisions(
 ) -> Result<Vec<EntryId>, Refusal> {
     let Ok(name) = pushed.name.parse::<RefName>() else {
         let reason = "the name is protected, and no decision can name it";
-        return Err(Refusal::new(
-            RefusalCode::NoProposal,
-            reason,
-            "choose another name",
-        ));
+        return Err(Refusal::bad_name(RefusalCode::NoProposal, reason));
     };
     let current = scene.value(&pushed.name);
     let ahead = scene

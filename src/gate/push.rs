@@ -15,11 +15,11 @@ use super::no_genesis::judge_without_genesis;
 use super::ordinary;
 use super::plan::{UpdatePlan, plan_updates};
 use super::proc_receive::{ReceiveReport, RefReport};
-use super::refusal::{Refusal, RefusalCode};
+use super::refusal::{Refusal, RefusalCode, unreadable};
 use super::ruling::{Ruling, refuse_all_if_any, refuse_allowed};
 use super::scene::{Scene, short_value};
 use super::server_state::{
-    ServerState, check_repository, ever_had_genesis, links_among, unreadable, with_guarded_links,
+    ServerState, check_repository, ever_had_genesis, links_among, with_guarded_links,
 };
 use super::settings::{AUTO_LAND_KEY, FOUNDED_KEY};
 use crate::fault;
@@ -391,11 +391,7 @@ fn record_genesis_seen(repo: &Repo) -> Result<(), Refusal> {
 
 fn transact(repo: &Repo, edits: &[RefEdit]) -> Result<(), Refusal> {
     repo.transaction(edits).map_err(|error| match error {
-        RefError::Conflict { .. } => Refusal::new(
-            RefusalCode::Stale,
-            error.to_string(),
-            "fetch, and push again",
-        ),
+        RefError::Conflict { .. } => Refusal::stale(error.to_string()),
         RefError::Locked { .. } => {
             let help =
                 "push again; if that does not help, the server's operator must remove the file";
@@ -407,7 +403,7 @@ fn transact(repo: &Repo, edits: &[RefEdit]) -> Result<(), Refusal> {
             Refusal::new(RefusalCode::NameTaken, error.to_string(), help)
         }
         RefError::Refused { .. } => Refusal::new(RefusalCode::Conflict, error.to_string(), ""),
-        RefError::Other(error) => Refusal::unreadable(&error),
+        RefError::Other(error) => unreadable(error),
     })
 }
 

@@ -153,14 +153,14 @@ impl Refusal {
         Self::new(RefusalCode::Unavailable, reason, help)
     }
 
-    /// The server's repository cannot be read.
-    pub(super) fn unreadable(error: &RepoError) -> Self {
-        let rule = "the gate accepts nothing that it cannot check; the server's operator must";
-        let help = match error.remedy() {
-            Some(remedy) => format!("{rule} act: {remedy}"),
-            None => format!("{rule} look into it"),
-        };
-        Self::unavailable(error.to_string(), help)
+    /// The ref does not have the value that the pusher expects.
+    pub(super) fn stale(reason: impl Into<String>) -> Self {
+        Self::new(RefusalCode::Stale, reason, "fetch, and push again")
+    }
+
+    /// The name of the ref is the obstacle.
+    pub(super) fn bad_name(code: RefusalCode, reason: impl Into<String>) -> Self {
+        Self::new(code, reason, "choose another name")
     }
 
     /// A ref is refused only because another ref of the same push is.
@@ -194,6 +194,16 @@ impl Refusal {
         );
         Self::new(RefusalCode::StrayName, reason, help)
     }
+}
+
+/// The refusal where the server's repository cannot be read.
+pub(super) fn unreadable(error: RepoError) -> Refusal {
+    let rule = "the gate accepts nothing that it cannot check; the server's operator must";
+    let help = match error.remedy() {
+        Some(remedy) => format!("{rule} act: {remedy}"),
+        None => format!("{rule} look into it"),
+    };
+    Refusal::unavailable(error.to_string(), help)
 }
 
 impl fmt::Display for Refusal {

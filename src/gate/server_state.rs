@@ -4,6 +4,8 @@
 //! Refuses whatever cannot be read or checked. Knows nothing of the rules.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZero;
+use std::str::FromStr;
 
 use super::checked_proposals::CheckedProposals;
 use super::commands::{Push, PushedRef};
@@ -13,7 +15,7 @@ use super::links::Links;
 use super::names::{MAKE_OWN, counterparts, delete_link};
 use super::ordinary::held_branches;
 use super::ref_values::RefValues;
-use super::refusal::{Refusal, RefusalCode};
+use super::refusal::{Refusal, RefusalCode, unreadable};
 use super::scene::{Scene, broken_slots, ref_proposal};
 use super::settings::{FOUNDED_KEY, LEDGER_KEY, MAX_PUSH_KEY};
 use crate::charter::{Charter, RefPattern};
@@ -89,7 +91,7 @@ impl<'a> ServerState<'a> {
         };
         let server = loaded.tally.clone();
         let known = loaded.tally.dag().entries().len();
-        let max_push = max_push(repo)?;
+        let max_push = number_setting(repo, MAX_PUSH_KEY, "bytes")?.map_or(MAX_PUSH, NonZero::get);
         loaded.set_budget(max_push);
         let lane_tips = load_pushed_lanes(&mut loaded, &push.refs).map_err(unreadable)?;
         if loaded.is_over_budget() {
@@ -321,10 +323,6 @@ impl<'a> ServerState<'a> {
     }
 }
 
-pub(super) fn unreadable(error: RepoError) -> Refusal {
-    Refusal::unreadable(&error)
-}
-
 /// Returns the symbolic refs among the pushed refs.
 pub(super) fn links_among(repo: &Repo, push: &Push) -> Result<Links, Refusal> {
     Links::among(repo, push.raw_names()).map_err(unreadable)
@@ -459,16 +457,19 @@ fn upgrade_needed(error: &LoadError) -> Refusal {
     Refusal::new(RefusalCode::UpgradeNeeded, error.to_string(), help)
 }
 
-fn max_push(repo: &Repo) -> Result<usize, Refusal> {
-    let Some(text) = repo.config(MAX_PUSH_KEY).map_err(unreadable)? else {
-        return Ok(MAX_PUSH);
+/// Reads a setting that holds a number of `unit`. Returns `None` if it is not set.
+pub(super) fn number_setting<T: FromStr>(
+    repo: &Repo,
+    key: &str,
+    unit: &str,
+) -> Result<Option<T>, Refusal> {
+    let Some(text) = repo.config(key).map_err(unreadable)? else {
+        return Ok(None);
     };
-    if let Ok(bytes) = text.parse()
-        && bytes > 0
-    {
-        return Ok(bytes);
+    if let Ok(number) = text.parse() {
+        return Ok(Some(number));
     }
-    let reason = format!("{MAX_PUSH_KEY} is {text:?}, which is not a number of bytes");
+    let reason = format!("{key} is {text:?}, which is not a number of {unit}");
     let help = "the server's operator must correct the setting";
     Err(Refusal::unavailable(reason, help))
 }

@@ -14,10 +14,10 @@ use super::messages;
 use super::names::{is_ledger_name, is_protected};
 use super::plan::plan_updates;
 use super::push::{ServerRepository, check_objects_before_lock};
-use super::refusal::{Refusal, RefusalCode};
+use super::refusal::{Refusal, RefusalCode, unreadable};
 use super::ruling::Ruling;
 use super::scene::Scene;
-use super::server_state::{ServerState, check_usable, links_among, unreadable};
+use super::server_state::{ServerState, check_usable, links_among};
 use crate::id::EntryId;
 use crate::ledger::{LaneRef, LedgerRefs};
 use crate::repo::Repo;
@@ -144,11 +144,7 @@ fn check_compared(scene: &Scene<'_>, pushed: &PushedRef) -> Result<(), Refusal> 
         && owner.is_some_and(|owner| owner.as_str() == "upgrade-probe");
     if pushed.old.is_none() && pushed.new.is_none() && !is_probe {
         let reason = "the push deletes a ref without naming its value";
-        return Err(Refusal::new(
-            RefusalCode::Stale,
-            reason,
-            "fetch, and push again",
-        ));
+        return Err(Refusal::stale(reason));
     }
     check_current(scene, pushed)
 }
