@@ -22,15 +22,6 @@ pub struct CheckedProposals {
     pub(super) kept: KeptFindings,
 }
 
-/// A proposal that differs from its objects.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Mismatch<'a> {
-    /// The proposal.
-    pub proposal: EntryId,
-    /// What differs.
-    pub why: &'a str,
-}
-
 impl CheckedProposals {
     /// Records the finding for a proposal: that it matches its objects, or what differs.
     pub fn record(&mut self, id: EntryId, finding: Result<(), String>) {
@@ -46,10 +37,10 @@ impl CheckedProposals {
         self.over_budget.contains(&id)
     }
 
-    /// Returns the first of these proposals that is known to differ from its objects.
-    pub(super) fn mismatch(&self, ids: &[EntryId]) -> Option<Mismatch<'_>> {
+    /// Returns the first of these proposals that is known to differ from its objects, and how.
+    pub(super) fn mismatch(&self, ids: &[EntryId]) -> Option<(EntryId, &str)> {
         ids.iter().find_map(|id| match self.findings.get(id) {
-            Some(Err(why)) => Some(Mismatch { proposal: *id, why }),
+            Some(Err(why)) => Some((*id, why.as_str())),
             Some(Ok(())) | None => None,
         })
     }
@@ -90,10 +81,7 @@ mod tests {
         let mut checked = CheckedProposals::default();
         checked.record(id(2), Err("the change digest differs".to_owned()));
         let ids = [id(1), id(2), id(3)];
-        let expected = Mismatch {
-            proposal: id(2),
-            why: "the change digest differs",
-        };
+        let expected = (id(2), "the change digest differs");
         assert_eq!(checked.mismatch(&ids), Some(expected));
         assert_eq!(checked.unchecked(&ids), [id(1)]);
     }

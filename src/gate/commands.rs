@@ -36,12 +36,6 @@ pub struct Push {
     names: Vec<Vec<u8>>,
 }
 
-/// One ref update of a push, with the ref's name as the bytes that Git sent.
-struct PushCommand {
-    pushed: PushedRef,
-    name: Vec<u8>,
-}
-
 impl Push {
     /// Creates a push of these refs.
     pub fn new(refs: Vec<PushedRef>, atomic: bool) -> Self {
@@ -58,9 +52,10 @@ impl Push {
     pub fn parse(lines: &[Vec<u8>], atomic: bool) -> Result<Self, PacketError> {
         let mut push = Self::new(Vec::new(), atomic);
         for line in lines {
-            let command = parse_command(line).ok_or(PacketError::Form("a malformed command"))?;
-            push.refs.push(command.pushed);
-            push.names.push(command.name);
+            let (pushed, name) =
+                parse_command(line).ok_or(PacketError::Form("a malformed command"))?;
+            push.refs.push(pushed);
+            push.names.push(name.to_vec());
         }
         Ok(push)
     }
@@ -112,8 +107,9 @@ impl Push {
     }
 }
 
-/// Parses `old SP new SP name`. Returns `None` if the line has another form.
-fn parse_command(line: &[u8]) -> Option<PushCommand> {
+/// Parses `old SP new SP name`, and also returns the name as the bytes that Git sent.
+/// Returns `None` if the line has another form.
+fn parse_command(line: &[u8]) -> Option<(PushedRef, &[u8])> {
     let mut parts = line.splitn(3, |b| *b == b' ');
     let old = parse_value(parts.next()?)?;
     let new = parse_value(parts.next()?)?;
@@ -129,10 +125,7 @@ fn parse_command(line: &[u8]) -> Option<PushCommand> {
         old,
         new,
     };
-    Some(PushCommand {
-        pushed,
-        name: name.to_vec(),
-    })
+    Some((pushed, name))
 }
 
 /// Parses an object id. The outer `None` means malformed, the inner `None` means all zeros.

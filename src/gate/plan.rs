@@ -61,7 +61,8 @@ pub(super) fn plan_updates(scene: &Scene<'_>, rulings: &[Ruling], auto_land: boo
     after.extend(spent.iter().map(|name| (name.as_str(), None)));
     plan.edits = after
         .into_iter()
-        .filter_map(|(name, new)| edit(scene.value(name), name, new))
+        .filter(|(name, new)| scene.value(name) != *new)
+        .map(|(name, new)| RefEdit::change(name.to_owned(), scene.value(name), new))
         .collect();
     plan.edits.sort_by_key(|edit| rank(scene, &edit.name));
     plan
@@ -89,14 +90,6 @@ fn rank(scene: &Scene<'_>, name: &str) -> u8 {
         Some(LaneRef::Lane(_)) => 2,
         _ => 3,
     }
-}
-
-/// Returns the edit that gives a ref its new value. `None` if the ref has that value already.
-fn edit(current: Option<Oid>, name: &str, new: Option<Oid>) -> Option<RefEdit> {
-    if current == new {
-        return None;
-    }
-    Some(RefEdit::change(name.to_owned(), current, new))
 }
 
 impl UpdatePlan {

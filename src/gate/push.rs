@@ -55,10 +55,7 @@ const MAX_BYTES_UNDER_LOCK: usize = if cfg!(debug_assertions) {
 
 /// Judges a push, moves what the gate moves, and reports what happened to each ref.
 pub fn receive(server: &ServerRepository, push: &Push) -> ReceiveReport {
-    match try_receive(server, push) {
-        Ok(report) => report,
-        Err(refusal) => refuse_all(push, &refusal),
-    }
+    try_receive(server, push).unwrap_or_else(|refusal| refuse_all(push, &refusal))
 }
 /// Ends a push as `pre-receive` foresaw it.
 ///
@@ -145,7 +142,8 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
             check_objects_before_lock(repo, state, &mut checked);
             let judgement = judge(&state.scene(&checked));
             if !needs_lock(state, &judgement) {
-                return Ok(report_without_moves(push, judgement));
+                fault::point("gate.judged");
+                return Ok(report_without_moves(push, judgement.rulings));
             }
         }
         fault::point("gate.unlocked");
@@ -155,7 +153,10 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
         let under_lock = match before_lock {
             Some(state) => state.catch_up(repo, &links, max_bytes)?,
             None if ever_had_genesis(repo, &LedgerRefs::of(ledger))? => None,
-            None => return Ok(report_without_genesis(push, ledger, &links)),
+            None => {
+                let rulings = judge_without_genesis(push, ledger, &links);
+                return Ok(report_without_moves(push, rulings));
+            }
         };
         // Other pushes brought too much to judge while everybody waits. The lock is released, and
         // all is read again.
@@ -240,17 +241,7 @@ fn needs_lock(state: &ServerState<'_>, judgement: &Judgement) -> bool {
     rulings.any(|ruling| *ruling != Ruling::FallThrough)
 }
 
-fn report_without_moves(push: &Push, judgement: Judgement) -> ReceiveReport {
-    let mut rulings = judgement.rulings;
-    fault::point("gate.judged");
-    if push.atomic {
-        refuse_all_if_any(&push.refs, &mut rulings);
-    }
-    report(push, &rulings, Vec::new())
-}
-
-fn report_without_genesis(push: &Push, ledger: EntryId, links: &Links) -> ReceiveReport {
-    let mut rulings = judge_without_genesis(push, ledger, links);
+fn report_without_moves(push: &Push, mut rulings: Vec<Ruling>) -> ReceiveReport {
     if push.atomic {
         refuse_all_if_any(&push.refs, &mut rulings);
     }
@@ -289,15 +280,11 @@ fn judge_and_move(
     if !unchecked.is_empty() || !plan.unchecked.is_empty() {
         return Ok(None);
     }
-    let moved = auto_land.and_then(|_| carry_out(repo, scene, &rulings, &plan));
-    let landings = moved.unwrap_or_else(|refusal| {
+    let moved = auto_land.and_then(|_| carry_out(repo, push, scene, &rulings, &plan));
+    Ok(Some(moved.unwrap_or_else(|refusal| {
         refuse_allowed(&mut rulings, &refusal);
-        Landings::default()
-    });
-    Ok(Some(ReceiveReport {
-        landed: landings.moved,
-        ..report(push, &rulings, landings.messages)
-    }))
+        report(push, &rulings, Vec::new())
+    })))
 }
 
 /// Lets the gate move the ordinary refs of an atomic push too, where Git itself would move them.
@@ -341,26 +328,20 @@ pub(super) fn lands_automatically(repo: &Repo) -> Result<bool, Refusal> {
     Ok(value.is_some_and(|value| value == "true"))
 }
 
-/// The refs that moved by themselves, and messages about them.
-#[derive(Default)]
-struct Landings {
-    moved: Vec<RefEdit>,
-    messages: Vec<String>,
-}
-
 /// Moves everything in one transaction.
 fn carry_out(
     repo: &Repo,
+    push: &Push,
     scene: &Scene<'_>,
     rulings: &[Ruling],
     plan: &UpdatePlan,
-) -> Result<Landings, Refusal> {
+) -> Result<ReceiveReport, Refusal> {
     record_genesis_seen(repo)?;
     fault::point("gate.marked");
     let Err(failed) = transact(repo, &plan.edits) else {
-        return Ok(Landings {
-            moved: plan.landed(),
-            messages: landing_messages(plan),
+        return Ok(ReceiveReport {
+            landed: plan.landed(),
+            ..report(push, rulings, landing_messages(plan))
         });
     };
     if plan.landings.is_empty() {
@@ -374,10 +355,7 @@ fn carry_out(
         names.join(", "),
         failed.reason
     );
-    Ok(Landings {
-        moved: Vec::new(),
-        messages: vec![messages::fitted(&message)],
-    })
+    Ok(report(push, rulings, vec![messages::fitted(&message)]))
 }
 
 /// Records that this server holds a ledger, before it does. So a genesis that is lost later is

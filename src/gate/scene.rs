@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::checked_proposals::{CheckedProposals, Mismatch};
+use super::checked_proposals::CheckedProposals;
 use super::commands::PushedRef;
 use super::links::Links;
 use super::refusal::{Refusal, RefusalCode};
@@ -77,9 +77,7 @@ impl Scene<'_> {
 
     /// Returns the charter in force once the push's entries count.
     pub(super) fn charter_in_force(&self) -> Option<&Charter> {
-        let dag = self.tally.dag();
-        dag.charter(self.tally.charter_in_force())
-            .map(|node| &node.charter)
+        in_force(self.tally)
     }
 
     /// Returns the command that proposes a move of a protected ref. `what` is the commit with its
@@ -99,7 +97,7 @@ impl Scene<'_> {
     /// Refuses with the first of these proposals that is known to differ from its objects.
     pub(super) fn require_match(&self, ids: &[EntryId]) -> Result<(), Refusal> {
         const AGAIN: &str = "propose again from a complete clone";
-        let Some(Mismatch { proposal, why }) = self.checked.mismatch(ids) else {
+        let Some((proposal, why)) = self.checked.mismatch(ids) else {
             return Ok(());
         };
         if self.checked.is_over_budget(proposal) {
@@ -198,7 +196,7 @@ impl Scene<'_> {
 
     /// Returns a valid proposal about a ref. `None` for other entries and charter proposals.
     pub(super) fn ref_proposal(&self, id: EntryId) -> Option<&RefProposal> {
-        ref_proposal(self.tally, id)
+        self.tally.ref_change(id)
     }
 
     /// Names a proposal with its title, for people.
@@ -234,9 +232,9 @@ impl Scene<'_> {
     }
 }
 
-/// Returns a valid proposal about a ref. `None` for other entries and charter proposals.
-pub(super) fn ref_proposal(tally: &Tally, id: EntryId) -> Option<&RefProposal> {
-    tally.ref_change(id)
+/// Returns the charter in force.
+pub(super) fn in_force(tally: &Tally) -> Option<&Charter> {
+    Some(&tally.dag().charter(tally.charter_in_force())?.charter)
 }
 
 /// Returns the slots with more than one decision.

@@ -16,7 +16,7 @@ use super::names::{MAKE_OWN, counterparts, delete_link};
 use super::ordinary::held_branches;
 use super::ref_values::RefValues;
 use super::refusal::{Refusal, RefusalCode, unreadable};
-use super::scene::{Scene, broken_slots, ref_proposal};
+use super::scene::{Scene, broken_slots, in_force};
 use super::settings::{FOUNDED_KEY, LEDGER_KEY, MAX_PUSH_KEY};
 use crate::charter::{Charter, RefPattern};
 use crate::consensus::{Admission, Slot, Tally};
@@ -41,7 +41,10 @@ const MANY_ENTRIES: usize = 1000;
 pub(super) struct ServerState<'a> {
     push: &'a Push,
     entries: Entries,
-    before: BeforePush,
+    /// The charter in force before the push. `None` before the genesis.
+    charter_before: Option<Charter>,
+    /// Slots that had several decisions before the push.
+    broken_before: BTreeSet<Slot>,
     refs: RefValues,
     links: Links,
     /// The branches that working trees hold.
@@ -62,14 +65,6 @@ struct Entries {
     lane_tips: LaneTips,
 }
 
-/// The state of the ledger before the push.
-struct BeforePush {
-    /// The charter in force. `None` before the genesis.
-    charter: Option<Charter>,
-    /// Slots with several decisions.
-    broken: BTreeSet<Slot>,
-}
-
 /// For each pushed lane the entry at its tip, or what is wrong with the lane.
 type LaneTips = BTreeMap<String, Result<EntryIndex, LaneProblem>>;
 
@@ -86,9 +81,12 @@ impl<'a> ServerState<'a> {
     ) -> Result<Option<Self>, Refusal> {
         let first_names = first_names(repo, ledger, push).map_err(unreadable)?;
         let refs = RefValues::read(repo, first_names).map_err(unreadable)?;
-        let Some(mut loaded) = load_whole_ledger(repo, ledger, &refs, &push.refs, trust)? else {
+        let Some(mut loaded) = load_ledger(repo, ledger, &refs, &push.refs, trust)? else {
             return Ok(None);
         };
+        if let Some(problem) = loaded.problems.first() {
+            return Err(damaged(problem));
+        }
         let server = loaded.tally.clone();
         let known = loaded.tally.dag().entries().len();
         let max_push = number_setting(repo, MAX_PUSH_KEY, "bytes")?.map_or(MAX_PUSH, NonZero::get);
@@ -156,25 +154,24 @@ impl<'a> ServerState<'a> {
             return Err(upgrade_needed(&LoadError::UpgradeNeeded(version)));
         }
         let has_genesis = loaded.tips.contains_key(&loaded.refs.genesis());
-        let charter = if has_genesis {
+        let charter_before = if has_genesis {
             in_force(server).cloned()
         } else {
             None
         };
-        let before = BeforePush {
-            charter,
-            broken: broken_slots(server),
-        };
+        let broken_before = broken_slots(server);
         let proposed = loaded.tally.subjects().map(ToString::to_string);
         let names = proposed.chain(names_of(push));
         refs.add(repo, names).map_err(unreadable)?;
-        let charters = [before.charter.as_ref(), in_force(&loaded.tally)];
-        let protected = protected_by(charters.into_iter().flatten());
+        let charters = [charter_before.as_ref(), in_force(&loaded.tally)];
+        let patterns = charters.into_iter().flatten().flat_map(Charter::protected);
+        let protected = Vec::from_iter(BTreeSet::from_iter(patterns.cloned()));
         let links = with_guarded_links(repo, &loaded.refs, &protected, links.clone())?;
         Ok(Self {
             push,
             entries,
-            before,
+            charter_before,
+            broken_before,
             refs,
             links,
             held: held_branches(repo).map_err(unreadable)?,
@@ -200,8 +197,8 @@ impl<'a> ServerState<'a> {
             loaded, lane_tips, ..
         } = &self.entries;
         Scene {
-            charter_before: self.before.charter.as_ref(),
-            broken_before: &self.before.broken,
+            charter_before: self.charter_before.as_ref(),
+            broken_before: &self.broken_before,
             tally: &loaded.tally,
             admission: Admission::of(&loaded.tally),
             refs: &loaded.refs,
@@ -220,14 +217,27 @@ impl<'a> ServerState<'a> {
         self.entries.loaded.budget()
     }
 
-    /// Looks at the objects of a proposal. Returns what differs if they do not match.
+    /// Looks at the objects of a proposal. Returns what differs if they do not match, or if a
+    /// branch gets no commit: Git holds nothing else in a branch.
     ///
     /// Takes as long as the proposal's author wants it to, so no caller may hold the lock.
     pub(super) fn look_at_objects(&self, id: EntryId, budget: &mut Budget) -> Result<(), String> {
         let loaded = &self.entries.loaded;
-        match ref_proposal(&loaded.tally, id) {
-            Some(proposal) => look_at_objects(loaded, id, proposal, budget),
-            None => Err("it is not a valid proposal about a ref".to_owned()),
+        let (tally, objects) = (&loaded.tally, loaded.objects());
+        let Some(RefProposal { name, to, .. }) = tally.ref_change(id) else {
+            return Err("it is not a valid proposal about a ref".to_owned());
+        };
+        fault::point("gate.objects");
+        check_binding_within(tally, objects, id, budget).map_err(|error| error.to_string())?;
+        if !name.as_str().starts_with("refs/heads/") {
+            return Ok(());
+        }
+        let Some(to) = *to else {
+            return Ok(());
+        };
+        match objects.read_header(to).map_err(|error| error.to_string())? {
+            Some((ObjectKind::Commit, _)) => Ok(()),
+            _ => Err(format!("{name} is a branch, and {to} is not a commit")),
         }
     }
 
@@ -333,7 +343,14 @@ pub(super) fn links_among(repo: &Repo, push: &Push) -> Result<Links, Refusal> {
 /// `namespace` is the value of `GIT_NAMESPACE` that the hook was started with.
 pub(super) fn check_repository(repo: &Repo, namespace: Option<&str>) -> Result<EntryId, Refusal> {
     check_usable(repo, namespace)?;
-    pinned_ledger(repo)
+    if let Some(text) = repo.config(LEDGER_KEY).map_err(unreadable)?
+        && let Ok(ledger) = text.parse()
+    {
+        return Ok(ledger);
+    }
+    let reason = format!("no ledger is pinned here ({LEDGER_KEY})");
+    let refusal = Refusal::unavailable(reason, "the server's operator must install the gate");
+    Err(refusal.then_on_server("git quorum install --server --genesis ID"))
 }
 
 /// Refuses if nothing can be judged in this repository, whatever its ledger is.
@@ -365,17 +382,6 @@ pub(super) fn check_usable(repo: &Repo, namespace: Option<&str>) -> Result<(), R
     Ok(())
 }
 
-fn pinned_ledger(repo: &Repo) -> Result<EntryId, Refusal> {
-    if let Some(text) = repo.config(LEDGER_KEY).map_err(unreadable)?
-        && let Ok(ledger) = text.parse()
-    {
-        return Ok(ledger);
-    }
-    let reason = format!("no ledger is pinned here ({LEDGER_KEY})");
-    let refusal = Refusal::unavailable(reason, "the server's operator must install the gate");
-    Err(refusal.then_on_server("git quorum install --server --genesis ID"))
-}
-
 /// Whether this server holds a ledger or ever held one, even if its creation was interrupted.
 pub(super) fn ever_had_genesis(repo: &Repo, refs: &LedgerRefs) -> Result<bool, Refusal> {
     let recorded = repo.config(FOUNDED_KEY).map_err(unreadable)?.is_some();
@@ -386,24 +392,8 @@ pub(super) fn ever_had_genesis(repo: &Repo, refs: &LedgerRefs) -> Result<bool, R
     Ok(!of_ledger.is_empty())
 }
 
-/// Loads the ledger and refuses a damaged one. Returns `None` before the genesis.
-fn load_whole_ledger(
-    repo: &Repo,
-    ledger: EntryId,
-    here: &RefValues,
-    pushed: &[PushedRef],
-    trust: Trust,
-) -> Result<Option<Loaded>, Refusal> {
-    let Some(loaded) = load_ledger(repo, ledger, here, pushed, trust)? else {
-        return Ok(None);
-    };
-    match loaded.problems.first() {
-        Some(problem) => Err(damaged(problem)),
-        None => Ok(Some(loaded)),
-    }
-}
-
 /// Loads the ledger. If it has no genesis here, loads it from the genesis that the push brings.
+/// Returns `None` before the genesis.
 fn load_ledger(
     repo: &Repo,
     ledger: EntryId,
@@ -494,12 +484,6 @@ fn too_much(max_push: usize, pushed: &[PushedRef], refs: &LedgerRefs) -> Refusal
     }
 }
 
-fn in_force(tally: &Tally) -> Option<&Charter> {
-    let dag = tally.dag();
-    dag.charter(tally.charter_in_force())
-        .map(|node| &node.charter)
-}
-
 /// Adds the entries that the pushed lanes lead to.
 fn load_pushed_lanes(loaded: &mut Loaded, pushed: &[PushedRef]) -> Result<LaneTips, RepoError> {
     let mut tips = BTreeMap::new();
@@ -511,31 +495,14 @@ fn load_pushed_lanes(loaded: &mut Loaded, pushed: &[PushedRef]) -> Result<LaneTi
     Ok(tips)
 }
 
-/// Returns the patterns of the refs that these charters protect.
-fn protected_by<'a>(charters: impl Iterator<Item = &'a Charter>) -> Vec<RefPattern> {
-    let patterns: BTreeSet<_> = charters.flat_map(Charter::protected).collect();
-    patterns.into_iter().cloned().collect()
-}
-
-/// Adds the symbolic refs at protected names to those that a push names.
+/// Adds the symbolic refs at protected names to those that a push names. Refuses if a ref of the
+/// ledger is symbolic: a lane would show what another ref holds.
 pub(super) fn with_guarded_links(
     repo: &Repo,
     refs: &LedgerRefs,
     protected: &[RefPattern],
     mut links: Links,
 ) -> Result<Links, Refusal> {
-    let guarded = guarded_links(repo, refs, protected)?;
-    links.add(repo, guarded).map_err(unreadable)?;
-    Ok(links)
-}
-
-/// Returns the symbolic refs at protected names. Refuses if a ref of the ledger is symbolic: a lane
-/// would show what another ref holds.
-fn guarded_links(
-    repo: &Repo,
-    refs: &LedgerRefs,
-    protected: &[RefPattern],
-) -> Result<BTreeMap<String, Target>, Refusal> {
     let genesis = refs.genesis();
     let mut of_ledger = repo.symbolic_below(refs.prefix()).map_err(unreadable)?;
     let at_genesis = repo.symbolic_among([genesis.as_bytes()]);
@@ -548,10 +515,11 @@ fn guarded_links(
         found.extend(links_at(repo, pattern).map_err(unreadable)?);
     }
     // A link of the file system hides the value of a protected ref.
-    match found.iter().find(|(_, target)| target.is_none()) {
-        Some((name, _)) => Err(not_a_ref_of_its_own(name)),
-        None => Ok(found),
+    if let Some((name, _)) = found.iter().find(|(_, target)| target.is_none()) {
+        return Err(not_a_ref_of_its_own(name));
     }
+    links.add(repo, found).map_err(unreadable)?;
+    Ok(links)
 }
 
 fn not_a_ref_of_its_own(name: &str) -> Refusal {
@@ -593,30 +561,4 @@ fn first_names(repo: &Repo, ledger: EntryId, push: &Push) -> Result<BTreeSet<Str
     let of_ledger = refs.prefix().trim_end_matches('/').to_owned();
     let head = repo.symbolic_among([&b"HEAD"[..]])?.into_values().flatten();
     Ok(names_of(push).chain(head).chain([of_ledger]).collect())
-}
-
-/// Compares a proposal with its objects, and checks that a branch gets a commit. Git holds nothing
-/// else in a branch.
-fn look_at_objects(
-    loaded: &Loaded,
-    id: EntryId,
-    proposal: &RefProposal,
-    budget: &mut Budget,
-) -> Result<(), String> {
-    fault::point("gate.objects");
-    let objects = loaded.objects();
-    check_binding_within(&loaded.tally, objects, id, budget).map_err(|error| error.to_string())?;
-    if !proposal.name.as_str().starts_with("refs/heads/") {
-        return Ok(());
-    }
-    let Some(to) = proposal.to else {
-        return Ok(());
-    };
-    match objects.read_header(to).map_err(|error| error.to_string())? {
-        Some((ObjectKind::Commit, _)) => Ok(()),
-        _ => Err(format!(
-            "{} is a branch, and {to} is not a commit",
-            proposal.name
-        )),
-    }
 }

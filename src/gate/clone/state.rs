@@ -39,9 +39,7 @@ impl CloneState {
     fn read(repo: &Repo) -> Result<Self, Refusal> {
         let loaded =
             load_with_incoming(repo, pinned_ledger(repo)?).map_err(|error| unusable(&error))?;
-        let in_force = loaded.tally.charter_in_force();
-        let node = loaded.tally.dag().charter(in_force);
-        let charter = node.map(|node| node.charter.clone()).ok_or_else(|| {
+        let charter = loaded.charter().cloned().ok_or_else(|| {
             Refusal::unavailable("the charter in force is not known", "git quorum sync")
         })?;
         Ok(Self { loaded, charter })
