@@ -131,7 +131,7 @@ impl Repo {
             .args([format!("--merged={tip}"), format!("--no-merged={other}")])
             .args([&format!("--format={kind} %(refname:strip=2)"), "refs/tags/"])
             .run()?;
-        let text = String::from_utf8_lossy(&output.stdout);
+        let text = output.text();
         let rows = text.lines().filter_map(|line| line.split_once(' '));
         Ok(rows
             .map(|(kind, name)| (name.to_owned(), kind.to_owned()))
@@ -149,8 +149,7 @@ impl Repo {
             .args(["--format=%(refname:short)", &format!("--contains={commit}")])
             .args(["HEAD", branch].map(|it| format!("refs/remotes/*/{it}")))
             .run()?;
-        let text = String::from_utf8_lossy(&output.stdout);
-        Ok(text.lines().last().map(str::to_owned))
+        Ok(output.text().lines().last().map(str::to_owned))
     }
 
     /// Returns the subject of the latest commit in `from..to` that changes the first of these paths.
@@ -170,8 +169,7 @@ impl Repo {
             .args([format!("{from}..{to}"), "--".to_owned()])
             .args(paths.first().map(|it| format!(":(top,literal){it}")))
             .run()?;
-        let text = String::from_utf8_lossy(&output.stdout);
-        Ok(text.lines().next().map(str::to_owned))
+        Ok(output.text().lines().next().map(str::to_owned))
     }
 
     /// Returns the full names that a branch had before `git branch -m`, the latest first.
@@ -179,8 +177,7 @@ impl Repo {
         let command = self
             .git("log")
             .args(["--walk-reflogs", "--no-show-signature"]);
-        let output = command.args(["--format=%gs", branch, "--"]).run()?;
-        let text = String::from_utf8_lossy(&output.stdout);
+        let text = command.args(["--format=%gs", branch, "--"]).run()?.text();
         let moves = text
             .lines()
             .filter_map(|it| it.strip_prefix("Branch: renamed "));

@@ -95,8 +95,8 @@ impl Repo {
         env.set_aside(set_aside.map(Setting::name));
 
         // Nearly every command needs the settings too. So git lists them at the same time.
-        let config = with_variables(GitCommand::new(&env, start, "config"), &locators);
-        let rev_parse = with_variables(GitCommand::new(&env, start, "rev-parse"), &locators);
+        let config = GitCommand::new(&env, start, "config").envs(locators.clone());
+        let rev_parse = GitCommand::new(&env, start, "rev-parse").envs(locators);
         let (found, settings) = std::thread::scope(|scope| {
             let settings = scope.spawn(|| all_settings(config));
             (discover::find(rev_parse, start), settings.join())
@@ -182,15 +182,12 @@ fn settings_of_user(
     env: &Environment,
     locators: &[(&str, OsString)],
 ) -> Result<Vec<Setting>, RepoError> {
-    let variables: Vec<_> = env
-        .dropped_settings()
-        .map(|(name, value)| (name, value.to_owned()))
-        .collect();
-    if variables.is_empty() {
+    if env.dropped_settings().next().is_none() {
         return Ok(Vec::new());
     }
-    let config = with_variables(GitCommand::new(env, start, "config"), locators);
-    let output = with_variables(config, &variables)
+    let output = GitCommand::new(env, start, "config")
+        .envs(locators.to_vec())
+        .envs(env.dropped_settings())
         .args(["--null", "--show-scope", "--list"])
         .run()?;
     let listed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
@@ -205,13 +202,6 @@ fn settings_of_user(
         }
     }
     Ok(settings)
-}
-
-fn with_variables(mut command: GitCommand, variables: &[(&str, OsString)]) -> GitCommand {
-    for (name, value) in variables {
-        command = command.env(name, value);
-    }
-    command
 }
 
 impl Setting {

@@ -298,6 +298,11 @@ impl Repo {
         elsewhere.run_hook(name)
     }
 
+    /// Returns a git command in another git directory, with the environment of this repository.
+    pub(super) fn git_in(&self, git_dir: &Path, name: &'static str) -> GitCommand {
+        GitCommand::new(&self.env, git_dir, name).git_dir(git_dir)
+    }
+
     /// Returns a git command in this repository.
     pub(super) fn git(&self, name: &'static str) -> GitCommand {
         let command = GitCommand::new(&self.env, &self.work_dir, name).git_dir(&self.own_dir);

@@ -25,7 +25,7 @@ impl Repo {
             .args(["--porcelain", "-z", "--no-renames"])
             .arg("--untracked-files=normal")
             .run()?;
-        for record in String::from_utf8_lossy(&status.stdout).split('\0') {
+        for record in status.text().split('\0') {
             match record.split_at_checked("XY ".len()) {
                 Some(("?? ", path)) if self.is_device(path) => {}
                 Some(("?? ", path)) => found.untracked.push(path.to_owned()),

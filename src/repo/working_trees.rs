@@ -19,7 +19,7 @@ impl Repo {
             .git("symbolic-ref")
             .arg(format!("{prefix}HEAD"))
             .output()?;
-        let target = String::from_utf8_lossy(&output.stdout);
+        let target = output.text();
         Ok(target.trim_end().strip_prefix(&prefix).map(str::to_owned))
     }
 
@@ -156,11 +156,11 @@ impl Repo {
             .args(["--untracked-files=normal", "--ignore-submodules=none"])
             .run()?;
         let mut paths = BTreeSet::new();
-        for record in String::from_utf8_lossy(&status.stdout).split('\0') {
+        for record in status.text().split('\0') {
             paths.extend(record.get("XY ".len()..).map(str::to_owned));
         }
         let index = self.git("ls-files").args(["-v", "-z"]).run()?;
-        for record in String::from_utf8_lossy(&index.stdout).split('\0') {
+        for record in index.text().split('\0') {
             let Some((tag, path)) = record.split_once(' ') else {
                 continue;
             };
@@ -199,7 +199,7 @@ impl Repo {
             .args(["--not", "--branches", "--tags", "--remotes", "--"])
             .input(visited.stdout)
             .run()?;
-        let text = String::from_utf8_lossy(&listed.stdout);
+        let text = listed.text();
         let (mut commits, mut parents) = (BTreeSet::new(), BTreeSet::new());
         for line in text.lines() {
             let mut ids = line.split(' ');

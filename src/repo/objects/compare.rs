@@ -39,8 +39,7 @@ impl Repo {
         for range in [&old, &new] {
             let most = format!("--max-count={}", MOST_COMMITS + 1);
             let command = self.git("rev-list").args(["--parents", &most, range, "--"]);
-            let output = command.run()?;
-            let listed = String::from_utf8_lossy(&output.stdout);
+            let listed = command.run()?.text();
             // A line names a commit and its parents.
             let has_merge = listed.lines().any(|line| line.split(' ').count() > 2);
             if has_merge || !(1..=MOST_COMMITS).contains(&listed.lines().count()) {
@@ -111,13 +110,7 @@ fn start_of_output(command: GitCommand, limit: usize) -> Result<Printed, RepoErr
         source,
     })?;
     if !is_cut && !output.status.success() {
-        let output = git::Output {
-            status: output.status,
-            stdout: output.stdout,
-            stderr: output.stderr,
-            git_dir: None,
-        };
-        return Err(git::failed("range-diff", &output).into());
+        return Err(git::failed("range-diff", &git::Output::of(output, None)).into());
     }
     if is_cut {
         let line_end = bytes.iter().rposition(|byte| *byte == b'\n');

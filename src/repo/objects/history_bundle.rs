@@ -8,7 +8,7 @@ use std::path::Path;
 
 use super::bundle::head;
 use crate::id::Oid;
-use crate::repo::process::git::{self, GitCommand, Output};
+use crate::repo::process::git::{self, Output};
 use crate::repo::repository::quoted;
 use crate::repo::{Repo, RepoError};
 
@@ -60,14 +60,12 @@ impl Repo {
         // Tags, attributes and settings of a repository change its packs. An empty one has none.
         let empty = self.empty_repository()?;
         let own = quoted(&self.common_dir.join("objects"));
-        let mut command = GitCommand::new(&self.env, empty.path(), "pack-objects")
-            .git_dir(empty.path())
+        let mut child = self
+            .git_in(empty.path(), "pack-objects")
             .env("GIT_ALTERNATE_OBJECT_DIRECTORIES", own)
-            .args(OPTIONS);
-        for (key, value) in SETTINGS {
-            command = command.config(key, value);
-        }
-        let mut child = command.start()?;
+            .configs(&SETTINGS)
+            .args(OPTIONS)
+            .start()?;
         let wanted: String = refs.values().map(|oid| format!("{oid}\n")).collect();
         if let Some(mut stdin) = child.stdin.take() {
             // If git has given up already, its exit status says so.
@@ -83,13 +81,7 @@ impl Repo {
         if done.status.success() {
             return Ok(());
         }
-        let output = Output {
-            status: done.status,
-            stdout: Vec::new(),
-            stderr: done.stderr,
-            git_dir: None,
-        };
-        Err(git::failed("pack-objects", &output).into())
+        Err(git::failed("pack-objects", &Output::of(done, None)).into())
     }
 }
 

@@ -5,9 +5,8 @@
 
 use tempfile::TempDir;
 
-use crate::id::{ObjectFormat, Oid};
-use crate::repo::process::git::parse_oid;
-use crate::repo::process::git::{self, GitCommand, Output};
+use crate::id::Oid;
+use crate::repo::process::git::{self, GitCommand, Output, parse_oid};
 use crate::repo::repository::quoted;
 use crate::repo::{Repo, RepoError};
 
@@ -69,26 +68,19 @@ impl Repo {
         message: &str,
         by: &Ident,
     ) -> Result<MergeOutcome, RepoError> {
-        let options = ["--write-tree", "-z", "--name-only", "--no-messages"];
         let empty = self.empty_repository()?;
         self.copy_sharing_to(&empty)?;
-        let command = GitCommand::new(&self.env, empty.path(), "merge-tree")
-            .git_dir(empty.path())
+        let command = self
+            .git_in(empty.path(), "merge-tree")
             .env("GIT_OBJECT_DIRECTORY", self.common_dir.join("objects"));
-        let output = pinned(command, self.object_format())
-            .args(options)
-            .args([ours.to_string(), theirs.to_string()])
-            .output()?;
-        match output.status.code() {
-            Some(0) => {
-                let printed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
-                let tree = parse_oid("merge-tree", printed)?;
-                let commit = self.commit_tree(tree, &[ours, theirs], message, by)?;
-                Ok(MergeOutcome::Commit(commit))
-            }
-            Some(1) => conflict(&output).map(MergeOutcome::Conflict),
-            _ => Err(git::failed("merge-tree", &output).into()),
+        let output = self.merge_tree(command, ours, theirs)?;
+        if !output.status.success() {
+            return conflict(&output).map(MergeOutcome::Conflict);
         }
+        let printed = output.stdout.strip_suffix(b"\0").unwrap_or_default();
+        let tree = parse_oid("merge-tree", printed)?;
+        let commit = self.commit_tree(tree, &[ours, theirs], message, by)?;
+        Ok(MergeOutcome::Commit(commit))
     }
 
     /// Returns the paths that conflict when [`Repo::merge`] merges these commits. Stores nothing.
@@ -120,21 +112,26 @@ impl Repo {
     fn merge_aside(&self, ours: Oid, theirs: Oid) -> Result<(Repo, Output), RepoError> {
         let aside = self.with_scratch_objects()?;
         let empty = self.empty_repository()?;
-        let mut command = GitCommand::new(&self.env, empty.path(), "merge-tree")
-            .git_dir(empty.path())
-            .env(
-                "GIT_ALTERNATE_OBJECT_DIRECTORIES",
-                quoted(&self.common_dir.join("objects")),
-            );
+        let own = quoted(&self.common_dir.join("objects"));
+        let mut command = self
+            .git_in(empty.path(), "merge-tree")
+            .env("GIT_ALTERNATE_OBJECT_DIRECTORIES", own);
         if let Some(directory) = aside.scratch_objects() {
             command = command.env("GIT_OBJECT_DIRECTORY", directory);
         }
-        let output = pinned(command, self.object_format())
+        Ok((aside, self.merge_tree(command, ours, theirs)?))
+    }
+
+    /// Runs a `git merge-tree` with the pinned settings. Status 1 means a conflict.
+    fn merge_tree(&self, command: GitCommand, ours: Oid, theirs: Oid) -> Result<Output, RepoError> {
+        let output = command
+            .without_attributes(self.object_format())
+            .configs(&PINNED)
             .args(["--write-tree", "-z", "--name-only", "--no-messages"])
             .args([ours.to_string(), theirs.to_string()])
             .output()?;
         match output.status.code() {
-            Some(0 | 1) => Ok((aside, output)),
+            Some(0 | 1) => Ok(output),
             _ => Err(git::failed("merge-tree", &output).into()),
         }
     }
@@ -144,8 +141,7 @@ impl Repo {
     fn copy_sharing_to(&self, other: &TempDir) -> Result<(), RepoError> {
         const KEY: &str = "core.sharedRepository";
         if let Some(value) = self.config(KEY)? {
-            GitCommand::new(&self.env, other.path(), "config")
-                .git_dir(other.path())
+            self.git_in(other.path(), "config")
                 .args([KEY, &value])
                 .run()?;
         }
@@ -173,14 +169,6 @@ impl Repo {
             .run()?;
         Ok(parse_oid("commit-tree", output.stdout.trim_ascii())?)
     }
-}
-
-fn pinned(command: GitCommand, format: ObjectFormat) -> GitCommand {
-    let mut pinned = command.without_attributes(format);
-    for (key, value) in PINNED {
-        pinned = pinned.config(key, value);
-    }
-    pinned
 }
 
 fn with_ident(mut command: GitCommand, by: &Ident) -> GitCommand {

@@ -3,7 +3,6 @@
 use std::fs;
 use std::path::Path;
 
-use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError};
 
 impl Repo {
@@ -24,8 +23,7 @@ impl Repo {
         if directories.flat_map(fs::read_dir).flatten().count() <= most {
             return Ok(());
         }
-        GitCommand::new(&self.env, git_dir, "repack")
-            .git_dir(git_dir)
+        self.git_in(git_dir, "repack")
             .config("repack.writeBitmaps", "false")
             .config("pack.threads", "1")
             .args(["--geometric=2", "-d", "-n", "-q"])

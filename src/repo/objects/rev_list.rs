@@ -18,7 +18,7 @@ impl Repo {
             .args(["--first-parent", "--topo-order", "--parents", "--stdin"])
             .input(format!("{commit}\n{excluded}").into_bytes())
             .run()?;
-        let listed = String::from_utf8_lossy(&output.stdout);
+        let listed = output.text();
         let Some(oldest) = listed.lines().last() else {
             return Ok(Some(commit));
         };

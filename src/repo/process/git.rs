@@ -2,9 +2,9 @@
 //! for.
 
 use std::ffi::OsString;
-use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::process::{self, Child, ChildStderr, Command, ExitStatus, Stdio};
+use std::process::{self, Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
 
 use tracing::{debug, info};
@@ -172,6 +172,20 @@ pub struct Output {
 }
 
 impl Output {
+    pub(in crate::repo) fn of(ended: process::Output, git_dir: Option<PathBuf>) -> Self {
+        Self {
+            status: ended.status,
+            stdout: ended.stdout,
+            stderr: ended.stderr,
+            git_dir,
+        }
+    }
+
+    /// Returns standard output as text.
+    pub(in crate::repo) fn text(&self) -> String {
+        String::from_utf8_lossy(&self.stdout).into_owned()
+    }
+
     /// Returns standard error as text, without unprintable characters.
     pub fn message(&self) -> String {
         clean_text(String::from_utf8_lossy(&self.stderr).trim())
@@ -275,6 +289,14 @@ impl GitCommand {
         self
     }
 
+    /// Adds several settings.
+    pub(in crate::repo) fn configs(mut self, settings: &[(&str, &str)]) -> Self {
+        for (key, value) in settings {
+            self = self.config(key, value);
+        }
+        self
+    }
+
     /// Adds an argument.
     pub fn arg(mut self, arg: impl Into<OsString>) -> Self {
         self.args.push(arg.into());
@@ -290,6 +312,17 @@ impl GitCommand {
     /// Sets a variable for this command.
     pub fn env(mut self, name: &str, value: impl Into<OsString>) -> Self {
         self.env.set(name, value);
+        self
+    }
+
+    /// Sets several variables for this command.
+    pub(in crate::repo) fn envs<'a>(
+        mut self,
+        variables: impl IntoIterator<Item = (&'a str, impl Into<OsString>)>,
+    ) -> Self {
+        for (name, value) in variables {
+            self.env.set(name, value);
+        }
         self
     }
 
@@ -359,12 +392,7 @@ impl GitCommand {
             }
             None => self.finish().map_err(not_started)?,
         };
-        Ok(Output {
-            status: output.status,
-            stdout: output.stdout,
-            stderr: output.stderr,
-            git_dir: self.git_dir,
-        })
+        Ok(Output::of(output, self.git_dir))
     }
 
     /// Runs the command. Every exit status but 0 is an error.
@@ -476,18 +504,14 @@ fn feed(child: &mut Child, input: Option<Vec<u8>>) -> Option<std::thread::JoinHa
 /// Reads standard error in a separate thread. Reports progress lines to the watcher and returns
 /// the rest.
 fn listen(child: &mut Child, watcher: Watcher) -> Option<std::thread::JoinHandle<Vec<u8>>> {
-    let mut stderr: ChildStderr = child.stderr.take()?;
+    let stderr = BufReader::new(child.stderr.take()?);
     Some(std::thread::spawn(move || {
-        let (mut sieve, mut buffer) = (Sieve::default(), [0; 4096]);
-        loop {
-            match stderr.read(&mut buffer) {
-                Ok(0) => return sieve.finish(),
-                Ok(count) => sieve.take(buffer.get(..count).unwrap_or_default(), &watcher),
-                Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                // A failed read only loses text for a message: the exit status decides.
-                Err(_) => return sieve.finish(),
-            }
+        let mut sieve = Sieve::default();
+        // A failed read only loses text for a message: the exit status decides.
+        for byte in stderr.bytes().map_while(Result::ok) {
+            sieve.take(&[byte], &watcher);
         }
+        sieve.finish()
     }))
 }
 

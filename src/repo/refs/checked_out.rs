@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::repo::process::git::GitCommand;
 use crate::repo::{Repo, RepoError};
 
 /// For each branch that is checked out, by its full name: the top directory of a working tree.
@@ -38,8 +37,8 @@ impl Repo {
         if !self.is_linked_worktree() {
             return Ok(self.bare);
         }
-        let output = GitCommand::new(&self.env, &self.common_dir, "rev-parse")
-            .git_dir(&self.common_dir)
+        let output = self
+            .git_in(&self.common_dir, "rev-parse")
             .arg("--is-bare-repository")
             .run()?;
         Ok(output.stdout.trim_ascii() == b"true")

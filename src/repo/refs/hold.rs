@@ -3,12 +3,12 @@
 //!
 //! Knows nothing of what the transactions are for.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::Child;
 
 use super::transaction::{RefEdit, RefError};
 use crate::repo::Repo;
-use crate::repo::process::git::Output;
+use crate::repo::process::git::{GitError, Output};
 
 /// The locks of a prepared transaction. Dropping the value aborts the transaction.
 #[derive(Debug)]
@@ -41,24 +41,11 @@ impl Repo {
                 _ => break,
             }
         }
-        drop(child.stdin.take());
-        let mut stderr = Vec::new();
-        if let Some(mut pipe) = child.stderr.take() {
-            // A failed read only shortens the message of an error.
-            let _ = pipe.read_to_end(&mut stderr);
-        }
-        let status = child
-            .wait()
-            .map_err(|source| crate::repo::process::git::GitError::Start {
-                command: "update-ref",
-                source,
-            })?;
-        let output = Output {
-            status,
-            stdout,
-            stderr,
-            git_dir: Some(self.own_dir.clone()),
-        };
+        let ended = child.wait_with_output().map_err(|source| GitError::Start {
+            command: "update-ref",
+            source,
+        })?;
+        let output = Output::of(ended, Some(self.own_dir.clone()));
         Err(self.why_refused(edits, &output)?)
     }
 }

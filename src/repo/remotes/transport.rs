@@ -62,7 +62,7 @@ impl Repo {
         if !output.status.success() {
             return Err(self.failure("ls-remote", remote, &output));
         }
-        let listed = String::from_utf8_lossy(&output.stdout);
+        let listed = output.text();
         let mut lines = listed.lines();
         let target = lines.find_map(|line| line.strip_prefix("ref: ")?.strip_suffix("\tHEAD"));
         Ok(target.map(str::to_owned))
@@ -124,12 +124,7 @@ impl Repo {
         options: &[String],
         refspecs: &[String],
     ) -> Result<PushReport, TransportError> {
-        self.run_push(
-            self.push_command(checked(remote)?)?,
-            remote,
-            options,
-            refspecs,
-        )
+        self.run_push(self.push_command(remote)?, remote, options, refspecs)
     }
 
     /// Logs in to a remote as for a push, and sends nothing. The remote's hooks do not run.
@@ -139,7 +134,7 @@ impl Repo {
         pushed: &RefPush,
     ) -> Result<PushReport, TransportError> {
         // The remote hangs up before it reads push options, and Git may then die of SIGPIPE.
-        let command = plain_push(self.push_command(checked(remote)?)?);
+        let command = plain_push(self.push_command(remote)?);
         self.run_push(
             command,
             remote,
@@ -206,7 +201,7 @@ impl Repo {
     }
 
     fn dry_push_command(&self, remote: &str, empty: &Path) -> Result<GitCommand, TransportError> {
-        let mut command = plain_push(self.push_command(checked(remote)?)?);
+        let mut command = plain_push(self.push_command(remote)?);
         for key in ["url", "pushurl"] {
             command = command.config(&format!("remote.{remote}.{key}"), &empty.to_string_lossy());
         }
@@ -222,6 +217,7 @@ impl Repo {
     }
 
     fn push_command(&self, remote: &str) -> Result<GitCommand, RepoError> {
+        checked(remote)?;
         let mut command = without_colours(self.git("push")).with_her_hooks();
         if self.remote_exists(remote)? {
             // A mirror setting would make git push every ref.
@@ -343,7 +339,7 @@ pub(super) fn is_rate_limited(output: &Output) -> bool {
 /// Returns what a hook printed that stopped a push. Git passes on its standard output and its
 /// standard error, and adds one line. That line is the message if the hook printed nothing.
 fn hook_message(output: &Output) -> String {
-    let printed = String::from_utf8_lossy(&output.stdout);
+    let printed = output.text();
     let message = output.message();
     let own = message.lines().filter(|line| !is_stopped_by_hook(line));
     let words: Vec<_> = printed.lines().chain(own).collect();

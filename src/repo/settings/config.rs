@@ -63,8 +63,7 @@ impl Repo {
         };
         let path = if text.starts_with('~') {
             let asked = ["--type=path", "--get", checked(key)?];
-            let output = self.git("config").args(asked).run()?;
-            let expanded = String::from_utf8_lossy(&output.stdout);
+            let expanded = self.git("config").args(asked).run()?.text();
             PathBuf::from(expanded.trim_end_matches('\n'))
         } else {
             PathBuf::from(text)

@@ -41,7 +41,7 @@ impl Repo {
             .args(["--quiet", "--bare", "--template="])
             .arg(path)
             .run()?;
-        let git = |name| GitCommand::new(&self.env, path, name).git_dir(path);
+        let git = |name| self.git_in(path, name);
         let hashed = git("hash-object").args(["-w", "--stdin"]).run()?;
         let blob = String::from_utf8_lossy(hashed.stdout.trim_ascii()).into_owned();
         git("update-ref").args(["refs/probe/a", &blob]).run()?;
@@ -67,12 +67,9 @@ impl Repo {
     /// Returns the hooks that Git's settings define for an event, as the caller's own git sees
     /// them. A disabled hook has a word and a tab before its name.
     pub fn config_hooks(&self, event: &str) -> Result<Vec<String>, RepoError> {
-        let mut command = self.git("hook").args(["list", event]);
-        for (name, value) in self.env.dropped_settings() {
-            command = command.env(name, value);
-        }
+        let command = self.git("hook").envs(self.env.dropped_settings());
         // Git exits with status 1 if there are no hooks.
-        let output = command.output()?;
+        let output = command.args(["list", event]).output()?;
         Ok(names(&output.stdout).map(str::to_owned).collect())
     }
 
@@ -87,11 +84,8 @@ impl Repo {
     pub fn hooks_path_in_worktrees(&self) -> Result<Vec<(PathBuf, Option<PathBuf>)>, RepoError> {
         let mut found = Vec::new();
         for git_dir in self.worktrees()? {
-            let mut command = GitCommand::new(&self.env, &git_dir, "config").git_dir(&git_dir);
-            for (name, value) in self.env.dropped_settings() {
-                command = command.env(name, value);
-            }
-            let last = paths(command)?.pop();
+            let command = self.git_in(&git_dir, "config");
+            let last = paths(command.envs(self.env.dropped_settings()))?.pop();
             found.push((git_dir, last));
         }
         Ok(found)

@@ -80,7 +80,7 @@ impl Repo {
                 "--show-origin",
             ])
             .run()?;
-        let text = String::from_utf8_lossy(&output.stdout);
+        let text = output.text();
         let mut files = Vec::new();
         for [scope, origin, _key] in Vec::from_iter(text.split('\0')).as_chunks::<3>().0 {
             if ["system", "global"].contains(scope) {

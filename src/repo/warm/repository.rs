@@ -118,11 +118,9 @@ impl<'a> NewRepository<'a> {
         let command = self
             .git("for-each-ref")
             .args(["--format=%(refname)", &merged]);
-        let names = command.run()?.stdout;
-        Ok(String::from_utf8_lossy(&names)
-            .lines()
-            .filter_map(|name| tags.remove_entry(name))
-            .collect())
+        let listed = command.run()?.text();
+        let within = listed.lines().filter_map(|name| tags.remove_entry(name));
+        Ok(within.collect())
     }
 
     /// Copies the packs of a history, or borrows them if they are large.

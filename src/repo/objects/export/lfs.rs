@@ -155,7 +155,7 @@ impl Repo {
             .arg("--")
             .run()?;
         let (objects, own) = (self.objects()?, self.own_lfs_store()?);
-        let text = String::from_utf8_lossy(&listed.stdout);
+        let text = listed.text();
         // The line of a commit has no path.
         for (id, path) in text.lines().filter_map(|line| line.split_once(' ')) {
             let blob = objects.read_whole(parse_oid("rev-list", id.as_bytes())?)?;
