@@ -78,11 +78,7 @@ impl Repo {
     /// Returns the address from which git fetches. `remote` is a name or itself an address.
     pub fn fetch_address(&self, remote: &str) -> Result<String, RepoError> {
         let first = self.addresses(remote)?.into_iter().next();
-        let address = first.unwrap_or_else(|| remote.to_owned());
-        Ok(self
-            .rewrites("insteadof")?
-            .apply(&address)
-            .unwrap_or(address))
+        self.instead_of(first.unwrap_or_else(|| remote.to_owned()))
     }
 
     /// Returns the remote that the settings choose for pushes of a branch. It may be an address.
@@ -96,23 +92,22 @@ impl Repo {
 
     /// Returns the addresses to which git pushes. `remote` is a name or itself an address.
     pub fn push_addresses(&self, remote: &str) -> Result<Vec<String>, RepoError> {
-        let usual = self.rewrites("insteadof")?;
-        let own = self.remote_values(remote, "pushurl")?;
-        if !own.is_empty() {
-            return Ok(usual.apply_to_all(own));
+        let mut addresses = self.remote_values(remote, "pushurl")?;
+        if addresses.is_empty() {
+            addresses = self.addresses(remote)?;
+            let mut rewritten = Vec::new();
+            for address in &addresses {
+                rewritten.extend(self.rewritten("pushinsteadof", address)?);
+            }
+            // Git pushes only to rewritten addresses if there is one.
+            if !rewritten.is_empty() {
+                return Ok(rewritten);
+            }
         }
-        let addresses = self.addresses(remote)?;
-        let for_pushes = self.rewrites("pushinsteadof")?;
-        let rewritten: Vec<_> = addresses
-            .iter()
-            .filter_map(|address| for_pushes.apply(address))
-            .collect();
-        // Git pushes only to rewritten addresses if there is one.
-        Ok(if rewritten.is_empty() {
-            usual.apply_to_all(addresses)
-        } else {
-            rewritten
-        })
+        addresses
+            .into_iter()
+            .map(|it| self.instead_of(it))
+            .collect()
     }
 
     /// Returns the remote-tracking refs that `git fetch` moves to the value of this ref of the
@@ -165,47 +160,23 @@ impl Repo {
         Ok(values)
     }
 
-    /// Returns the settings `url.<base>.insteadOf` or `url.<base>.pushInsteadOf`.
-    fn rewrites(&self, variable: &str) -> Result<Rewrites, RepoError> {
-        let pattern = format!("url.*.{variable}");
-        let mut rewrites = Vec::new();
-        for (key, value) in self.settings()?.iter() {
-            if let Some(base) = matched(&pattern, key) {
-                rewrites.push(Rewrite {
-                    from: String::from_utf8_lossy(value).into_owned(),
-                    to: base.to_owned(),
-                });
-            }
-        }
-        Ok(Rewrites(rewrites))
-    }
-}
-
-/// Replaces the beginning of an address.
-struct Rewrite {
-    from: String,
-    to: String,
-}
-
-struct Rewrites(Vec<Rewrite>);
-
-impl Rewrites {
-    /// Rewrites the addresses that a setting matches, and keeps the others.
-    fn apply_to_all(&self, addresses: Vec<String>) -> Vec<String> {
-        addresses
-            .into_iter()
-            .map(|address| self.apply(&address).unwrap_or(address))
-            .collect()
+    /// Rewrites an address if an `insteadOf` matches it, and keeps it otherwise.
+    fn instead_of(&self, address: String) -> Result<String, RepoError> {
+        Ok(self.rewritten("insteadof", &address)?.unwrap_or(address))
     }
 
-    /// Returns the address after the rewrite with the longest match. Returns `None` if none
-    /// matches.
-    fn apply(&self, address: &str) -> Option<String> {
-        let matching = self.0.iter().filter(|rule| address.starts_with(&rule.from));
+    /// Applies the `url.<base>.insteadOf` or `url.<base>.pushInsteadOf` with the longest match.
+    /// Returns `None` if none matches.
+    fn rewritten(&self, variable: &str, address: &str) -> Result<Option<String>, RepoError> {
+        let (pattern, settings) = (format!("url.*.{variable}"), self.settings()?);
+        let matching = settings.iter().filter_map(|(key, start)| {
+            let base = matched(&pattern, key)?;
+            let rest = address.strip_prefix(&*String::from_utf8_lossy(start))?;
+            Some((base, rest))
+        });
         // Git takes the first of several that are equally long.
-        let best = matching.rev().max_by_key(|rule| rule.from.len())?;
-        let rest = address.strip_prefix(&best.from)?;
-        Some(format!("{}{rest}", best.to))
+        let best = matching.min_by_key(|(_, rest)| rest.len());
+        Ok(best.map(|(base, rest)| format!("{base}{rest}")))
     }
 }
 
