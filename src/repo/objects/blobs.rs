@@ -55,7 +55,7 @@ impl Objects {
             return self.copy_in_pieces(oid, size, sink);
         }
         let bytes = self.expect(oid, ObjectKind::Blob)?;
-        sink(&bytes).map_err(|error| cannot_copy(oid, &error))
+        sink(&bytes).map_err(|error| cannot("copy", oid, error))
     }
 
     /// Copies a blob that `git cat-file` writes in pieces. libgit2 can do that for loose objects
@@ -79,38 +79,31 @@ impl Objects {
             loop {
                 let count = stdout
                     .read(&mut buffer)
-                    .map_err(|error| cannot_read(oid, error))?;
+                    .map_err(|error| cannot("read", oid, error))?;
                 if count == 0 {
                     break;
                 }
                 let piece = buffer.get(..count).unwrap_or_default();
-                sink(piece).map_err(|error| cannot_copy(oid, &error))?;
+                sink(piece).map_err(|error| cannot("copy", oid, error))?;
                 id.update(piece);
                 total += count as u64;
             }
         }
-        let status = child.wait().map_err(|error| cannot_read(oid, error))?;
+        let status = child.wait().map_err(|error| cannot("read", oid, error))?;
         if !status.success() || total != size {
-            return Err(cannot_read(oid, format!("got {total} of {size} bytes")));
+            return Err(cannot("read", oid, format!("got {total} of {size} bytes")));
         }
         if id.finish() != Some(oid) {
-            return Err(cannot_read(oid, "the stored bytes do not have this id"));
+            return Err(cannot("read", oid, "the stored bytes do not have this id"));
         }
         Ok(())
     }
 }
 
-fn cannot_read(oid: Oid, why: impl ToString) -> RepoError {
+fn cannot(action: &str, oid: Oid, why: impl ToString) -> RepoError {
     RepoError::Database {
-        action: format!("read {oid}"),
+        action: format!("{action} {oid}"),
         message: why.to_string(),
-    }
-}
-
-fn cannot_copy(oid: Oid, error: &std::io::Error) -> RepoError {
-    RepoError::Database {
-        action: format!("copy {oid}"),
-        message: error.to_string(),
     }
 }
 

@@ -90,11 +90,9 @@ impl Carry<'_> {
     }
 
     fn root(&self, change: Carried, onto: Oid) -> Result<Option<Oid>, RepoError> {
-        let trees = [change.from, change.to, onto]
-            .map(|commit| self.objects.tree_of(self.objects.peel(commit)?));
-        let [before, after, onto] = trees;
-        let (before, after, onto) = (Some(before?), Some(after?), Some(onto?));
-        let Some(tree) = self.carry_directory(b"", [before, after, onto])? else {
+        let tree = |commit| self.objects.tree_of_side(Some(commit));
+        let trees = [tree(change.from)?, tree(change.to)?, tree(onto)?];
+        let Some(tree) = self.carry_directory(b"", trees)? else {
             return Ok(None);
         };
         match tree {
@@ -119,12 +117,8 @@ impl Carry<'_> {
         if before == onto {
             return Ok(Some(after));
         }
-        let raw = [before, after, onto].map(|tree| match tree {
-            Some(tree) => self.objects.raw_tree(tree),
-            None => Ok(Vec::new()),
-        });
-        let [raw_before, raw_after, raw_onto] = raw;
-        let (raw_before, raw_after, raw_onto) = (raw_before?, raw_after?, raw_onto?);
+        let raw = |tree| self.objects.raw_tree_if_any(tree);
+        let (raw_before, raw_after, raw_onto) = (raw(before)?, raw(after)?, raw(onto)?);
         let mut names: BTreeMap<&[u8], Sides<'_>> = BTreeMap::new();
         for entry in tree::entries_if_any(before, &raw_before)? {
             names.entry(entry.name).or_default().before = Some(entry);

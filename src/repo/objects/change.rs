@@ -188,7 +188,7 @@ impl Objects {
     }
 
     /// Returns the tree of one side of a change. Returns `None` if that side has no commit.
-    fn tree_of_side(&self, commit: Option<Oid>) -> Result<Option<Oid>, RepoError> {
+    pub(super) fn tree_of_side(&self, commit: Option<Oid>) -> Result<Option<Oid>, RepoError> {
         match commit {
             Some(oid) => self.tree_of(self.peel(oid)?).map(Some),
             None => Ok(None),
@@ -229,7 +229,8 @@ impl Walk<'_> {
             return Ok(());
         };
         check_limit(oid, self.folders, MAX_PATHS, "changed directories")?;
-        let (old_raw, new_raw) = (self.raw(old)?, self.raw(new)?);
+        let old_raw = self.objects.raw_tree_if_any(old)?;
+        let new_raw = self.objects.raw_tree_if_any(new)?;
         let old_entries = tree::entries_if_any(old, &old_raw)?;
         let new_entries = tree::entries_if_any(new, &new_raw)?;
         let mut left = old_entries.iter().copied().peekable();
@@ -288,11 +289,6 @@ impl Walk<'_> {
         self.trees(old, new)?;
         self.depth -= 1;
         Ok(())
-    }
-
-    /// Returns the raw bytes of a tree. An absent tree is empty.
-    fn raw(&self, tree: Option<Oid>) -> Result<Vec<u8>, RepoError> {
-        tree.map_or(Ok(Vec::new()), |oid| self.objects.raw_tree(oid))
     }
 }
 

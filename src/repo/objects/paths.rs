@@ -45,6 +45,11 @@ impl Objects {
         self.write(ObjectKind::Tree, &encode_tree(all))
     }
 
+    /// Returns the raw bytes of a tree that one side of a change may lack. It is empty then.
+    pub(super) fn raw_tree_if_any(&self, tree: Option<Oid>) -> Result<Vec<u8>, RepoError> {
+        tree.map_or(Ok(Vec::new()), |oid| self.raw_tree(oid))
+    }
+
     /// Returns the raw bytes of a tree. Git need not store the empty tree.
     pub(super) fn raw_tree(&self, oid: Oid) -> Result<Vec<u8>, RepoError> {
         if oid == oid.format().empty_tree() {

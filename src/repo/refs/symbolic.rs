@@ -142,7 +142,11 @@ impl Repo {
         // The directories below `refs`. The git directory itself may be a link.
         let slashes = name.iter().filter(|byte| **byte == b'/').count();
         let mut parents = path.ancestors().skip(1).take(slashes.saturating_sub(1));
-        if parents.any(|directory| directories.is_link(directory)) {
+        let is_link = |directory: &Path| {
+            let known = directories.entry(directory.to_owned());
+            *known.or_insert_with(|| directory.is_symlink())
+        };
+        if parents.any(is_link) {
             // A linked directory gives one file two names.
             return Ok(Some(None));
         }
@@ -179,19 +183,7 @@ pub(super) fn is_of_worktree(name: &[u8]) -> bool {
 }
 
 /// A cache of which directories are symbolic links.
-#[derive(Default)]
-struct Directories(BTreeMap<PathBuf, bool>);
-
-impl Directories {
-    fn is_link(&mut self, directory: &Path) -> bool {
-        if let Some(known) = self.0.get(directory) {
-            return *known;
-        }
-        let is_link = directory.is_symlink();
-        self.0.insert(directory.to_owned(), is_link);
-        is_link
-    }
-}
+type Directories = BTreeMap<PathBuf, bool>;
 
 /// Lists a directory. An absent directory is empty.
 fn entries(directory: &Path) -> Result<Vec<fs::DirEntry>, RepoError> {

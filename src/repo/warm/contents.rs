@@ -10,6 +10,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use crate::id::{Digest, Oid};
+pub(super) use crate::repo::objects::export::listing::key_below;
 use crate::repo::remove_all;
 
 /// The file with the contents of the warm state. Its name has the version of its format.
@@ -146,13 +147,6 @@ impl Contents {
     pub fn saved_bytes(&self) -> u64 {
         self.saved().values().sum()
     }
-}
-
-pub(super) fn key_below(directory: &[u8], name: &[u8]) -> Key {
-    if directory.is_empty() || name.is_empty() {
-        return [directory, name].concat();
-    }
-    [directory, b"/", name].concat()
 }
 
 /// Returns the directory and the name of a key. The directory of a name at the top is empty.

@@ -42,14 +42,14 @@ impl Objects {
                 budget.take_path()?;
                 if file.is_submodule() {
                     budget.take_submodule()?;
-                    let whole = below(&top, path);
+                    let whole = key_below(&top, path);
                     let mut holders = submodules.iter();
                     match holders.find(|it| matches!(it.contains(file.oid), Ok(true))) {
                         Some(holder) => pending.push((whole, holder, file.oid)),
                         None => lacking.push(clean_bytes(&whole)),
                     }
                 } else if path.ends_with(b".gitattributes") {
-                    attributes.extend([&below(&top, path), file.oid.bytes()].concat());
+                    attributes.extend([&key_below(&top, path), file.oid.bytes()].concat());
                 }
             }
             parts.push(Part {
@@ -68,9 +68,10 @@ impl Objects {
     }
 }
 
-fn below(top: &[u8], path: &[u8]) -> Vec<u8> {
-    if top.is_empty() {
-        return path.to_vec();
+/// Joins two paths, of which either may be empty.
+pub(in crate::repo) fn key_below(directory: &[u8], name: &[u8]) -> Vec<u8> {
+    if directory.is_empty() || name.is_empty() {
+        return [directory, name].concat();
     }
-    [top, b"/", path].concat()
+    [directory, b"/", name].concat()
 }
