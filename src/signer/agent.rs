@@ -39,10 +39,12 @@ impl AgentKey {
             timeout,
         };
         if key.with_timeout(Self::is_held)? {
-            Ok(key)
-        } else {
-            Err(key.not_held())
+            return Ok(key);
         }
+        Err(SignerError::NotHeld {
+            socket: key.socket,
+            key: fingerprint(public),
+        })
     }
 
     fn is_held(&self) -> Result<bool, SignerError> {
@@ -141,13 +143,6 @@ impl AgentKey {
         SignerError::AgentUnreachable {
             socket: self.socket.clone(),
             source,
-        }
-    }
-
-    fn not_held(&self) -> SignerError {
-        SignerError::NotHeld {
-            socket: self.socket.clone(),
-            key: fingerprint(self.public),
         }
     }
 

@@ -2,7 +2,7 @@
 //! passphrase comes from.
 
 use std::fmt;
-use std::fs::File;
+use std::fs::{File, Metadata};
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
@@ -27,14 +27,14 @@ impl FileKey {
         if path.extension().is_some_and(|extension| extension == "pub") {
             return Err(public_key_error(path));
         }
-        let KeyFile { bytes, exposed } = read_limited(path)?;
+        let (bytes, metadata) = read_limited(path)?;
         let bytes = normalized(&bytes);
         match Content::of(&bytes) {
             Content::Private => {}
             Content::Public | Content::Certificate => return Err(public_key_error(path)),
             Content::Foreign(content) => return Err(foreign(path, content)),
         }
-        if let Some(mode) = exposed {
+        if let Some(mode) = private_fs::exposed_key(&metadata) {
             return Err(SignerError::Exposed {
                 path: path.to_owned(),
                 mode,
@@ -76,7 +76,8 @@ impl fmt::Debug for FileKey {
 /// # Errors
 /// If the file is missing, is not an OpenSSH key file, or its key is not ed25519.
 pub fn read_public(path: &Path) -> Result<[u8; 32], SignerError> {
-    let bytes = normalized(&read_limited(path)?.bytes);
+    let (raw, _) = read_limited(path)?;
+    let bytes = normalized(&raw);
     match Content::of(&bytes) {
         Content::Private => {
             let key = parse_private(path, &bytes)?;
@@ -159,15 +160,8 @@ fn contains(text: &[u8], wanted: &[u8]) -> bool {
     text.windows(wanted.len()).any(|part| part == wanted)
 }
 
-/// The content of a key file.
-struct KeyFile {
-    bytes: Zeroizing<Vec<u8>>,
-    /// The permission bits, if other users may read or write the file.
-    exposed: Option<u32>,
-}
-
 /// Reads a file that is not larger than [`MAX_BYTES`].
-fn read_limited(path: &Path) -> Result<KeyFile, SignerError> {
+fn read_limited(path: &Path) -> Result<(Zeroizing<Vec<u8>>, Metadata), SignerError> {
     let failed = || SignerError::file("read the key file", path);
     // Checked before the file is opened: opening a named pipe would wait for its writer.
     if !path.metadata().map_err(failed())?.is_file() {
@@ -187,8 +181,7 @@ fn read_limited(path: &Path) -> Result<KeyFile, SignerError> {
             limit: MAX_BYTES,
         });
     }
-    let exposed = private_fs::exposed_key(&metadata);
-    Ok(KeyFile { bytes, exposed })
+    Ok((bytes, metadata))
 }
 
 /// Returns a key in the form that OpenSSH writes, whichever editor or shell has saved it since.

@@ -37,11 +37,12 @@ pub fn keygen(dir: &Path, name: &str, passphrase: Option<&str>) -> Result<KeyPai
     let (private, public) = (dir.join(name), dir.join(format!("{name}.pub")));
     refuse_existing(&private)?;
     refuse_existing(&public)?;
-    let key = new_key(name)?;
+    let mut key =
+        PrivateKey::random(&mut OsRng, Algorithm::Ed25519).map_err(SignerError::Keygen)?;
+    key.set_comment(name);
     // Taken from the plain key, because an encrypted key does not show its comment.
     let openssh_public = key.public_key().to_openssh().map_err(SignerError::Keygen)?;
-    let key = protected(key, passphrase)?;
-    let pem = key
+    let pem = protected(key, passphrase)?
         .to_openssh(LineEnding::LF)
         .map_err(SignerError::Keygen)?;
     let pair = KeyPair {
@@ -77,13 +78,6 @@ fn refuse_existing(path: &Path) -> Result<(), SignerError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         Err(error) => Err(SignerError::file("look at", path)(error)),
     }
-}
-
-fn new_key(name: &str) -> Result<PrivateKey, SignerError> {
-    let mut key =
-        PrivateKey::random(&mut OsRng, Algorithm::Ed25519).map_err(SignerError::Keygen)?;
-    key.set_comment(name);
-    Ok(key)
 }
 
 fn protected(key: PrivateKey, passphrase: Option<&str>) -> Result<PrivateKey, SignerError> {

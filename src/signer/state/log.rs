@@ -43,12 +43,6 @@ struct Line {
     buries: bool,
 }
 
-/// A line of the log whose record has passed [`check_record`].
-struct ParsedLine {
-    record: SignedRecord,
-    buries: bool,
-}
-
 /// The open log.
 #[derive(Debug)]
 pub(super) struct Log {
@@ -194,8 +188,7 @@ impl Log {
         let mut at = start;
         for line in bytes.split_inclusive(|byte| *byte == b'\n') {
             let text = line.strip_suffix(b"\n").unwrap_or(line);
-            let parsed = parse(text).map_err(|problem| self.corrupt(at, problem))?;
-            let ParsedLine { record, buries } = parsed;
+            let (record, buries) = parse(text).map_err(|problem| self.corrupt(at, problem))?;
             if let Some(last) = records.last()
                 && record.seq <= last.seq
                 && !buries
@@ -299,7 +292,8 @@ fn signed_bytes(raw: &[u8]) -> Option<Vec<u8>> {
     if signatures == 1 { Some(signed) } else { None }
 }
 
-fn parse(line: &[u8]) -> Result<ParsedLine, String> {
+/// Parses and checks a line. Also returns whether it buries the record before it.
+fn parse(line: &[u8]) -> Result<(SignedRecord, bool), String> {
     let line: Line =
         serde_json::from_slice(line).map_err(|error| format!("it is not a record: {error}"))?;
     if line.v != VERSION {
@@ -318,8 +312,7 @@ fn parse(line: &[u8]) -> Result<ParsedLine, String> {
         raw,
     };
     check_record(&record)?;
-    let buries = line.buries;
-    Ok(ParsedLine { record, buries })
+    Ok((record, line.buries))
 }
 
 fn encode(record: &SignedRecord, buries: bool) -> serde_json::Result<Vec<u8>> {
