@@ -48,13 +48,9 @@ impl Links {
     fn complete(&mut self, repo: &Repo) -> Result<(), RepoError> {
         let mut asked = BTreeSet::new();
         loop {
-            let targets = self
-                .0
-                .values()
-                .flatten()
-                .filter(|target| !self.0.contains_key(*target));
+            let targets = self.0.values().flatten();
             let new: BTreeSet<String> = targets
-                .filter(|target| !asked.contains(*target))
+                .filter(|target| !self.0.contains_key(*target) && !asked.contains(*target))
                 .cloned()
                 .collect();
             if new.is_empty() {

@@ -49,14 +49,10 @@ pub fn pushes(input: &[u8]) -> Result<Vec<PushedRef>, StrangeLine> {
 fn parse_lines<T>(input: &[u8], parse: fn(&str) -> Option<T>) -> Result<Vec<T>, StrangeLine> {
     // A name that is not UTF-8 matches no known ref. So it is refused where it is protected.
     let text = String::from_utf8_lossy(input);
-    let mut parsed = Vec::new();
-    for line in text.lines() {
-        match parse(line) {
-            Some(item) => parsed.push(item),
-            None => return Err(StrangeLine(line.chars().take(MAX_QUOTED).collect())),
-        }
-    }
-    Ok(parsed)
+    let strange = |line: &str| StrangeLine(line.chars().take(MAX_QUOTED).collect());
+    text.lines()
+        .map(|line| parse(line).ok_or_else(|| strange(line)))
+        .collect()
 }
 
 fn update(line: &str) -> Option<Update> {

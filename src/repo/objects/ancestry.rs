@@ -195,10 +195,7 @@ impl<'a> Ancestry<'a> {
         if base.is_some_and(|base| frontier.is_reachable_from_start(base)) {
             return Ok(true);
         }
-        match first_error {
-            Some(error) => Err(error),
-            None => Ok(false),
-        }
+        first_error.map_or(Ok(false), Err)
     }
 
     /// The time that a commit claims. A commit that cannot be read comes last in a walk: perhaps

@@ -215,11 +215,8 @@ fn plain(command: GitCommand) -> GitCommand {
 fn parse_hunk(line: &[u8]) -> Option<Hunk> {
     // The first 80 bytes are enough for the numbers.
     let start = line.get(..line.len().min(80))?;
-    let text = match std::str::from_utf8(start) {
-        Ok(text) => text,
-        // What follows the numbers is a line of the file, which may be cut within a character.
-        Err(error) => std::str::from_utf8(line.get(..error.valid_up_to())?).ok()?,
-    };
+    // What follows the numbers is a line of the file, which may be cut within a character.
+    let text = start.utf8_chunks().next()?.valid();
     let (old, rest) = text.strip_prefix("@@ -")?.split_once(" +")?;
     let (new, _) = rest.split_once(" @@")?;
     let (_, old_count) = parse_range(old)?;

@@ -52,11 +52,7 @@ fn parse_tree(mut raw: &[u8], format: ObjectFormat) -> Result<Vec<TreeEntry<'_>>
     let mut names = BTreeSet::new();
     while !raw.is_empty() {
         let (entry, rest) = parse_entry(raw, format)?;
-        let in_order = match entries.last() {
-            Some(last) => last.key().lt(entry.key()),
-            None => true,
-        };
-        if !in_order {
+        if entries.last().is_some_and(|it| it.key().ge(entry.key())) {
             return Err("its entries are not in order");
         }
         if !names.insert(entry.name) {
