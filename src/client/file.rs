@@ -1,6 +1,7 @@
 //! Files that people pass on: proofs, certificates, checkpoints and attestations.
 
 use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
 use serde::Serialize;
@@ -54,7 +55,8 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8]) -> Result<()> {
 
 fn write_atomically(path: &Path, bytes: &[u8]) -> std::io::Result<()> {
     let mut builder = tempfile::Builder::new();
-    make_readable(&mut builder);
+    // The file is for other people, so it is as readable as any other new file.
+    builder.permissions(std::fs::Permissions::from_mode(0o666));
     let mut file = builder.tempfile_in(directory_of(path))?;
     file.write_all(bytes)?;
     file.as_file().sync_all()?;
@@ -99,13 +101,3 @@ pub(crate) fn directory_of(path: &Path) -> &Path {
         _ => Path::new("."),
     }
 }
-
-/// Makes the file as readable as any other new file, because it is for other people.
-#[cfg(unix)]
-fn make_readable(builder: &mut tempfile::Builder<'_, '_>) {
-    use std::os::unix::fs::PermissionsExt as _;
-    builder.permissions(std::fs::Permissions::from_mode(0o666));
-}
-
-#[cfg(not(unix))]
-fn make_readable(_: &mut tempfile::Builder<'_, '_>) {}

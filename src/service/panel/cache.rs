@@ -111,7 +111,6 @@ fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
                 fs::copy(&source, &target)?;
                 File::open(&target)?.set_modified(metadata.modified()?)?;
             } else if metadata.is_symlink() {
-                #[cfg(unix)]
                 std::os::unix::fs::symlink(fs::read_link(&source)?, &target)?;
             }
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
@@ -130,16 +131,12 @@ impl Directory {
         let path = self.scratch();
         create_private_directory(path)?;
         // Once it was gone, another user could take its name.
-        #[cfg(unix)]
-        {
-            use std::os::unix::fs::MetadataExt as _;
-            let found = path
-                .symlink_metadata()
-                .map_err(|it| Error::file(path, it))?;
-            if found.uid() != rustix::process::geteuid().as_raw() {
-                let why = io::Error::other("another user owns it. Restart the service");
-                return Err(Error::file(path, why));
-            }
+        let found = path
+            .symlink_metadata()
+            .map_err(|it| Error::file(path, it))?;
+        if found.uid() != rustix::process::geteuid().as_raw() {
+            let why = io::Error::other("another user owns it. Restart the service");
+            return Err(Error::file(path, why));
         }
         Ok(())
     }

@@ -205,7 +205,7 @@ impl StateFile {
         fault::check("state.persist")?;
         file.persist(path)?;
         fault::point("state.persisted");
-        if is_durable && cfg!(unix) {
+        if is_durable {
             File::open(directory)?.sync_all()?;
         }
         Ok(())
