@@ -180,37 +180,29 @@ fn code_of(error: &RepoError) -> Code {
 
 impl From<RefError> for Error {
     fn from(error: RefError) -> Self {
-        let code = match &error {
-            RefError::Conflict { .. } => Code::RefMoved,
+        let code = match error {
+            RefError::Other(error) => return error.into(),
+            RefError::Conflict { .. } => return Error::of(Code::RefMoved, error),
             RefError::Locked { .. } => Code::Locked,
             RefError::Blocked { .. } => Code::NameTaken,
             RefError::Refused { .. } => Code::RefRefused,
-            RefError::Other(_) => Code::Git,
         };
-        match error {
-            RefError::Other(error) => error.into(),
-            RefError::Conflict { .. } => Error::of(code, error),
-            error => {
-                let remedy = error.remedy();
-                Error::of(code, error).remedied(remedy)
-            }
-        }
+        let remedy = error.remedy();
+        Error::of(code, error).remedied(remedy)
     }
 }
 
 impl From<TransportError> for Error {
     fn from(error: TransportError) -> Self {
-        if let TransportError::Misled { remote, found, .. } = &error {
-            let next = NextStep::DeleteOnRemote {
+        let next = match &error {
+            TransportError::Misled { remote, found, .. } => Some(NextStep::DeleteOnRemote {
                 remote: remote.clone(),
                 name: found.clone(),
-            };
-            return Error::of(Code::MisleadingRef, error).next(next);
-        }
-        if let TransportError::OtherFormat { ours, .. } = &error {
-            let next = NextStep::CloneInFormat(ours.other());
-            return Error::of(Code::OtherFormat, error).next(next);
-        }
+            }),
+            TransportError::OtherFormat { ours, .. } => Some(NextStep::CloneInFormat(ours.other())),
+            TransportError::NoRemote { .. } => Some(NextStep::ListRemotes),
+            _ => None,
+        };
         let code = match error {
             TransportError::Other(error) => return error.into(),
             TransportError::Ref(error) => return error.into(),
@@ -235,11 +227,9 @@ impl From<TransportError> for Error {
             | TransportError::RemoteFailed { .. } => error.remedy(),
             _ => None,
         };
-        let failure = Error::of(code, error).remedied(remedy);
-        if code == Code::NoRemote {
-            failure.next(NextStep::ListRemotes)
-        } else {
-            failure
+        Error {
+            next: next.map(Box::new),
+            ..Error::of(code, error).remedied(remedy)
         }
     }
 }
