@@ -1,7 +1,5 @@
 //! The state of the ledger here, and of one proposal.
 
-use std::collections::BTreeSet;
-
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -20,7 +18,7 @@ use crate::client::list::Bounded;
 use crate::client::note::{CharterWarning, Note};
 use crate::client::session::{Session, configured_member};
 use crate::client::{NextStep, SHOWN};
-use crate::consensus::{Evidence, Opinion, ProposalReport, RoundReport, Subject, own_tips};
+use crate::consensus::{Evidence, Opinion, RoundReport, Subject, own_tips};
 use crate::id::{EntryId, Oid};
 use crate::wording::{discount_detail, discount_reason};
 
@@ -170,12 +168,11 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         Some(author) => session.explain_lost(origins.lost_here(session, author, limit)?),
         None => Bounded::default(),
     };
-    let mut others = Vec::new();
+    let mut waiting_for_authors = Bounded::default();
     if !mine {
-        others = session.waiting_for_authors(None, usize::MAX)?.shown;
-        others.retain(|it| {
-            Some(&it.proposer) != author.as_ref() || origins.is_elsewhere(it.change_id)
-        });
+        waiting_for_authors = session.lost_changes(limit, |it| {
+            Some(&it.author) != author.as_ref() || origins.is_elsewhere(session.change_id(it.id))
+        })?;
     }
     let stacked = session.stacked_changes(if mine { author.as_ref() } else { None })?;
     let can_land = proposals
@@ -213,7 +210,7 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         stacked,
         questions: session.unanswered_questions(),
         lost,
-        waiting_for_authors: Bounded::first(others, limit),
+        waiting_for_authors,
         faults: first_faults(&faults, limit),
         evidence: evidence_of(&faults, limit),
         forks: forks(session),
@@ -227,10 +224,8 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
             .collect(),
         discounted: discounted(session, None, limit),
     };
-    Ok(Answer::yes(view)
-        .next(next)
-        .notes(session.daily_notes(None))
-        .notes(warnings.into_iter().map(Note::Charter)))
+    let answer = session.daily_answer(view, next);
+    Ok(answer.notes(warnings.into_iter().map(Note::Charter)))
 }
 
 /// Reads how far one proposal is. `limit` bounds every list.
@@ -240,26 +235,19 @@ pub fn proposal_status(
     limit: usize,
 ) -> Result<Answer<ProposalStatus>> {
     let proposal = session.view(id)?;
-    let ProposalReport {
-        charter,
-        rounds,
-        opinions,
-        ..
-    } = session.report(id)?;
+    let report = session.report(id)?;
     let next = session.next_step(&proposal, session.member()?.as_ref());
     let view = ProposalStatus {
         id,
         change_id: proposal.change_id,
         state: proposal.state,
         proposal,
-        charter,
-        rounds: Bounded::last(rounds, limit),
-        opinions,
+        charter: report.charter,
+        rounds: Bounded::last(report.rounds, limit),
+        opinions: report.opinions,
         discounted: discounted(session, Some(id), limit),
     };
-    Ok(Answer::yes(view)
-        .next(next)
-        .notes(session.daily_notes(None)))
+    Ok(session.daily_answer(view, next))
 }
 
 /// Reads how far the change with these digits is. It may be stacked.
@@ -278,9 +266,7 @@ pub(crate) fn change_status(session: &Session, typed: &str) -> Result<Answer<Pro
         opinions: Vec::new(),
         discounted: Bounded::default(),
     };
-    Ok(Answer::yes(view)
-        .next(next)
-        .notes(session.daily_notes(None)))
+    Ok(session.daily_answer(view, next))
 }
 
 /// The latest statements that do not count; about one proposal, or all.
@@ -331,18 +317,9 @@ fn forks(session: &Session) -> Vec<ForkView> {
 
 /// Each protected ref that exists or has decisions, with its value and what is decided.
 fn subjects(session: &Session, limit: usize) -> Result<Bounded<SubjectView>> {
-    let tally = &session.loaded.tally;
-    let (_, charter) = session.charter()?;
-    let exact = charter.protected().iter().filter_map(|p| p.exact());
-    let mut names: BTreeSet<_> = tally.proposed_refs().cloned().collect();
-    names.extend(exact);
-    let values = session.ref_values(names.iter().map(|name| name.as_str()))?;
     let mut views = Vec::new();
-    for name in &names {
-        let value = values.get(name.as_str()).copied();
-        if let Some(view) = subject_view(session, name, value, limit) {
-            views.push(view);
-        }
+    for (name, value) in session.named_refs()? {
+        views.extend(subject_view(session, &name, value, limit));
     }
     Ok(Bounded::first(views, limit))
 }

@@ -2,13 +2,18 @@
 
 use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::MemberName;
-use crate::client::note::Note;
 use crate::client::session::Session;
+use crate::client::{Answer, NextStep, Note};
 use crate::consensus::{State, Subject, own_tips};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 impl Session {
+    /// Returns a positive result with its next step, and the daily notes for this clone's member.
+    pub(crate) fn daily_answer<V>(&self, view: V, next: Option<NextStep>) -> Answer<V> {
+        Answer::yes(view).next(next).notes(self.daily_notes(None))
+    }
+
     /// Returns the notes of this session, and what nobody may miss: bypassed refs, and charters that
     /// weaken a rule that the member holds. `None` means the member of this clone.
     pub(crate) fn daily_notes(&self, member: Option<&MemberName>) -> Vec<Note> {

@@ -127,11 +127,9 @@ impl Branch {
 
 /// Returns whether a change is decided, and the value `from` has that decision.
 fn is_decided_within(session: &Session, id: EntryId, from: Oid) -> bool {
-    let (tally, objects) = (&session.loaded.tally, session.loaded.objects());
-    let latest = tally.current_version(id);
-    let to = tally.ref_change(latest).and_then(|change| change.to);
+    let (decided, objects) = (session.decided_value(id), session.loaded.objects());
     // `from` is here with its history, so a commit that cannot be read is not part of it.
-    tally.is_decided(latest) && to.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
+    decided.is_some_and(|to| objects.is_ancestor(to, from).unwrap_or(false))
 }
 
 fn was_decided(session: &Session, id: EntryId) -> bool {

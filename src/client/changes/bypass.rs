@@ -11,15 +11,21 @@ use crate::consensus::{State, Subject};
 use crate::id::{EntryId, Oid};
 
 impl Session {
-    /// Returns the protected refs whose known values nobody decided.
-    pub(crate) fn bypasses(&self) -> Result<Vec<Bypass>> {
+    /// Returns the refs that the charter or a proposal names, sorted and with their values.
+    pub(crate) fn named_refs(&self) -> Result<Vec<(RefName, Option<Oid>)>> {
         let (_, charter) = self.charter()?;
         let mut names: BTreeSet<_> = self.loaded.tally.proposed_refs().cloned().collect();
         names.extend(charter.protected().iter().filter_map(RefPattern::exact));
         let values = self.ref_values(names.iter().map(RefName::as_str))?;
+        let with_value = |name: &RefName| (name.clone(), values.get(name.as_str()).copied());
+        Ok(names.iter().map(with_value).collect())
+    }
+
+    /// Returns the protected refs whose known values nobody decided.
+    pub(crate) fn bypasses(&self) -> Result<Vec<Bypass>> {
         let mut found = Vec::new();
-        for name in &names {
-            found.extend(self.bypass_at(name, values.get(name.as_str()).copied())?);
+        for (name, value) in self.named_refs()? {
+            found.extend(self.bypass_at(&name, value)?);
         }
         Ok(found)
     }

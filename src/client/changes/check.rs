@@ -163,15 +163,11 @@ pub fn run_check(
 pub fn prepare_check(session: &Session, proposal: EntryId, parent: &Path) -> Result<Prepared> {
     let commit = proposed_commit(session, proposal)?;
     let prepared = session.loaded.objects().prepare(commit, parent);
-    prepared.map_err(|error| {
-        let is_too_large = matches!(error, RepoError::TooLarge { .. });
-        let error = Error::from(error);
-        if !is_too_large {
-            return error;
-        }
-        let next = "run the check in a working tree of your own, and report how it ended with \
-                    --pass or --fail";
-        error.next(NextStep::Do(next.to_owned()))
+    let next = "run the check in a working tree of your own, and report how it ended with \
+                --pass or --fail";
+    prepared.map_err(|error| match error {
+        RepoError::TooLarge { .. } => Error::from(error).next(NextStep::Do(next.to_owned())),
+        other => other.into(),
     })
 }
 

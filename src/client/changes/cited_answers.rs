@@ -6,7 +6,6 @@ use serde::Serialize;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::id::EntryId;
-use crate::ledger::RefProposal;
 
 /// An answer that a proposal rests on.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -22,16 +21,8 @@ pub struct CitedAnswer {
 }
 
 impl Session {
-    /// The answers that a proposal rests on.
-    pub(crate) fn cited_answers(&self, change: &RefProposal) -> Vec<CitedAnswer> {
-        change
-            .because
-            .iter()
-            .filter_map(|id| self.cited_answer(*id))
-            .collect()
-    }
-
-    fn cited_answer(&self, id: EntryId) -> Option<CitedAnswer> {
+    /// An answer that a proposal rests on. `None` if the id is not that of an answer.
+    pub(super) fn cited_answer(&self, id: EntryId) -> Option<CitedAnswer> {
         let tally = &self.loaded.tally;
         let answer = tally.content_of(id)?.as_answer()?;
         Some(CitedAnswer {

@@ -98,12 +98,7 @@ pub(crate) fn diff_with(
     } else {
         step_after_look(session, id)?
     };
-    Ok((
-        Answer::yes(view)
-            .next(next)
-            .notes(session.daily_notes(None)),
-        patch,
-    ))
+    Ok((session.daily_answer(view, next), patch))
 }
 
 /// The patch of a proposal, or its difference from the earlier proposal `since`.

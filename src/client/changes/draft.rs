@@ -9,7 +9,8 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{RefProposal, Review, Statement, Verdict};
 use crate::store::{ProposedMove, compute_binding};
 
-/// A proposal without the fields that [`bind`] computes from its objects.
+/// A proposal without the fields that [`bind`] computes from its objects, and without those of a
+/// renewal or batch.
 pub(crate) struct Wanted {
     pub(crate) name: RefName,
     pub(crate) base: EntryId,
@@ -19,10 +20,6 @@ pub(crate) struct Wanted {
     pub(crate) text: String,
     /// The decided answers that it rests on, sorted.
     pub(crate) because: Vec<EntryId>,
-    /// The first version, if this is a renewal.
-    pub(crate) renews: Option<EntryId>,
-    /// The parts, if this is a batch.
-    pub(crate) carries: Vec<EntryId>,
 }
 
 impl Wanted {
@@ -68,11 +65,11 @@ pub(crate) fn bind(session: &Session, wanted: Wanted) -> Result<RefProposal> {
     Ok(RefProposal {
         base: wanted.base,
         because: wanted.because,
-        carries: wanted.carries,
+        carries: Vec::new(),
         change: bound.change,
         from: wanted.from,
         name: wanted.name,
-        renews: wanted.renews,
+        renews: None,
         rewrite: bound.rewrite,
         state: bound.state,
         text: wanted.text,
@@ -105,12 +102,16 @@ pub(crate) fn approve(writer: &mut Writer, id: EntryId) -> Result<()> {
     if !counts || has_approved || tally.is_decided(id) {
         return Ok(());
     }
-    let review = Review {
-        evidence: Vec::new(),
-        proposal: id,
-        text: String::new(),
-        verdict: Verdict::Approve,
-    };
-    writer.append(vec![Statement::Review(review)], None)?;
+    writer.append(vec![Statement::Review(approval(id, ""))], None)?;
     Ok(())
+}
+
+/// Returns an approval without evidence.
+pub(crate) fn approval(proposal: EntryId, text: &str) -> Review {
+    Review {
+        evidence: Vec::new(),
+        proposal,
+        text: text.to_owned(),
+        verdict: Verdict::Approve,
+    }
 }

@@ -173,8 +173,10 @@ fn plan(participant: &Participant, proposal: Option<&str>) -> Result<Landings> {
         },
         None => plan_all(participant)?,
     };
-    for landing in &found.moving {
-        check_landing(participant, landing)?;
+    // A landing is refused if its commits differ from what was decided.
+    let loaded = &participant.session().loaded;
+    for &id in found.moving.iter().flat_map(|landing| &landing.decisions) {
+        check_binding(&loaded.tally, loaded.objects(), id).map_err(|it| cannot_check(id, &it))?;
     }
     Ok(found)
 }
@@ -308,16 +310,6 @@ fn landing(
         old,
         decisions,
     })
-}
-
-/// Refuses a landing whose commits differ from what was decided.
-fn check_landing(participant: &Participant, landing: &Landing) -> Result<()> {
-    let loaded = &participant.session().loaded;
-    for id in &landing.decisions {
-        check_binding(&loaded.tally, loaded.objects(), *id)
-            .map_err(|error| cannot_check(*id, &error))?;
-    }
-    Ok(())
 }
 
 fn cannot_check(decision: EntryId, error: &BindingError) -> Error {

@@ -46,23 +46,18 @@ pub(crate) fn notes_on_last_word(
     member: &MemberName,
 ) -> Vec<Note> {
     let tally = &session.loaded.tally;
-    let id = proposal.id;
-    let mut notes = Vec::new();
-    if tally.is_taken_back_for_good(id, member, None) {
-        notes.push(Note::TakenBackForGood {
-            proposal: proposal.change_id,
-            check: None,
-        });
-    }
+    // `None` stands for the approval.
+    let mut checks = vec![None];
     for condition in &proposal.conditions {
-        if condition.kind == ConditionKind::Check
-            && condition.name.is_some()
-            && tally.is_taken_back_for_good(id, member, condition.name.as_ref())
-        {
-            notes.push(Note::TakenBackForGood {
-                proposal: proposal.change_id,
-                check: condition.name.clone(),
-            });
+        if condition.kind == ConditionKind::Check && condition.name.is_some() {
+            checks.push(condition.name.clone());
+        }
+    }
+    let mut notes = Vec::new();
+    for check in checks {
+        if tally.is_taken_back_for_good(proposal.id, member, check.as_ref()) {
+            let proposal = proposal.change_id;
+            notes.push(Note::TakenBackForGood { proposal, check });
         }
     }
     if speaks_against(session, proposal, member) && is_past_stopping(session, proposal) {

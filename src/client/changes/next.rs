@@ -129,7 +129,8 @@ impl Session {
         open: &[ProposalView],
         limit: usize,
     ) -> Result<Agenda> {
-        let mut tasks = self.answer_tasks(member);
+        let to_answer = self.questions_for(member).into_iter();
+        let mut tasks = Vec::from_iter(to_answer.filter_map(|id| self.answer_task(id)));
         let origins = Origins::of(self)?;
         let lost = origins.lost_here(self, member, usize::MAX)?.shown;
         for (index, proposal) in lost.iter().enumerate() {
@@ -189,16 +190,11 @@ impl Session {
         tasks.extend(self.question_tasks(member));
         // One at a time, so that spot checks never crowd out changes that wait.
         if let Some(drawn) = self.due_spot_checks(member)?.first() {
+            let step = NextStep::ReadPatch(drawn.change_id);
+            let (title, proposer) = (&drawn.title, &drawn.proposer);
             tasks.push(Task {
-                kind: TaskKind::SpotCheck,
                 proposal: drawn.proposal,
-                change_id: drawn.change_id,
-                title: drawn.title.clone(),
-                proposer: drawn.proposer.clone(),
-                reason: String::new(),
-                findings: Vec::new(),
-                step: NextStep::ReadPatch(drawn.change_id),
-                comment: None,
+                ..Task::new(TaskKind::SpotCheck, drawn.change_id, title, proposer, step)
             });
         }
         tasks.sort_by_key(|task| task.kind);
@@ -314,24 +310,11 @@ impl Session {
         Task::of(TaskKind::Review, proposal, reason, step)
     }
 
-    fn answer_tasks(&self, member: &MemberName) -> Vec<Task> {
-        let due = self.questions_for(member).into_iter();
-        due.filter_map(|id| self.answer_task(id)).collect()
-    }
-
     fn answer_task(&self, id: EntryId) -> Option<Task> {
         let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        Some(Task {
-            kind: TaskKind::Answer,
-            proposal: id,
-            change_id: id,
-            title: tally.question(id)?.title.clone(),
-            proposer: dag.entry(dag.find(id)?).member.clone(),
-            reason: String::new(),
-            findings: Vec::new(),
-            step: NextStep::Answer(id),
-            comment: None,
-        })
+        let (title, asker) = (&tally.question(id)?.title, &dag.entry(dag.find(id)?).member);
+        let step = NextStep::Answer(id);
+        Some(Task::new(TaskKind::Answer, id, title, asker, step))
     }
 
     fn revise_task(&self, proposal: &ProposalView, step: NextStep) -> Task {
@@ -351,38 +334,41 @@ impl Session {
         let lost = self.lost_proposal(proposal, tries_merge);
         let obstacle = lost.obstacle().unwrap_or_default();
         let step = self.for_own_branch(lost.next(), proposal, Some(&proposal.proposer));
-        let (kind, reason) = match &lost.winner {
+        let reason = match &lost.winner {
             // An objection comes before a conflict: members would object to the same commit again.
             _ if !lost.reason.is_empty() => return self.revise_task(proposal, step),
-            _ if !obstacle.is_empty() => (TaskKind::ProposeAgain, obstacle),
+            _ if !obstacle.is_empty() => obstacle,
             Some(winner) if lost.state != ProposalState::Stale => {
                 let (id, proposer) = (winner.change_id.short(), &winner.proposer);
-                (
-                    TaskKind::ProposeAgain,
-                    format!("was superseded by {id} by {proposer}"),
-                )
+                format!("was superseded by {id} by {proposer}")
             }
-            _ => (
-                TaskKind::ProposeAgain,
-                format!("{} has moved on", lost.subject),
-            ),
+            _ => format!("{} has moved on", lost.subject),
         };
-        Task::of(kind, proposal, reason, step)
+        Task::of(TaskKind::ProposeAgain, proposal, reason, step)
     }
 }
 
 impl Task {
-    fn of(kind: TaskKind, proposal: &ProposalView, reason: String, step: NextStep) -> Self {
+    /// Returns a task about a first version or a question, without a reason.
+    fn new(kind: TaskKind, id: EntryId, title: &str, by: &MemberName, step: NextStep) -> Self {
         Self {
             kind,
-            proposal: proposal.id,
-            change_id: proposal.change_id,
-            title: proposal.title.clone(),
-            proposer: proposal.proposer.clone(),
-            reason,
+            proposal: id,
+            change_id: id,
+            title: title.to_owned(),
+            proposer: by.clone(),
+            reason: String::new(),
             findings: Vec::new(),
             step,
             comment: None,
+        }
+    }
+
+    fn of(kind: TaskKind, view: &ProposalView, reason: String, step: NextStep) -> Self {
+        Self {
+            proposal: view.id,
+            reason,
+            ..Self::new(kind, view.change_id, &view.title, &view.proposer, step)
         }
     }
 }

@@ -51,9 +51,8 @@ impl Merger<'_> {
     }
 
     /// Returns the error for a merge that conflicts in these paths.
-    pub(super) fn conflict(&self, ours: Oid, theirs: Oid, paths: &[String]) -> Result<Error> {
+    pub(super) fn conflict(&self, onto: Oid, commit: Oid, paths: &[String]) -> Result<Error> {
         let session = self.writer.session();
-        let (commit, onto) = (theirs, ours);
         let repo = &session.repo;
         let is_checked_out = repo.resolve("HEAD")? == Some(commit);
         let next = if session.protects_several_branches()? {

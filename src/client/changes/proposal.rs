@@ -17,7 +17,6 @@ use crate::client::list::Bounded;
 use crate::client::session::Session;
 use crate::consensus::{ConditionKind, ConditionReport, Proposal, ProposalReport, State, Subject};
 use crate::id::{EntryId, Oid};
-use crate::ledger::RefProposal;
 
 /// A proposal in a few fields.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -131,10 +130,15 @@ impl Session {
                 }
             }
         }
-        let accepts = match change {
-            Some(change) => self.accepted_move(change)?,
-            None => None,
-        };
+        // A proposal accepts a move if it starts at another value than the one decided last.
+        let mut accepts = None;
+        if let Some(change) = change
+            && let Some(decided) = self.forced_move(&change.name, change.base, change.from)?
+            && decided != change.to
+        {
+            let found = change.from;
+            accepts = Some(ForcedMove { decided, found });
+        }
         Ok(ProposalView {
             id,
             change_id: self.change_id(id),
@@ -164,15 +168,6 @@ impl Session {
             open_steps: OpenSteps::of(&status),
             status,
         })
-    }
-
-    /// The move that a proposal accepts: it starts at another value than the one decided last.
-    fn accepted_move(&self, change: &RefProposal) -> Result<Option<ForcedMove>> {
-        let found = change.from;
-        match self.forced_move(&change.name, change.base, found)? {
-            Some(decided) if decided != change.to => Ok(Some(ForcedMove { decided, found })),
-            _ => Ok(None),
-        }
     }
 
     fn views(
@@ -239,7 +234,7 @@ impl Session {
     }
 
     /// The same for the proposals that are wanted.
-    pub(super) fn lost_changes(
+    pub(crate) fn lost_changes(
         &self,
         limit: usize,
         is_wanted: impl Fn(&Proposal) -> bool,

@@ -12,9 +12,9 @@ use super::proposal::{ProposalState, ProposalView};
 pub use super::propose_request::{Propose, ProposeOptions, Target};
 use super::proposed_value::{Order, Prepared, approve_own, override_own, withdraw_once};
 use super::renew::vote_and_renew;
-use super::show::files;
+use super::show::paths;
 use super::squash::Squash;
-use super::stack_files::{Intent, Stacked, Stage, stacked_id};
+use super::stack_files::{Intent, Stage, stacked_id};
 use super::stacking::{close, find_own, propose_stacked, stack};
 use crate::charter::{History, RefName};
 use crate::client::answer::Answer;
@@ -52,26 +52,36 @@ pub struct Proposed {
 
 impl Proposed {
     pub(crate) fn answer(writer: &Writer, id: EntryId, existing: bool) -> Result<Answer<Self>> {
+        let proposal = writer.session().view(id)?;
+        let files = paths(writer.session(), proposal.from, proposal.to);
+        Ok(Self::of(writer, proposal, files, existing))
+    }
+
+    fn of(
+        writer: &Writer,
+        proposal: ProposalView,
+        files: Vec<String>,
+        existing: bool,
+    ) -> Answer<Self> {
+        let (session, member) = (writer.session(), Some(writer.member()));
+        let next = session.next_step(&proposal, member);
         let view = Self {
-            id,
+            id: proposal.id,
             existing,
             replaces: None,
             changes: Vec::new(),
-            files: Bounded::first(files(writer.session(), id), SHOWN),
+            files: Bounded::first(files, SHOWN),
             entries: writer.appended().to_vec(),
-            proposal: writer.session().view(id)?,
+            proposal,
         };
-        let next = writer
-            .session()
-            .next_step(&view.proposal, Some(writer.member()));
-        Ok(Answer::yes(view)
+        Answer::yes(view)
             .next(next)
-            .notes(writer.session().daily_notes(Some(writer.member()))))
+            .notes(session.daily_notes(member))
     }
 
     /// The same for a change that may be stacked.
     fn of_change(writer: &Writer, id: EntryId, existing: bool) -> Result<Answer<Self>> {
-        let (session, member) = (writer.session(), writer.member());
+        let session = writer.session();
         let Some(proposal) = session.stacked(&id.to_string())? else {
             let id = session.proposal(&id.to_string())?;
             let objections = session.loaded.tally.objections(id).into_iter();
@@ -85,19 +95,7 @@ impl Proposed {
         let objects = session.loaded.objects();
         let paths = objects.changed_paths(proposal.from, proposal.to)?;
         let names = paths.iter().map(|it| String::from_utf8_lossy(it).into());
-        let next = session.next_step(&proposal, Some(member));
-        let view = Self {
-            id,
-            existing,
-            replaces: None,
-            changes: Vec::new(),
-            files: Bounded::first(names.collect(), SHOWN),
-            entries: writer.appended().to_vec(),
-            proposal,
-        };
-        Ok(Answer::yes(view)
-            .next(next)
-            .notes(session.daily_notes(Some(member))))
+        Ok(Self::of(writer, proposal, names.collect(), existing))
     }
 }
 
@@ -131,14 +129,12 @@ pub fn propose_with(
             replaced = Some(find_replaced(writer, typed)?);
         }
     }
-    let title = request
-        .title
-        .clone()
-        .or_else(|| match (&replaced, &unstacked) {
-            (Some(old), _) => Some(old.change.title.clone()),
-            (None, old) => Some(old.as_ref()?.intent.title.clone()),
-        });
-    let title = title.unwrap_or_default();
+    let title = match (&request.title, &replaced, &unstacked) {
+        (Some(title), _, _) => title.clone(),
+        (None, Some(old), _) => old.change.title.clone(),
+        (None, None, Some(old)) => old.intent.title.clone(),
+        (None, None, None) => String::new(),
+    };
     check_title(&title)?;
     if let Some(replaced) = &replaced
         && let Some(id) = continuing_version(writer, replaced, request)?
@@ -150,9 +146,10 @@ pub fn propose_with(
     }
 
     let session = writer.session();
-    let inherited = match &replaced {
-        Some(old) => Some(old.intent(session)?),
-        None => unstacked.as_ref().map(|old| old.intent.clone()),
+    let (old, inherited) = match (&replaced, &unstacked) {
+        (Some(old), _) => (Some(session.change_id(old.id)), Some(old.intent(session)?)),
+        (None, Some(old)) => (Some(old.id()), Some(old.intent.clone())),
+        (None, None) => (None, None),
     };
     let intent = intent_of(session, (request, options), title, inherited)?;
     let merges = intent.name.as_str().starts_with("refs/heads/")
@@ -162,10 +159,6 @@ pub fn propose_with(
         // The ref may have moved on while the author revised.
         Target::Commit(revision) if merges => Target::Merge(revision.clone()),
         target => target.clone(),
-    };
-    let old = match &replaced {
-        Some(old) => Some(session.change_id(old.id)),
-        None => unstacked.as_ref().map(Stacked::id),
     };
     let order = Order {
         intent: &intent,

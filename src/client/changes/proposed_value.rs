@@ -1,7 +1,7 @@
 //! Finds the value that `propose` asks for, and signs the proposal.
 
 use super::branch::Branch;
-use super::draft::{Wanted, append_proposal, approve, bind, expected_value};
+use super::draft::{Wanted, append_proposal, approval, approve, bind, expected_value};
 use super::file_sizes::check_file_sizes;
 use super::own_hooks;
 use super::own_merge::Merger;
@@ -17,7 +17,7 @@ use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note, has_service};
 use crate::consensus::State;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{Review, Statement, Verdict, Withdraw};
+use crate::ledger::{Statement, Withdraw};
 use crate::quote::shell_word;
 
 /// A request whose names are looked up.
@@ -76,8 +76,6 @@ impl Order<'_> {
                 title: self.intent.title.clone(),
                 text: self.intent.description.clone().unwrap_or_default(),
                 because: self.intent.because.clone(),
-                renews: None,
-                carries: Vec::new(),
             },
             commit,
             sources: Vec::new(),
@@ -385,7 +383,14 @@ fn containing(merger: &Merger<'_>, target: &Target, from: Oid, commit: Oid) -> R
 fn not_descendant(session: &Session, name: &RefName, from: Oid, commit: Oid) -> Result<Error> {
     let message =
         format!("{commit} is not a descendant of {from}, the value that {name} will have.");
-    Ok(Error::new(Code::NotDescendant, message).next(not_descendant_step(session)?))
+    let error = Error::new(Code::NotDescendant, message);
+    if !session.protects_several_branches()? {
+        return Ok(error.next(NextStep::MergeOrRebase));
+    }
+    // The commit may be meant for another branch.
+    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
+                  merge; or rebase; or --rewrite if history is to be replaced";
+    Ok(error.next(NextStep::Do(advice.to_owned())))
 }
 
 fn has_value(session: &Session, name: &RefName, value: Option<Oid>) -> Result<Error> {
@@ -450,12 +455,7 @@ pub(super) fn override_own(writer: &mut Writer, id: EntryId, reason: &str) -> Re
     if tally.is_decided(tally.current_version(id)) {
         return Ok(());
     }
-    let review = Review {
-        evidence: Vec::new(),
-        proposal: writer.session().latest_version(id),
-        text: reason.to_owned(),
-        verdict: Verdict::Approve,
-    };
+    let review = approval(writer.session().latest_version(id), reason);
     let options = ReviewOptions {
         overrides: true,
         ..ReviewOptions::default()
@@ -504,16 +504,6 @@ fn check_forced_move(
 /// A value of a ref, for a message: "is absent" or "is at ID".
 fn describe_value(value: Option<Oid>) -> String {
     value.map_or("is absent".to_owned(), |oid| format!("is at {oid}"))
-}
-
-/// What helps if a commit lacks the value of the ref. The commit may be meant for another branch.
-fn not_descendant_step(session: &Session) -> Result<NextStep> {
-    if !session.protects_several_branches()? {
-        return Ok(NextStep::MergeOrRebase);
-    }
-    let advice = "--onto BRANCH names another protected branch; for this one, --merge builds the \
-                  merge; or rebase; or --rewrite if history is to be replaced";
-    Ok(NextStep::Do(advice.to_owned()))
 }
 
 /// A merge of the commit would change no file, so reviewers would see nothing.

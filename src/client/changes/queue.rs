@@ -88,15 +88,13 @@ pub fn queue(session: &Session, limit: usize) -> Result<Answer<Queue>> {
             name,
         });
     }
-    let mut lost = session.waiting_for_authors(None, usize::MAX)?.shown;
-    lost.retain(|proposal| proposal.subject.ref_name().is_some());
-    let waiting_for_authors = Bounded::first(lost, limit);
-    Ok(Answer::yes(Queue {
+    let lost = session.lost_changes(limit, |it| it.slot.subject.ref_name().is_some())?;
+    let view = Queue {
         refs,
         more,
-        waiting_for_authors,
-    })
-    .notes(session.daily_notes(None)))
+        waiting_for_authors: lost,
+    };
+    Ok(session.daily_answer(view, None))
 }
 
 /// What the next batch for a ref would carry. Changes whose commits are not here are left out.

@@ -41,6 +41,11 @@ impl RefStanding<'_> {
         self.of(proposal)?.value
     }
 
+    /// How far that ref follows its decisions. `None` if it is not protected.
+    fn progress(&self, proposal: &Proposal) -> Option<&RefProgress> {
+        self.of(proposal)?.progress.as_ref()
+    }
+
     /// The decisions that have not landed.
     pub(super) fn ahead(&self) -> impl Iterator<Item = EntryId> {
         let progress = self.0.values().filter_map(|it| it.progress.as_ref());
@@ -49,21 +54,17 @@ impl RefStanding<'_> {
 
     /// Returns how a decision that has not landed can land.
     pub(super) fn route(&self, proposal: &Proposal) -> Route {
-        let Some(Standing {
-            value,
-            progress: Some(progress),
-        }) = self.of(proposal)
-        else {
+        let Some(progress) = self.progress(proposal) else {
             return Route::Closed;
         };
         let Some(index) = progress.ahead.iter().position(|id| *id == proposal.id) else {
             return Route::Closed;
         };
-        let moves = &progress.moves;
+        let (moves, value) = (&progress.moves, self.value(proposal));
         let own = moves.get(index);
-        if own.is_some_and(|own| path(moves, *value, own.to).is_some()) {
+        if own.is_some_and(|own| path(moves, value, own.to).is_some()) {
             Route::Direct
-        } else if furthest(moves, *value).is_some_and(|run| index < run.end) {
+        } else if furthest(moves, value).is_some_and(|run| index < run.end) {
             Route::Later
         } else {
             Route::Closed
@@ -144,28 +145,18 @@ impl Session {
         let Some(proposal) = tally.proposal(id) else {
             return false;
         };
-        let Some(Standing {
-            value,
-            progress: Some(progress),
-        }) = standing.of(proposal)
-        else {
-            return false;
-        };
-        progress.has_landed(proposal) && !is_left_out(tally, self.loaded.objects(), id, *value)
+        let (progress, value) = (standing.progress(proposal), standing.value(proposal));
+        progress.is_some_and(|progress| progress.has_landed(proposal))
+            && !is_left_out(tally, self.loaded.objects(), id, value)
     }
 
     /// Whether an undecided proposal expects a value that the ref neither has nor will have.
     pub(super) fn is_overtaken(&self, id: EntryId, standing: &RefStanding<'_>) -> bool {
         let tally = &self.loaded.tally;
-        let Some(proposal) = tally.proposal(id) else {
+        let (Some(proposal), Some(change)) = (tally.proposal(id), tally.ref_change(id)) else {
             return false;
         };
-        let Some(change) = tally.ref_change(id) else {
-            return false;
-        };
-        let standing = standing.of(proposal);
-        let value = standing.and_then(|standing| standing.value);
-        let progress = standing.and_then(|standing| standing.progress.as_ref());
+        let (progress, value) = (standing.progress(proposal), standing.value(proposal));
         let ahead = progress.map_or(&[][..], |progress| &progress.moves);
         value != change.from
             && path(ahead, value, change.from).is_none()

@@ -260,12 +260,11 @@ impl Merges for MemberClone {
             title: first.title.clone(),
             text: first.text.clone(),
             because: first.because.clone(),
-            renews: Some(change),
-            carries: Vec::new(),
         };
         // Approvals are for the change of the first version, whatever was merged.
         let renewal = RefProposal {
             change: first.change,
+            renews: Some(change),
             ..bind(&self.session, wanted)?
         };
         Ok(Some((renewal, carrier.cost())))
@@ -288,9 +287,9 @@ impl Merges for MemberClone {
             title: RefProposal::batch_title(merged.parts.len()),
             text: String::new(),
             because: Vec::new(),
-            renews: None,
-            carries: merged.parts,
         };
-        bind(&self.session, wanted).map(Some)
+        let mut batch = bind(&self.session, wanted)?;
+        batch.carries = merged.parts;
+        Ok(Some(batch))
     }
 }

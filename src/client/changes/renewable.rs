@@ -185,10 +185,7 @@ impl Session {
         let Some(change) = tally.ref_change(tally.first_version(id)) else {
             return false;
         };
-        let expected = match next_move(tally, &change.name, value) {
-            Some(next) => next.from,
-            None => value,
-        };
+        let expected = next_move(tally, &change.name, value).map_or(value, |next| next.from);
 
         expected.is_some_and(|value| matches!(self.brings_nothing(change, value), Ok(true)))
             || self.has_nothing_left(id)

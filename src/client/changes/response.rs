@@ -23,15 +23,13 @@ pub struct ProposalAnswer {
 
 impl ProposalAnswer {
     pub(crate) fn of(writer: &Writer, id: EntryId) -> Result<Answer<Self>> {
+        let session = writer.session();
         let view = Self {
             id,
             entries: writer.appended().to_vec(),
-            proposal: writer.session().view(id)?,
+            proposal: session.view(id)?,
         };
-        let next = writer
-            .session()
-            .next_step(&view.proposal, Some(writer.member()));
-        let session = writer.session();
+        let next = session.next_step(&view.proposal, Some(writer.member()));
         let notes = notes_on_last_word(session, &view.proposal, writer.member());
         Ok(Answer::yes(view)
             .next(next)

@@ -6,7 +6,6 @@ use crate::client::list::Bounded;
 use crate::client::session::Session;
 use crate::consensus::{Proposal, Slot};
 use crate::id::EntryId;
-use crate::ledger::RefProposal;
 use crate::repo::objects::stacks::Stacks;
 use crate::store::ChangedPaths;
 
@@ -78,31 +77,27 @@ impl Session {
 
     fn as_rival(&self, proposal: &Proposal) -> Rival {
         let tally = &self.loaded.tally;
-        let claim = match tally.content(proposal).as_ref_change() {
-            Some(change) if self.can_follow(change) => self.claimed_files(change),
-            _ => Claim::Everything,
-        };
         Rival {
             first_version: tally.first_version(proposal.id),
             parts: tally.parts(proposal.id).to_vec(),
-            claim,
+            claim: self.claim_of(proposal),
         }
     }
 
-    fn claimed_files(&self, change: &RefProposal) -> Claim {
-        let paths = ChangedPaths::between(self.loaded.objects(), change.from, change.to);
-        let (Ok(paths), Ok((_, charter))) = (paths, self.charter()) else {
-            return Claim::UnknownFiles;
+    fn claim_of(&self, proposal: &Proposal) -> Claim {
+        let change = self.loaded.tally.content(proposal).as_ref_change();
+        let (Some(change), Ok((_, charter))) = (change, self.charter()) else {
+            return Claim::Everything;
         };
-        Claim::Files(paths.without_edits_merged_under(charter))
-    }
-
-    /// Whether a change can be carried to a later decision, if it touches other files.
-    fn can_follow(&self, change: &RefProposal) -> bool {
-        let carries_over = self
-            .charter()
-            .is_ok_and(|(_, charter)| charter.rules().carry_over);
+        // Only such a change can be carried to a later decision, if it touches other files.
         let is_move = change.from.is_some() && change.to.is_some() && !change.rewrite;
-        carries_over && is_move && change.name.as_str().starts_with("refs/heads/")
+        let is_branch = change.name.as_str().starts_with("refs/heads/");
+        if !charter.rules().carry_over || !is_move || !is_branch {
+            return Claim::Everything;
+        }
+        match ChangedPaths::between(self.loaded.objects(), change.from, change.to) {
+            Ok(paths) => Claim::Files(paths.without_edits_merged_under(charter)),
+            Err(_) => Claim::UnknownFiles,
+        }
     }
 }

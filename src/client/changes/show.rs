@@ -188,12 +188,7 @@ fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
 }
 
 /// The changed paths. Empty if the commits are not here: a proposal can be shown without them.
-pub(crate) fn files(session: &Session, id: EntryId) -> Vec<String> {
-    let change = session.loaded.tally.ref_change(id);
-    change.map_or(Vec::new(), |it| paths(session, it.from, it.to))
-}
-
-fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Vec<String> {
+pub(super) fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Vec<String> {
     let objects = session.loaded.objects();
     objects
         .changed_paths(from, to)
@@ -221,24 +216,22 @@ pub(crate) fn charter_difference(tally: &Tally, id: EntryId) -> Vec<String> {
 
 fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
     let report = session.report(id)?;
-    let decision = session.loaded.tally.decision(id);
+    let tally = &session.loaded.tally;
+    let decision = tally.decision(id);
     let proposal = session.view(id)?;
     let files = paths(session, review_base(&proposal), proposal.to);
+    let cited = tally.ref_change(id).into_iter().flat_map(|it| &it.because);
     Ok(AboutProposal {
         is_false: false,
         background: Background::of(session, &proposal)?,
         proposal,
         rounds: Bounded::last(report.rounds, SHOWN),
         opinions: report.opinions,
-        judgements: Bounded::last(judgements(&session.loaded.tally, id), SHOWN),
-        because: session
-            .loaded
-            .tally
-            .ref_change(id)
-            .map_or(Vec::new(), |change| session.cited_answers(change)),
-        parts: parts(&session.loaded.tally, id),
+        judgements: Bounded::last(judgements(tally, id), SHOWN),
+        because: cited.filter_map(|id| session.cited_answer(*id)).collect(),
+        parts: parts(tally, id),
         files: Bounded::first(files, SHOWN),
-        charter_changes: charter_difference(&session.loaded.tally, id),
+        charter_changes: charter_difference(tally, id),
         decision: decision.map(|decision| DecisionView {
             charter: decision.charter,
             round: decision.round,

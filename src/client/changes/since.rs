@@ -106,7 +106,5 @@ pub fn since_up_to(
         difference: (!deletes && !difference.stat.is_empty()).then_some(difference),
         background: Background::of(session, &proposal)?,
     };
-    Ok(Answer::yes(view)
-        .next(next)
-        .notes(session.daily_notes(None)))
+    Ok(session.daily_answer(view, next))
 }

@@ -106,11 +106,6 @@ impl Stacked {
     pub fn is_waiting(&self) -> bool {
         matches!(self.stage, Stage::Waiting | Stage::Failed(_))
     }
-
-    /// The ref that keeps the commit from `git gc`.
-    fn keeper(&self) -> String {
-        format!("refs/stacked/{}", self.id())
-    }
 }
 
 /// The id under which a member's commit waits. The same command again gives the same id.
@@ -133,11 +128,7 @@ impl<'a> StackFiles<'a> {
 
     /// Returns the changes of all members of this clone that wait.
     pub fn waiting(&self) -> Result<Vec<Stacked>> {
-        let mut found = Vec::new();
-        for name in self.names(WAITING)? {
-            found.extend(self.read(WAITING, &name)?);
-        }
-        Ok(found)
+        self.read_all(WAITING)
     }
 
     /// Returns the ids of all stacked changes, sorted.
@@ -189,11 +180,7 @@ impl<'a> StackFiles<'a> {
     }
 
     pub fn branches(&self) -> Result<Vec<BranchRecord>> {
-        let mut found = Vec::new();
-        for name in self.names(BRANCHES)? {
-            found.extend(self.read(BRANCHES, &name)?);
-        }
-        Ok(found)
+        self.read_all(BRANCHES)
     }
 
     pub fn save_branch(&self, record: &BranchRecord) -> Result<()> {
@@ -201,9 +188,10 @@ impl<'a> StackFiles<'a> {
         self.write(BRANCHES, &name, &json_line(record)?)
     }
 
+    /// Moves the ref that keeps the commit from `git gc`.
     fn keep(&self, record: &Stacked, new: Option<Oid>) -> Result<()> {
         let edit = RefEdit {
-            name: record.keeper(),
+            name: format!("refs/stacked/{}", record.id()),
             old: Expect::Any,
             new,
         };
@@ -235,6 +223,14 @@ impl<'a> StackFiles<'a> {
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
             Err(error) => Err(Error::file(&path, error)),
         }
+    }
+
+    fn read_all<T: DeserializeOwned>(&self, directory: &str) -> Result<Vec<T>> {
+        let mut found = Vec::new();
+        for name in self.names(directory)? {
+            found.extend(self.read::<T>(directory, &name)?);
+        }
+        Ok(found)
     }
 
     fn write(&self, directory: &str, name: &str, text: &str) -> Result<()> {

@@ -8,6 +8,7 @@ use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
 use crate::consensus::{Proposal, State};
 use crate::id::EntryId;
+use crate::wording::with_commas;
 
 /// How many open proposals of the author a refusal names.
 const SHOWN: usize = 3;
@@ -25,13 +26,11 @@ pub(crate) fn check_not_withdrawn(writer: &Writer, id: EntryId) -> Result<()> {
     }
     let carried = tally.parts(id).iter().copied();
     let mut with_parts = std::iter::once(id).chain(carried);
-    let Some(withdrawn) = with_parts.find(|id| tally.is_withdrawn(*id)) else {
-        return Ok(());
-    };
-    let Some(proposal) = tally.proposal(withdrawn) else {
-        return Ok(());
-    };
-    Err(refusal(session, id, proposal))
+    let withdrawn = with_parts.find(|id| tally.is_withdrawn(*id));
+    match withdrawn.and_then(|id| tally.proposal(id)) {
+        Some(proposal) => Err(refusal(session, id, proposal)),
+        None => Ok(()),
+    }
 }
 
 /// The refusal to support `asked`, which is `withdrawn` or a batch that carries it.
@@ -56,15 +55,10 @@ fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
             NextStep::Overview,
         ),
         (None, [first, ..]) => {
-            let names: Vec<_> = session
-                .change_ids(&open)
-                .iter()
-                .map(EntryId::short)
-                .collect();
+            let names = with_commas(session.change_ids(&open).iter().map(EntryId::short));
             let subject = &withdrawn.slot.subject;
             let message = format!(
-                "{author} has withdrawn proposal {short}. Still open by {author} for {subject}: {}.",
-                names.join(", ")
+                "{author} has withdrawn proposal {short}. Still open by {author} for {subject}: {names}."
             );
             (message, NextStep::Show(session.change_id(*first)))
         }
