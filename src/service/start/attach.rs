@@ -15,7 +15,6 @@ use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_ST
 use crate::client::session::service::{AUTHORS, PANEL_KEY};
 use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
 use crate::client::setup::install::{Install, Uninstall, install, uninstall};
-use crate::client::setup::join::{Join, join};
 use crate::client::setup::switch_ledger::{Succeed, succeed};
 use crate::client::{Error, Note, Result, parse_name};
 use crate::id::EntryId;
@@ -157,11 +156,7 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     }
     let session = site.session_of(&site.home.panel(link.ledger))?;
     adopt_new_keys(repo, session.charter()?.1)?;
-    let request = Join {
-        genesis: Some(link.ledger.to_string()),
-        ..Join::default()
-    };
-    join(repo, site.context, &request)?;
+    site.join(repo, link.ledger)?;
     let mut notes = Vec::new();
     if let Some(commit) = repo.read(&tracking)?
         && !repo.fast_forward(link.branch, commit)?

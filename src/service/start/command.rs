@@ -111,72 +111,64 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     let health = last_record(&panel)?.health;
     let old_forge = MirrorState::read(&panel.0)?.map(|it| it.url);
     let is_team = matches!(situation, Situation::Team(_));
-    let (mut updated, proposal) = if is_team {
+    let (updated, proposal) = if is_team {
         team::update(site, request, ledger)?
     } else {
         (update::update(site, request, ledger, created)?, None)
     };
+    let (document, charter, mut notes) = (updated.document, updated.charter, updated.notes);
     for other in site.home.panels()? {
         if ssh_agent::renew(&other.home.0, site.host)? {
             Report::request(&other.home.0)?;
         }
     }
-    let deploy_key = deploy_key(&panel, &updated.document)?;
+    let deploy_key = deploy_key(&panel, &document)?;
     run_logins(site, &panel, &request.logins)?;
     let was_untried = panel.is_untried();
     let has_changed =
         created || was_untried || !updated.changes.is_empty() || !request.logins.is_empty();
-    let mut report = await_report(site, (&panel, &updated.document), has_changed)?;
+    let mut report = await_report(site, (&panel, &document), has_changed)?;
     let tried_now = report.tried_since(earlier.as_ref());
     let branch = panel.label()?.map(|it| it.branch).unwrap_or_default();
     if was_untried && report.failure.is_none() && report.proof.holds() {
         StateFile::UNTRIED.remove(&panel.0)?;
-        let address = site.service().start(None, &mut updated.notes)?;
-        let signed = (&updated.charter, &updated.document);
-        let notes = update::connect(site, ledger, &address, &branch, signed)?;
-        updated.notes.extend(notes);
+        let address = site.service().start(None, &mut notes)?;
+        let signed = (&charter, &document);
+        notes.extend(update::connect(site, ledger, &address, &branch, signed)?);
         Report::request(&panel.0)?;
-        report = await_report(site, (&panel, &updated.document), false)?;
+        report = await_report(site, (&panel, &document), false)?;
     }
     for red in health.red_checks() {
         if !tried_now.checks.contains(&red.check)
             && report.proof.checks.remove(&red.check).is_some()
         {
-            updated
-                .notes
-                .push(Note::Install(format!("The service has found that {red}.")));
+            notes.push(Note::Install(format!("The service has found that {red}.")));
         }
     }
-    let reviewers = updated.document.reviewers()?;
-    updated.notes.extend(note_on_others(request, &reviewers));
+    let reviewers = document.reviewers()?;
+    notes.extend(note_on_others(request, &reviewers));
     if has_changed {
-        updated
-            .notes
-            .extend(note_on_logins(site, &updated.document)?);
+        notes.extend(note_on_logins(site, &document)?);
     }
     if let Some(state) = MirrorState::read(&panel.0)?
         && matches!(state.condition, MirrorCondition::Refused { .. })
     {
         let warning = "The mirror is stuck: the forge has refused its last push. For the way out: git quorum next";
-        updated.notes.push(Note::Install(warning.to_owned()));
+        notes.push(Note::Install(warning.to_owned()));
     }
-    if let Some(mirror) = updated.document.mirror() {
-        updated
-            .notes
-            .extend(note_on_mirror(site.repo, &branch, mirror)?);
-        updated
-            .notes
-            .extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
+    if let Some(mirror) = document.mirror() {
+        notes.extend(note_on_mirror(site.repo, &branch, mirror)?);
+        notes.extend(note_on_move(old_forge.as_deref(), mirror, &report.proof));
     }
-    if created && request.mirror.is_none() && updated.document.mirror().is_none() {
-        updated.notes.extend(note_on_remotes(site.repo)?);
+    if created && request.mirror.is_none() && document.mirror().is_none() {
+        notes.extend(note_on_remotes(site.repo)?);
     }
-    if created && site.person.is_none() && check_of(&updated.charter).is_none() {
+    if created && site.person.is_none() && check_of(&charter).is_none() {
         let warning = "No tests run, so a change that breaks them can land. \
                        To name them: git quorum start --check COMMAND";
-        updated.notes.push(Note::Install(warning.to_owned()));
+        notes.push(Note::Install(warning.to_owned()));
     }
-    let cause = find_cause(site, (&panel, &branch), &updated.document, &report.proof)?;
+    let cause = find_cause(site, (&panel, &branch), &document, &report.proof)?;
     let output = last_output(site, &report.proof, &tried_now);
     let authors = request.authors.iter().map(|name| Author {
         name: name.clone(),
@@ -193,10 +185,10 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
         instructed: instructed.files,
         branch: RefName::shorten(&branch).to_owned(),
         reviewers,
-        f: updated.charter.threshold().f,
-        check: check_of(&updated.charter).map(str::to_owned),
+        f: charter.threshold().f,
+        check: check_of(&charter).map(str::to_owned),
         authors: authors.collect(),
-        mirror: updated.document.mirror().map(str::to_owned),
+        mirror: document.mirror().map(str::to_owned),
         deploy_key,
         team: is_team,
         proposal,
@@ -224,7 +216,7 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     } else {
         Answer::yes(view).next(proposal.map(NextStep::Status))
     };
-    Ok(answer.notes(updated.notes).notes(instructed.notes))
+    Ok(answer.notes(notes).notes(instructed.notes))
 }
 
 /// Returns the ledger of this run, whether it is new, and where the line for agents went.

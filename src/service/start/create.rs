@@ -25,7 +25,6 @@ use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
 use crate::client::session::service::PANEL_KEY;
 use crate::client::setup::init::{Init, init_as, refuse_second_ledger};
-use crate::client::setup::join::{Join, join};
 use crate::client::setup::settings::remember;
 use crate::client::setup::switch_ledger::{Succeed, found_successor, succeed};
 use crate::client::{Context, Error, Note, Result, SystemClock, parse_name};
@@ -136,11 +135,7 @@ pub(super) fn successor(site: &Site<'_>, request: &Start, old: EntryId) -> Resul
     let bare = plan.repository(&source, commit, ledger_refspecs(&source)?)?;
     let clone = plan.own_clone(site)?;
     remember(&bare, old, None)?;
-    let request = Join {
-        genesis: Some(old.to_string()),
-        ..Join::default()
-    };
-    join(&clone, site.context, &request)?;
+    site.join(&clone, old)?;
     // `GIT_QUORUM_TIME` must not backdate the genesis, because the notice ends a week after it.
     let context = Context {
         clock: Arc::new(SystemClock::default()),
@@ -248,12 +243,8 @@ impl Plan {
         })
     }
 
-    fn short_branch(&self) -> &str {
-        RefName::shorten(self.branch.as_str())
-    }
-
     fn lines(&self) -> Result<Vec<String>> {
-        let (request, branch) = (&self.request, self.short_branch());
+        let (request, branch) = (&self.request, RefName::shorten(self.branch.as_str()));
         let rule = rule_text(&self.document.reviewers()?, request.check.is_some());
         let mut lines = vec![format!("{branch} will be protected. {rule}")];
         lines.push(match (&request.setup, &request.check) {

@@ -7,7 +7,6 @@ use super::request::Site;
 use super::running::last_record;
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
-use crate::client::setup::join::{Join, join};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::{Repo, remove_all};
@@ -45,12 +44,7 @@ pub(super) fn ensure(
     for old in [&draft, &damaged] {
         remove_all(old).map_err(|error| Error::file(old, error))?;
     }
-    let clone = create(site, panel, remote, &draft)?;
-    let request = Join {
-        genesis: Some(ledger.to_string()),
-        ..Join::default()
-    };
-    join(&clone, site.context, &request)?;
+    site.join(&create(site, panel, remote, &draft)?, ledger)?;
     if path.exists() {
         fs::rename(&path, &damaged).map_err(|error| Error::file(&path, error))?;
     }

@@ -8,7 +8,9 @@ use super::names::OWNER;
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::session::participant::Participant;
+use crate::client::setup::join::{Join, join};
 use crate::client::{Code, Context, Error, NextStep, Result, WriteOptions, parse_name};
+use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::service::daemon::Service;
 use crate::service::panel::context_of_panel;
@@ -130,6 +132,15 @@ impl Site<'_> {
             return Ok(Repo::open_with(directory, git)?);
         }
         Ok(Repo::discover_with(directory, git)?)
+    }
+
+    /// Pins a ledger in a repository.
+    pub(super) fn join(&self, repo: &Repo, ledger: EntryId) -> Result<()> {
+        let request = Join {
+            genesis: Some(ledger.to_string()),
+            ..Join::default()
+        };
+        join(repo, self.context, &request).map(drop)
     }
 
     /// Shows a plan, and fails if the person declines it. With `--owner-key` nobody is asked.

@@ -6,13 +6,13 @@ use super::document::difference;
 use super::own_clone;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
-use super::update::{Updated, next_charter, protected_branch, read_document};
+use super::update::{Updated, next_charter, protected_branch, put_in_use, read_document};
 use crate::client::charter::propose::{ProposeCharter, propose_charter};
 use crate::client::file::create_private_directory;
 use crate::client::session::Session;
 use crate::client::{Result, WriteOptions, Writer, choose_remote};
 use crate::id::EntryId;
-use crate::service::state::{Label, SignedSettings, for_repair};
+use crate::service::state::{SignedSettings, for_repair};
 use crate::wording::with_commas;
 
 /// Sets up the panel. Also returns the proposal that the team must approve, if one is needed.
@@ -94,11 +94,9 @@ pub(super) fn update(
     }
     let mut notes = Vec::new();
     site.service().start(request.port, &mut notes)?;
-    panel.put_in_use(&Label {
-        name: site.name(),
-        // A team may protect only patterns.
-        branch: protected_branch(&charter, &request).unwrap_or_default(),
-    })?;
+    // A team may protect only patterns.
+    let branch = protected_branch(&charter, &request).unwrap_or_default();
+    put_in_use(site, &panel, &branch)?;
     let updated = Updated {
         document,
         charter,

@@ -11,6 +11,7 @@ use super::rename::Rename;
 use super::request::{Site, Start, usage};
 use super::running::{renew_after_failure, save_settings};
 use crate::charter::{Charter, RefName, RefPattern};
+use crate::client::changes::draft::approval;
 use crate::client::changes::overruling::ReviewOptions;
 use crate::client::changes::review::review_with;
 use crate::client::charter::edit::CharterEdit;
@@ -22,7 +23,6 @@ use crate::client::session::Session;
 use crate::client::setup::install::{Install, install};
 use crate::client::{Code, Error, NextStep, Note, Participant, Result, WriteOptions, Writer};
 use crate::id::EntryId;
-use crate::ledger::{Review, Verdict};
 use crate::quote;
 use crate::reader::read_text;
 use crate::service::panel::context_of_panel;
@@ -152,13 +152,8 @@ pub(super) fn update(
     if panel.is_untried() {
         put_in_use(site, &panel, &branch)?;
     } else {
-        notes.extend(connect(
-            site,
-            ledger,
-            &address,
-            &branch,
-            (&charter, &document),
-        )?);
+        let rules = (&charter, &document);
+        notes.extend(connect(site, ledger, &address, &branch, rules)?);
     }
     if !read_document(&panel, signed).is_ok_and(|it| it.text() == document.text()) {
         let file = quote::path(panel.settings());
@@ -246,7 +241,7 @@ pub(super) fn connect(
     attach(site, &link)
 }
 
-fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Result<()> {
+pub(super) fn put_in_use(site: &Site<'_>, panel: &PanelHome, branch: &str) -> Result<()> {
     panel.put_in_use(&Label {
         name: site.name(),
         branch: branch.to_owned(),
@@ -272,12 +267,7 @@ fn amend(site: &Site<'_>, panel: &PanelHome, owner: &Owner, next: NextCharter) -
     let node = writer.session().loaded.tally.dag().charter(proposal);
     let mut options = ReviewOptions::default();
     (options.seen, options.overrides) = (node.map(|it| it.digest.to_string()), true);
-    let review = Review {
-        evidence: Vec::new(),
-        proposal,
-        text: "The owner ran `git quorum start`.".to_owned(),
-        verdict: Verdict::Approve,
-    };
+    let review = approval(proposal, "The owner ran `git quorum start`.");
     review_with(&mut writer, review, &options)?;
     drop(writer);
 
