@@ -1,6 +1,7 @@
 //! Entries and their statements for people.
 
 use crate::client::entry::EntryView;
+use crate::client::excerpt::start_of;
 use crate::ledger::{Statement, Verdict};
 use crate::quote::indented;
 
@@ -28,7 +29,8 @@ pub fn lines(entry: &EntryView) -> String {
 
 /// What an entry says, in one line.
 pub fn summary(entry: &EntryView) -> String {
-    let said: Vec<_> = entry.statements.iter().map(first_line).collect();
+    let texts = entry.statements.iter().map(statement_text);
+    let said = Vec::from_iter(texts.map(|text| start_of(&text, usize::MAX)));
     if !said.is_empty() {
         said.join("; ")
     } else if entry.seq == 0 {
@@ -38,11 +40,6 @@ pub fn summary(entry: &EntryView) -> String {
     } else {
         "relays entries of others".to_owned()
     }
-}
-
-fn first_line(statement: &Statement) -> String {
-    let text = statement_text(statement);
-    text.lines().next().unwrap_or_default().to_owned()
 }
 
 /// A statement. The first line says what it does; more lines hold its text.

@@ -26,50 +26,41 @@ pub fn event_text(event: &Event) -> String {
         None => String::new(),
     };
     let reason = &event.reason;
+    let (line, continued) = (quote::line(reason), quote::continued(reason));
     match event.kind {
         EventKind::Proposed if !reason.is_empty() => format!("{reason}{by}: {title}"),
         EventKind::Proposed => format!("proposed{by}: {title}"),
         EventKind::Approved => format!("approved{by}: {title}"),
-        EventKind::Checking => format!("checking {title}: {}", quote::continued(reason)),
-        EventKind::Checked => format!("checked {title}: {}", quote::continued(reason)),
-        EventKind::Unchecked => format!("could not check {title}: {}", quote::continued(reason)),
+        EventKind::Checking => format!("checking {title}: {continued}"),
+        EventKind::Checked => format!("checked {title}: {continued}"),
+        EventKind::Unchecked => format!("could not check {title}: {continued}"),
         EventKind::Rejected if reason.is_empty() => format!("rejected{by}: {title}"),
-        EventKind::Rejected => format!("rejected{by}: {title} ({})", quote::line(reason)),
-        EventKind::Commented => format!("comment{by}: {title} ({})", quote::line(reason)),
+        EventKind::Rejected => format!("rejected{by}: {title} ({line})"),
+        EventKind::Commented => format!("comment{by}: {title} ({line})"),
         EventKind::Asked => format!("asked{by}: {title}"),
         EventKind::Decided => format!("decided: {title}"),
         EventKind::Landed => format!("landed: {title}"),
         EventKind::Contained => format!("contained in its ref already: {title}"),
         EventKind::Lost => {
-            let what = event
-                .obstacle
-                .clone()
-                .unwrap_or_else(|| format!("is {reason}"));
+            let what = event.obstacle.clone().unwrap_or(format!("is {reason}"));
             format!("your proposal {what}: {title}; `git quorum next` says more")
         }
-        EventKind::Failing => format!(
-            "your proposal fails a check: {title} ({}); `git quorum next` says more",
-            quote::line(reason)
-        ),
-        EventKind::Failed if !id.is_empty() => format!("{title}: {}", quote::continued(reason)),
-        EventKind::Failed => format!(
-            "failed{by}, and is tried again: {}",
-            quote::continued(reason)
-        ),
+        EventKind::Failing => {
+            format!("your proposal fails a check: {title} ({line}); `git quorum next` says more")
+        }
+        EventKind::Failed if !id.is_empty() => format!("{title}: {continued}"),
+        EventKind::Failed => format!("failed{by}, and is tried again: {continued}"),
         EventKind::Started => format!("serving; {reason}"),
-        EventKind::Stopped => format!("stopped: {}", quote::continued(reason)),
+        EventKind::Stopped => format!("stopped: {continued}"),
         EventKind::Reviewing => format!("review{by} begins: {title}"),
         EventKind::Reviewed => format!("review{by} says {reason}: {title}"),
-        EventKind::Unreviewed => format!("no review{by}: {title}: {}", quote::continued(reason)),
-        EventKind::NeedsPerson => format!(
-            "needs the owner: {title} ({}); `git quorum next` says what to do",
-            quote::line(reason)
-        ),
-        EventKind::Red | EventKind::Green | EventKind::Replacing | EventKind::Removing => {
-            quote::continued(reason)
+        EventKind::Unreviewed => format!("no review{by}: {title}: {continued}"),
+        EventKind::NeedsPerson => {
+            format!("needs the owner: {title} ({line}); `git quorum next` says what to do")
         }
-        EventKind::Mirrored | EventKind::Diverged => quote::line(reason),
-        EventKind::Unmirrored => format!("not mirrored: {}", quote::continued(reason)),
+        EventKind::Red | EventKind::Green | EventKind::Replacing | EventKind::Removing => continued,
+        EventKind::Mirrored | EventKind::Diverged => line,
+        EventKind::Unmirrored => format!("not mirrored: {continued}"),
         EventKind::Recovered => "works again".to_owned(),
     }
 }

@@ -3,7 +3,6 @@
 use crate::cli::style::{Role, Text};
 use crate::client::Bounded;
 use crate::client::evidence::fault::FaultView;
-use crate::consensus::VoteRef;
 use crate::wording::{fault_kind, fault_rule};
 
 /// The first faults in a line each, and how to see more of them.
@@ -29,12 +28,8 @@ pub fn line(view: &FaultView) -> Text {
 
 /// The votes that prove a fault, in a line each.
 pub fn votes(view: &FaultView) -> impl Iterator<Item = Text> + '_ {
-    view.fault.votes.iter().map(vote_line)
-}
-
-fn vote_line(vote: &VoteRef) -> Text {
-    Text::from(format!(
-        "    entry {}, statement {}, commit {}",
-        vote.entry, vote.statement, vote.commit
-    ))
+    view.fault.votes.iter().map(|vote| {
+        let (entry, statement, commit) = (vote.entry, vote.statement, vote.commit);
+        format!("    entry {entry}, statement {statement}, commit {commit}").into()
+    })
 }

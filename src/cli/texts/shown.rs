@@ -120,16 +120,21 @@ impl Page {
     }
 
     fn add_judgement(&mut self, judgement: &JudgementView, version: EntryId) {
-        let (what, words, limit) = match &judgement.statement {
+        let limit = match &judgement.statement {
+            Statement::Review(review) if review.verdict == Verdict::Approve => SUPPORT_CHARS,
+            Statement::Check(check) if check.passed => SUPPORT_CHARS,
+            _ => TEXT_CHARS,
+        };
+        let (what, words) = match &judgement.statement {
             Statement::Review(review) => {
                 let words = quote::indented(&review.text) + &entry::evidence(&review.evidence);
                 let adds_nothing = words.is_empty() && !judgement.is_taken_back;
                 match review.verdict {
                     // The proposal's summary already names all approvers.
                     Verdict::Approve if adds_nothing && !self.is_full => return,
-                    Verdict::Approve => ("approves".to_owned(), words, SUPPORT_CHARS),
-                    Verdict::Reject => ("rejects".to_owned(), words, TEXT_CHARS),
-                    Verdict::Abstain => ("abstains".to_owned(), words, TEXT_CHARS),
+                    Verdict::Approve => ("approves".to_owned(), words),
+                    Verdict::Reject => ("rejects".to_owned(), words),
+                    Verdict::Abstain => ("abstains".to_owned(), words),
                 }
             }
             Statement::Check(check) => {
@@ -137,10 +142,10 @@ impl Page {
                 if is_old && check.passed && !self.is_full {
                     return;
                 }
-                let text = if check.passed {
-                    quote::indented(&check.text)
+                let (result, text) = if check.passed {
+                    ("passes", quote::indented(&check.text))
                 } else {
-                    self.start_and_end(&check.text)
+                    ("fails", self.start_and_end(&check.text))
                 };
                 let mut words = text + &entry::evidence(&check.evidence);
                 if self.is_full
@@ -148,32 +153,15 @@ impl Page {
                 {
                     words += &format!("\n    log: SHA-256 {log}");
                 }
-                let (result, limit) = if check.passed {
-                    ("passes", SUPPORT_CHARS)
-                } else {
-                    ("fails", TEXT_CHARS)
-                };
                 let on = if is_old { " on another version" } else { "" };
-                (
-                    format!("reports that {} {result}{on}", check.name),
-                    words,
-                    limit,
-                )
+                (format!("reports that {} {result}{on}", check.name), words)
             }
-            Statement::Comment(comment) => (
-                "comments".to_owned(),
-                quote::indented(&comment.text),
-                TEXT_CHARS,
-            ),
-            Statement::Override(_) => {
-                ("overrides the quorum".to_owned(), String::new(), TEXT_CHARS)
+            Statement::Comment(comment) => ("comments".to_owned(), quote::indented(&comment.text)),
+            Statement::Override(_) => ("overrides the quorum".to_owned(), String::new()),
+            Statement::Overrule(overrule) => {
+                (format!("overrules {}", overrule.member), String::new())
             }
-            Statement::Overrule(overrule) => (
-                format!("overrules {}", overrule.member),
-                String::new(),
-                TEXT_CHARS,
-            ),
-            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new(), TEXT_CHARS),
+            Statement::Withdraw(_) => ("withdraws it".to_owned(), String::new()),
             Statement::Propose(_)
             | Statement::ProposeCharter(_)
             | Statement::ProposeAnswer(_)
