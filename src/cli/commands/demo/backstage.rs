@@ -5,10 +5,9 @@ use std::fs;
 use std::path::Path;
 
 use super::cue::Cue;
-use super::failed;
 use super::liar::LIAR;
 use super::play::Play;
-use super::stage::SERVER;
+use super::stage::{SERVER, failed};
 use crate::cli::Failure;
 use crate::id::EntryId;
 

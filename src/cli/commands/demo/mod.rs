@@ -19,11 +19,10 @@ use serde_json::{Map, Value, json};
 
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
-use crate::client::Code;
 use crate::quote::shell_word;
 use janitor::Janitor;
 use play::Play;
-use stage::Stage;
+use stage::{Stage, failed};
 
 /// Show how it works, in a temporary directory.
 ///
@@ -157,12 +156,6 @@ fn run_panel(keep: bool) -> CommandResult {
 
 fn no_directory(e: std::io::Error) -> Failure {
     failed(format!("no temporary directory: {e}"))
-}
-
-/// A failure of the demonstration.
-fn failed(what: impl Into<String>) -> Failure {
-    Failure::of_code(Code::DemoFailed, what)
-        .hint("run it again with --keep to look into its directory")
 }
 
 fn closing(steps: usize, start: Instant, explore: &[Vec<String>]) -> String {

@@ -8,8 +8,7 @@ use serde::Serialize;
 use serde_json::{Value, json};
 
 use super::cue::{Cue, Run, StoryStep};
-use super::failed;
-use super::stage::{Ran, SERVER, Stage};
+use super::stage::{Ran, SERVER, Stage, failed};
 use crate::cli::output::print_line;
 use crate::cli::{Failure, progress, shell};
 use crate::id::EntryId;

@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use super::cue::{Cue, Tool};
-use super::failed;
 use crate::cli::{Failure, clean};
+use crate::client::Code;
 
 /// The name of the server's repository in the directory.
 pub const SERVER: &str = "server.git";
@@ -134,4 +134,10 @@ fn place(who: &str) -> &str {
         "" => ".",
         agent => agent,
     }
+}
+
+/// A failure of the demonstration.
+pub fn failed(what: impl Into<String>) -> Failure {
+    Failure::of_code(Code::DemoFailed, what)
+        .hint("run it again with --keep to look into its directory")
 }
