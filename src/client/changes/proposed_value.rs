@@ -159,6 +159,9 @@ impl Order<'_> {
                 ready.wanted.title = subject;
             }
             ready.wanted.text = whole.text(&ready.wanted.title, intent.description.as_deref());
+            if let (Some(end), None) = (ready.wanted.title.find('\n'), &intent.description) {
+                ready.wanted.title.truncate(end);
+            }
         }
         if let Some(id) = self.open_already(writer, &branch, &ready.wanted, squashes)? {
             return Ok(Some(Prepared::Open(id)));

@@ -74,6 +74,11 @@ impl<'a> Squash<'a> {
     /// Returns the text of the proposal. It credits the authors of all commits but the first.
     pub fn text(&self, title: &str, description: Option<&str>) -> String {
         let (mut people, mut messages) = (Vec::<String>::new(), Vec::new());
+        // Like `git commit -m`, a title may be a whole message.
+        let subject = title.lines().next().unwrap_or_default();
+        if subject != title && description.is_none() {
+            messages.push(Message::parse(&title.replacen('\n', "\n\n", 1)));
+        }
         for commit in &self.commits {
             messages.push(Message::parse(&commit.message));
             let person = person(commit.header("author").unwrap_or_default());
@@ -87,7 +92,7 @@ impl<'a> Squash<'a> {
         }
         let mut co_authors = people.split_off(people.len().min(1));
         co_authors.retain(|person| is_well_formed(&format!("{person} 0 +0000")));
-        compose(title, description, &messages, &co_authors)
+        compose(subject, description, &messages, &co_authors)
     }
 
     /// Returns whose commits the branch has merged, if later merges of theirs need those commits.

@@ -32,6 +32,10 @@ pub(super) fn keeping_command(repo: &Repo, name: &str, commit: Oid) -> Result<St
         "switch -c"
     };
     let mut command = format!("git {create} NAME && ");
+    if matches!(repo.resolve("MERGE_HEAD"), Ok(Some(_))) {
+        // Git switches no branch during a merge. The commit has all that is staged.
+        command.insert_str(0, "git reset -q && ");
+    }
     if repo.is_committing_paths() {
         // A plain reset would drop what else she has staged.
         command += &index_command(repo, whole).map_err(unreadable)?;

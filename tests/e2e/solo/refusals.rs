@@ -141,3 +141,56 @@ fn an_empty_fix_gets_the_finding_again_and_its_dispute_reaches_the_owner() {
     solo.works(command_in(&again, "git quorum comment"));
     assert_eq!(solo.sh("git quorum propose --wait").code, 9);
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_hint_after_a_refused_commit_of_a_resolved_merge_lands_the_resolution() {
+    let solo = started_after("true");
+    for (name, commit) in [
+        ("one", "commit -am Merge"),
+        ("two", "add . && git commit -m Merge"),
+    ] {
+        solo.works(&format!(
+            "git switch -qc side-{name} && echo side >{name} && git add . && git commit -qm Side"
+        ));
+        solo.lands(name);
+        let line =
+            format!("git switch -q main; git merge side-{name}; echo both >{name} && git {commit}");
+        let refusal = solo.sh(&line).err;
+        solo.works(&command_in(&refusal, "hint: git ")["hint: ".len()..].replace("NAME", name));
+        assert_eq!(solo.works(&format!("git show main:{name}")), "both\n");
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_whole_message_as_the_title_of_a_squash_keeps_its_trailers_last() {
+    let solo = started_after("true");
+    solo.write("one", "fine\n");
+    solo.app.commit("two", "fine\n");
+    solo.app
+        .ok(&["propose", "--wait", "-m", "Both\n\nWhy.\n\nFixes: 7"]);
+    let message = solo.works("git log -1 --format=%B main");
+    assert_eq!(
+        message.trim_end(),
+        "Both\n\nWhy.\n\n* one\n\n* two\n\nFixes: 7"
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn she_can_skip_her_own_hooks_once_and_the_reviewers_still_judge() {
+    let solo = started_after(
+        "printf '#!/bin/sh\\nexit 1\\n' >.git/hooks/pre-push && chmod +x .git/hooks/pre-push",
+    );
+    let skipping = "git -c core.hooksPath=/dev/null quorum propose --wait";
+    solo.write("code", "bug\n");
+    assert_has(
+        &solo.sh("git quorum propose --wait").err,
+        "pre-push hook refuses",
+    );
+    let rejected = solo.sh(skipping);
+    assert_eq!(rejected.code, 6, "{}{}", rejected.out, rejected.err);
+    solo.app.commit("code", "fine\n");
+    assert_has(&solo.works(skipping), "landed as");
+}
