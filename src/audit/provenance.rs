@@ -6,6 +6,7 @@ pub(crate) const PROGRAM: &str = "program: ";
 pub(crate) const MODEL: &str = "model: ";
 pub(crate) const NOT_READ: &str = "not read: ";
 pub(crate) const NOT_READ_BY: &str = "not read by: ";
+pub(crate) const STAND_IN: &str = "stand-in for: ";
 
 /// The program that made a review. Its signer claims this, and nothing checks it.
 pub(crate) struct Provenance {
@@ -17,6 +18,8 @@ pub(crate) struct Provenance {
     pub not_read: Vec<String>,
     /// The other reviewers of its panel that gave no result, each with the cause.
     pub not_read_by: Vec<String>,
+    /// The reviewer in whose place the program has read.
+    pub stands_in_for: Option<String>,
 }
 
 impl Provenance {
@@ -27,6 +30,7 @@ impl Provenance {
             model: values(evidence, MODEL).next(),
             not_read: values(evidence, NOT_READ).collect(),
             not_read_by: values(evidence, NOT_READ_BY).collect(),
+            stands_in_for: values(evidence, STAND_IN).next(),
         })
     }
 }

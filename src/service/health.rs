@@ -3,7 +3,7 @@
 //! `propose --wait`, `status`, `next`, `doctor` and the dashboard all show this one value. It comes
 //! from the panel's files and locks, so it also tells of a service that cannot speak for itself.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{ErrorKind, Write as _};
 use std::path::Path;
 use std::time::Duration;
@@ -12,14 +12,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::successor::replaced_changes;
 use crate::client::{Code, Error, NextStep, Result, has_service, pinned_ledger};
+use crate::consensus::Tally;
 use crate::http;
-use crate::id::Digest;
+use crate::id::{Digest, EntryId};
 use crate::repo::Repo;
 use crate::service::mirror::MirrorState;
 use crate::service::panel::Report;
 use crate::service::state::directory::{Recorded, is_served};
-use crate::service::state::{Health, Home, PanelHome, RunningJob, StateFile};
+use crate::service::state::memory::usage_by_change;
+use crate::service::state::{Health, Home, PanelHome, RunningJob, StateFile, Usage};
 
 /// After how long without a response the service counts as frozen.
 const FROZEN_AFTER: Duration = Duration::from_secs(3);
@@ -43,6 +46,9 @@ pub(crate) struct PanelHealth {
     /// The subjects of the notices that the owner has dismissed.
     #[serde(skip)]
     pub dismissed: BTreeSet<Digest>,
+    /// What reviewers have used for each change of the last week.
+    #[serde(skip)]
+    usage: BTreeMap<EntryId, Usage>,
 }
 
 /// The content of [`StateFile::DISMISSED`].
@@ -114,6 +120,9 @@ impl PanelHealth {
             health.work = recorded.health;
             health.failures.extend(recorded.failures);
             health.mirror = health.or_failure(MirrorState::read(directory))?;
+            health.usage = health
+                .or_failure(usage_by_change(directory))?
+                .unwrap_or_default();
             health.warm_off = health.or_failure(StateFile::WARM_OFF.read(directory))?;
         }
         Ok(health)
@@ -127,6 +136,7 @@ impl PanelHealth {
             mirror: None,
             warm_off: None,
             dismissed: BTreeSet::new(),
+            usage: BTreeMap::new(),
         }
     }
 
@@ -143,6 +153,18 @@ impl PanelHealth {
         let ids = [Some(view.change_id), view.status.open_batch];
         let all = self.work.jobs.iter();
         all.filter(move |job| job.change.is_some() && ids.contains(&job.change))
+    }
+
+    /// Returns whether a reviewer reads a change.
+    pub fn is_reading(&self, view: &ProposalView) -> bool {
+        self.jobs_on(view).any(|job| job.check.is_none())
+    }
+
+    /// Returns what reviewers have used for a change and those that it replaces. `None` without a run.
+    pub fn usage_of(&self, tally: &Tally, change: EntryId) -> Option<Usage> {
+        let versions = replaced_changes(tally, change).chain([change]);
+        let sum: Usage = versions.filter_map(|it| self.usage.get(&it).copied()).sum();
+        (sum.runs > 0).then_some(sum)
     }
 
     /// Returns a failure, if the panel neither works nor waits for a known time.

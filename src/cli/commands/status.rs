@@ -90,7 +90,7 @@ pub fn run(args: StatusArgs) -> CommandResult {
                 .notes
                 .retain(|note| !matches!(note, Note::Charter(_)));
         }
-        texts::plain_status::lines(&session, &answer.view)?
+        texts::plain_status::lines(&session, &answer.view, panel.as_ref())?
     } else if args.mine {
         with_pending(proposals_text(&answer.view), &owed)
     } else {

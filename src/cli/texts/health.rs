@@ -6,7 +6,8 @@ use crate::cli::style::{Role, Text};
 use crate::client::changes::proposal::ProposalView;
 use crate::quote;
 use crate::service::health::{PanelHealth, PanelState};
-use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob};
+use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob, Usage};
+use crate::wording::counted;
 
 /// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
 /// All times in this file are in seconds since 1970.
@@ -20,6 +21,9 @@ pub fn lines(health: &PanelHealth, now: u64) -> Text {
     let reviewers = health.work.reviewers.iter();
     let without_job = reviewers.filter(|(_, it)| it.state != ReviewerState::Reviewing);
     details.extend(without_job.map(|(name, it)| reviewer(name, it, now)));
+    if health.work.week.runs > 0 {
+        details.push(usage(&health.work.week, "of reviewers this week"));
+    }
     details.extend(health.work.main.iter().map(ToString::to_string));
     if let Some(mirror) = &health.mirror {
         details.push(format!("since {}, {}", mirror.since, mirror.describe()));
@@ -42,6 +46,19 @@ pub fn duration(seconds: u64) -> String {
         7200..172_800 => format!("{} h", seconds / 3600),
         _ => format!("{} days", seconds / 86_400),
     }
+}
+
+/// Says what reviewers have used. `which` follows the number of runs.
+pub fn usage(usage: &Usage, which: &str) -> String {
+    let mut parts = vec![format!("{} {which}", counted(usage.runs as usize, "run"))];
+    match usage.input_tokens.saturating_add(usage.output_tokens) {
+        0 => {}
+        tokens @ ..10_000 => parts.push(format!("{tokens} tokens")),
+        tokens @ ..1_000_000 => parts.push(format!("{}k tokens", tokens / 1000)),
+        tokens => parts.push(format!("{:.1}M tokens", tokens as f64 / 1e6)),
+    }
+    parts.extend(usage.cost.map(|dollars| format!("${dollars:.2}")));
+    parts.join(" · ")
 }
 
 pub fn state(state: &PanelState) -> String {
@@ -68,6 +85,12 @@ pub fn work_on(health: &PanelHealth, view: &ProposalView, now: u64) -> Option<St
         return Some(state(&health.state));
     }
     let mut parts = Vec::from_iter(health.jobs_on(view).map(|it| job(it, now)));
+    if let Some(other) = health.work.waiting.get(&view.change_id) {
+        let other = other.short();
+        parts.push(format!(
+            "it waits a few minutes at most for {other}, which changes the same files"
+        ));
+    }
     for (name, it) in &health.work.reviewers {
         if it.retry_at.is_some() && view.missing.contains(name) {
             parts.push(reviewer(name, it, now));

@@ -1,5 +1,6 @@
 //! `status` in a clone of `start`: the branch and the changes, without the protocol.
 
+use super::health;
 use super::proposal::heading;
 use crate::charter::RefName;
 use crate::cli::style::Text;
@@ -8,10 +9,11 @@ use crate::client::changes::progress::{Progress, Stage};
 use crate::client::overview::Overview;
 use crate::client::{Result, Session};
 use crate::quote;
+use crate::service::health::PanelHealth;
 use crate::wording::with_and;
 
 /// Returns the value of each branch, and two lines for each change that has not landed.
-pub fn lines(session: &Session, view: &Overview) -> Result<Vec<Text>> {
+pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) -> Result<Vec<Text>> {
     let mut lines = Vec::new();
     for (name, value) in session.protected_branches()? {
         let name = RefName::shorten(name.as_str());
@@ -42,7 +44,11 @@ pub fn lines(session: &Session, view: &Overview) -> Result<Vec<Text>> {
                 format!(" ({branch})")
             });
         }
+        let usage = panel.and_then(|it| it.usage_of(&session.loaded.tally, change.change_id));
         text.push_str(&format!("\n    {}", state(&Progress::of(session, change)?)));
+        if let Some(usage) = usage {
+            text.push_str(&format!(" ({})", health::usage(&usage, "of reviewers")));
+        }
         lines.push(text);
     }
     if view.proposals.more + view.waiting_for_authors.more + view.lost.more > 0 {

@@ -4,6 +4,7 @@ use super::health::work_on;
 use crate::charter::RefName;
 use crate::cli::panel_health::now;
 use crate::cli::style::{Role, Text};
+use crate::client::changes::findings::Finding;
 use crate::client::changes::progress::{Complaint, Progress, Stage};
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
@@ -16,6 +17,9 @@ use crate::wording::with_and;
 
 /// How many findings of one reviewer are printed.
 const FINDINGS_SHOWN: usize = 10;
+
+/// How many findings that do not block are printed.
+const NOTES_SHOWN: usize = 5;
 
 /// How many uncommitted paths are named.
 const PATHS_SHOWN: usize = 3;
@@ -59,8 +63,17 @@ pub fn summary(progress: &Progress, panel: Option<&PanelHealth>) -> String {
     for complaint in &progress.complaints {
         lines.extend(complaint_lines(complaint, view.change_id));
     }
+    if progress.stage == Stage::Landed {
+        lines.push(landed(progress));
+    }
+    for note in progress.notes.iter().take(NOTES_SHOWN) {
+        lines.push(format!("{} notes: {}", note.member, finding(&note.finding)));
+    }
+    if progress.notes.len() > NOTES_SHOWN {
+        lines.push(format!("see all notes with: git quorum show {id} --full"));
+    }
     match progress.stage {
-        Stage::Landed => lines.push(landed(progress)),
+        Stage::Landed => {}
         Stage::Pending => {
             let work = panel.and_then(|health| work_on(health, view, now()));
             let why = work.unwrap_or_else(|| pending(view));
@@ -106,6 +119,9 @@ fn landed(progress: &Progress) -> String {
     for absent in &progress.not_read_by {
         parts.push(format!("not read by {}", quote::line(absent)));
     }
+    for reviewer in &progress.stood_in_for {
+        parts.push(format!("a stand-in read for {}", quote::line(reviewer)));
+    }
     let conditions = view.conditions.iter();
     let checks = conditions.filter(|it| it.kind == ConditionKind::Check && it.satisfied);
     let passed: Vec<_> = checks.filter_map(|it| it.name.as_ref()).collect();
@@ -122,6 +138,9 @@ fn pending(view: &ProposalView) -> String {
             "it is approved, and waits for its turn".to_owned()
         }
         Some(Blocker::Landing) => "it is decided, and waits to land".to_owned(),
+        Some(Blocker::Objection) if !view.rejections.is_empty() => {
+            "a finding is disputed".to_owned()
+        }
         Some(Blocker::Stack) => "it is proposed next".to_owned(),
         _ => format!("it needs {} from {}", view.needs, with_and(&view.missing)),
     };
@@ -141,17 +160,18 @@ fn complaint_lines(complaint: &Complaint, id: EntryId) -> Vec<String> {
         return vec![format!("{start} {text}")];
     }
     let mut lines = Vec::new();
-    for finding in complaint.findings.iter().take(FINDINGS_SHOWN) {
-        let line = finding.line.map(|it| format!(":{it}")).unwrap_or_default();
-        let what = finding.what.replacen(". When: ", " When: ", 1);
-        let what = quote::line(&what.replacen(" When: ", ". ", 1));
-        lines.push(format!(
-            "{start} {}{line} {what}",
-            quote::path(&finding.file)
-        ));
+    for it in complaint.findings.iter().take(FINDINGS_SHOWN) {
+        lines.push(format!("{start} {}", finding(it)));
     }
     if complaint.findings.len() > FINDINGS_SHOWN {
         lines.push(format!("{start} see more with: git quorum show {id}"));
     }
     lines
+}
+
+fn finding(finding: &Finding) -> String {
+    let line = finding.line.map(|it| format!(":{it}")).unwrap_or_default();
+    let what = finding.what.replacen(". When: ", " When: ", 1);
+    let what = quote::line(&what.replacen(" When: ", ". ", 1));
+    format!("{}{line} {what}", quote::path(&finding.file))
 }

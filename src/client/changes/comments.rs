@@ -2,19 +2,39 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::notices::Notice;
 use super::proposal::ProposalView;
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{State, Subject};
+use crate::consensus::{State, Subject, Tally};
 use crate::id::EntryId;
-use crate::ledger::Entry;
+use crate::ledger::{Entry, Statement};
 
 /// A comment in short.
 pub(crate) struct ShortComment<'a> {
     pub entry: &'a Entry,
     /// The start of its text.
     pub start: String,
+}
+
+/// Returns all that the owners have signed, each with its owner.
+pub(crate) fn statements_of_owners<'a>(
+    tally: &'a Tally,
+    charter: &Charter,
+) -> Vec<(&'a MemberName, &'a Statement)> {
+    let (dag, mut found) = (tally.dag(), Vec::new());
+    let names = charter.members().iter().map(|it| &it.name);
+    for owner in names.filter(|it| charter.is_owner(it)) {
+        let (mut lane, mut seen) = (dag.tips(owner), BTreeSet::new());
+        while let Some(entry) = lane.pop().map(|index| dag.entry(index)) {
+            if entry.member == *owner && seen.insert(entry.id) {
+                lane.extend(&entry.parents);
+                found.extend(entry.statements.iter().map(|it| (&entry.member, it)));
+            }
+        }
+    }
+    found
 }
 
 impl Session {
@@ -41,6 +61,7 @@ impl Session {
     ) -> Vec<ShortComment<'_>> {
         let dag = self.loaded.tally.dag();
         let mut comments = self.comments_on(proposal.id);
+        comments.retain(|it| !matches!(Notice::parse(&it.start), Some(Notice::HoldsApproval(_))));
         comments.sort_by_key(|comment| (comment.entry.seq, comment.entry.id));
         let mut last: BTreeMap<_, _> = comments
             .into_iter()

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::charter::MemberName;
 use crate::client::session::Session;
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Review, Statement, Verdict};
 
@@ -79,25 +80,27 @@ impl std::fmt::Display for Finding {
     }
 }
 
+/// Returns each member's latest review of a change.
+pub(crate) fn latest_reviews(tally: &Tally, id: EntryId) -> Vec<(MemberName, &Review)> {
+    let (dag, first) = (tally.dag(), tally.first_version(id));
+    let mut reviews = Vec::new();
+    for opinion in tally.opinions(id) {
+        let Some(entry) = dag.find(opinion.entry) else {
+            continue;
+        };
+        let mut statements = dag.entry(entry).statements.iter().rev();
+        let review = statements.find_map(|statement| match statement {
+            Statement::Review(it) if tally.first_version(it.proposal) == first => Some(it),
+            _ => None,
+        });
+        reviews.extend(review.map(|review| (opinion.member, review)));
+    }
+    reviews
+}
+
 impl Session {
-    /// Returns each member's latest review of a change.
     pub(crate) fn latest_reviews(&self, id: EntryId) -> Vec<(MemberName, &Review)> {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let mut reviews = Vec::new();
-        for opinion in tally.opinions(id) {
-            let Some(entry) = dag.find(opinion.entry) else {
-                continue;
-            };
-            let mut statements = dag.entry(entry).statements.iter().rev();
-            let review = statements.find_map(|statement| match statement {
-                Statement::Review(it) if self.change_id(it.proposal) == self.change_id(id) => {
-                    Some(it)
-                }
-                _ => None,
-            });
-            reviews.extend(review.map(|review| (opinion.member, review)));
-        }
-        reviews
+        latest_reviews(&self.loaded.tally, id)
     }
 
     /// Returns the findings in the standing rejections of a change, the blocking ones first.

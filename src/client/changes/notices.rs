@@ -16,6 +16,8 @@ pub(crate) enum Notice<'a> {
     CouldNotReview(&'a str),
     /// A check had no result. The text has its name, the reason, and what was tested.
     CouldNotCheck(&'a str),
+    /// A reviewer program approves with this text, but another one rejects.
+    HoldsApproval(&'a str),
     /// The program of this reviewer does not run.
     Pause(&'a str),
     /// It runs again.
@@ -29,6 +31,7 @@ impl<'a> Notice<'a> {
             Self::NeedsPerson(rest) => ("needs the person: ", rest),
             Self::CouldNotReview(rest) => ("could not review: ", rest),
             Self::CouldNotCheck(rest) => ("could not check ", rest),
+            Self::HoldsApproval(rest) => ("holds its approval: ", rest),
             Self::Pause(rest) => ("pause reviewer: ", rest),
             Self::Resume(rest) => ("resume reviewer: ", rest),
         }
@@ -40,6 +43,7 @@ impl<'a> Notice<'a> {
             Self::NeedsPerson,
             Self::CouldNotReview,
             Self::CouldNotCheck,
+            Self::HoldsApproval,
             Self::Pause,
             Self::Resume,
         ];
@@ -65,16 +69,25 @@ const SHOWN_CHARS: usize = 200;
 
 /// Returns whether the author of a change has commented on it after the entry with a rejection or failure.
 pub(crate) fn is_disputed(tally: &Tally, change: EntryId, rejection: EntryId) -> bool {
+    !replies(tally, change, rejection).is_empty()
+}
+
+/// Returns the texts of these comments.
+pub(crate) fn replies(tally: &Tally, change: EntryId, rejection: EntryId) -> Vec<&str> {
     let dag = tally.dag();
     let (Some(proposal), Some(rejection)) = (tally.proposal(change), dag.find(rejection)) else {
-        return false;
+        return Vec::new();
     };
     tally
         .versions(change)
         .flat_map(|version| tally.comments(version))
         .filter(|(entry, _)| entry.member == proposal.author)
-        .filter_map(|(entry, _)| dag.find(entry.id))
-        .any(|comment| dag.reaches(rejection, comment))
+        .filter(|(entry, _)| {
+            dag.find(entry.id)
+                .is_some_and(|it| dag.reaches(rejection, it))
+        })
+        .map(|(_, comment)| comment.text.as_str())
+        .collect()
 }
 
 /// Returns why a change waits for the owner, and who says so. A later review ends that.

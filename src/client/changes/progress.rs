@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attention::{NeedKind, need_of_change, owner_of};
+use super::finding_state::{TrackedFinding, findings_of, held_approvals};
 use super::findings::Finding;
 use super::notices::is_disputed;
 use super::objection::failures;
@@ -71,6 +72,17 @@ pub(crate) struct Progress {
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     #[schemars(default)]
     pub not_read_by: BTreeSet<String>,
+    /// The reviewers in whose place a stand-in has read it.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    #[schemars(default)]
+    pub stood_in_for: BTreeSet<String>,
+    /// The open findings that do not block. Absent while it is pending.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(default)]
+    pub notes: Vec<TrackedFinding>,
+    /// Whether a voter has said nothing yet about a change that another one rejects.
+    #[serde(skip)]
+    pub may_get_findings: bool,
     /// The rejections and the failed checks that stop it.
     pub complaints: Vec<Complaint>,
     /// Why it needs the owner. Absent in other stages.
@@ -114,14 +126,19 @@ impl Progress {
             complaints: Vec::new(),
             commit: None,
             not_read_by: BTreeSet::new(),
+            stood_in_for: BTreeSet::new(),
+            notes: Vec::new(),
+            may_get_findings: stage == Stage::Objection && has_silent_voter(session, deciding)?,
             proposal: proposal.clone(),
             built_on: built_on.clone(),
         };
         match stage {
             Stage::Landed => progress.add_landing(session),
-            Stage::Pending => {}
+            Stage::Pending => return Ok(progress),
             _ => progress.complaints = complaints(session, deciding)?,
         }
+        progress.notes = findings_of(&session.loaded.tally, session.charter()?.1, deciding.id);
+        progress.notes.retain(TrackedFinding::is_open_note);
         Ok(progress)
     }
 
@@ -132,9 +149,10 @@ impl Progress {
         let own = of_tools.get(&view.change_id).map(|it| it.commit);
         self.commit = session.decided_value(view.id).map(|to| own.unwrap_or(to));
         for (_, review) in session.latest_reviews(view.id) {
-            let provenance = Provenance::of(&review.evidence).into_iter();
-            self.not_read_by
-                .extend(provenance.flat_map(|it| it.not_read_by));
+            if let Some(provenance) = Provenance::of(&review.evidence) {
+                self.not_read_by.extend(provenance.not_read_by);
+                self.stood_in_for.extend(provenance.stands_in_for);
+            }
         }
     }
 
@@ -174,6 +192,8 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
     match (view.state, view.status.blocker) {
         (ProposalState::Landed | ProposalState::Contained, _) => Stage::Landed,
         (_, Some(Blocker::FailedCheck)) => Stage::FailedCheck,
+        // The panel hears the dispute, or leaves it to the owner.
+        _ if has_service(&session.repo) && is_objection_disputed(session, view) => Stage::Pending,
         (ProposalState::Rejected, _) => Stage::Objection,
         (state, Some(Blocker::Objection)) if state.is_lost() || session.is_stopped(view) => {
             Stage::Objection
@@ -190,10 +210,6 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
     if let Some(why) = &view.status.needs_person {
         return Ok(Some(why.clone()));
     }
-    if has_service(&session.repo) && is_objection_disputed(session, view) {
-        // The panel signs the same notice with its next tick, which the author need not wait for.
-        return Ok(Some("the author disputes a finding".to_owned()));
-    }
     let is_proposed = session.loaded.tally.proposal(view.id).is_some();
     let (Some(owner), true) = (owner_of(session.charter()?.1), is_proposed) else {
         return Ok(None);
@@ -204,6 +220,15 @@ fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> 
     Ok(waiver.map(|it| it.reason))
 }
 
+fn has_silent_voter(session: &Session, view: &ProposalView) -> Result<bool> {
+    let (tally, id) = (&session.loaded.tally, view.change_id);
+    let held = held_approvals(tally, id);
+    let mut voters = session.charter()?.1.voters().map(|it| &it.name);
+    Ok(voters
+        .any(|it| *it != view.proposer && !held.contains(it) && tally.opinion(it, id).is_none()))
+}
+
+/// Returns whether the author disputes the rejection of a program, and the owner has not answered.
 fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
     let tally = &session.loaded.tally;
     let mut opinions = tally.opinions(view.id);
@@ -214,7 +239,8 @@ fn is_objection_disputed(session: &Session, view: &ProposalView) -> bool {
         && !opinions.iter().any(|it| is_of_person(&it.member))
         && opinions
             .iter()
-            .any(|it| is_disputed(&session.loaded.tally, view.change_id, it.entry))
+            .any(|it| is_disputed(tally, view.change_id, it.entry))
+        && session.is_rejected_by_program(view.id)
 }
 
 fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> {

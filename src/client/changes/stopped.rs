@@ -4,6 +4,7 @@ use super::proposal::ProposalView;
 use super::status::Blocker;
 use crate::audit::provenance::Provenance;
 use crate::client::session::Session;
+use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 /// Returns what a proposal is if only a person may judge it.
@@ -35,10 +36,14 @@ impl Session {
     fn is_held_by_panel(&self, view: &ProposalView) -> bool {
         match view.status.blocker {
             Some(Blocker::Person) => kind_for_person(self, view).is_none(),
-            Some(Blocker::Objection) => self.latest_reviews(view.id).iter().any(|(_, review)| {
-                review.verdict == Verdict::Reject && Provenance::of(&review.evidence).is_some()
-            }),
+            Some(Blocker::Objection) => self.is_rejected_by_program(view.id),
             _ => false,
         }
+    }
+
+    pub(super) fn is_rejected_by_program(&self, id: EntryId) -> bool {
+        self.latest_reviews(id).iter().any(|(_, review)| {
+            review.verdict == Verdict::Reject && Provenance::of(&review.evidence).is_some()
+        })
     }
 }

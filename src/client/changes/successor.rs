@@ -62,6 +62,13 @@ pub(crate) fn replaced_changes(tally: &Tally, change: EntryId) -> impl Iterator<
     chain.skip(1).take(REPLACEMENTS)
 }
 
+/// Returns the changes that replace a change, directly or through others, the newest first.
+pub(crate) fn revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
+    let last = tally.first_version(successor(tally, change).unwrap_or(change));
+    let back = [last].into_iter().chain(replaced_changes(tally, last));
+    back.take_while(move |id| *id != change)
+}
+
 impl Session {
     /// See [`successor`].
     pub(crate) fn successor(&self, id: EntryId) -> Option<EntryId> {

@@ -163,7 +163,8 @@ fn follow(
     member.run(|step| {
         let session = &step.member.session;
         let progress = Progress::of(session, session.change_view(id)?)?;
-        if progress.stage == Stage::Pending && !step.is_last && report(&progress).is_continue() {
+        let goes_on = progress.stage == Stage::Pending || progress.may_get_findings;
+        if goes_on && !step.is_last && report(&progress).is_continue() {
             return Ok(ControlFlow::Continue(()));
         }
         let (code, next) = (progress.stage.code(), progress.next(session));

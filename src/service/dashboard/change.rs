@@ -7,13 +7,16 @@ use crate::charter::MemberName;
 use crate::client::changes::attention::{Need, need_of_change, owner_of};
 use crate::client::changes::background::Background;
 use crate::client::changes::diff::patch_of;
+use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
+use crate::client::changes::successor::replaced_changes;
 use crate::client::evidence::decision_record::{Dossier, dossier};
 use crate::client::{Error, Result};
 use crate::id::EntryId;
 use crate::repo::objects::patch::{NumberedFile, Pathspecs};
+use crate::service::state::Usage;
 
 /// How much of a patch a page has, in bytes.
 const PATCH_BYTES: usize = 300_000;
@@ -26,6 +29,10 @@ pub(crate) struct Change {
     pub comments: Vec<Comment>,
     /// The findings in each member's latest review, the blocking ones first.
     pub findings: Vec<SignedFinding>,
+    /// The findings of this change, and then of those that it replaces.
+    pub tracked: Vec<TrackedFinding>,
+    /// What reviewers have used for all of these.
+    pub usage: Option<Usage>,
     pub background: Background,
     pub content: Content,
     pub transcripts: Vec<Transcript>,
@@ -61,7 +68,13 @@ impl Reader {
             Some(owner) if view.status.blocker.is_some() => need_of_change(session, owner, &view)?,
             _ => None,
         };
+        let (charter, id) = (session.charter()?.1, view.change_id);
+        let versions = [id].into_iter().chain(replaced_changes(tally, id));
         Ok(Change {
+            tracked: versions
+                .flat_map(|it| findings_of(tally, charter, it))
+                .collect(),
+            usage: self.health.as_ref().and_then(|it| it.usage_of(tally, id)),
             record,
             need,
             comments: self.comments(view.id),

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::Reader;
 use crate::client::Result;
+use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::status::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, dossier};
 use crate::consensus::{State, Subject};
@@ -21,11 +22,48 @@ pub(crate) struct Landed {
     pub record: Dossier,
 }
 
+/// Among how many landed changes notes are looked for.
+const NOTED: usize = 50;
+
 impl Reader {
+    /// Returns the open notes of the last landed changes, if their branch still has those lines.
+    pub fn open_notes(&self) -> Result<Vec<TrackedFinding>> {
+        let (session, tally) = (&self.session, &self.session.loaded.tally);
+        let (charter, values) = (session.charter()?.1, session.protected_values()?);
+        let mut notes = Vec::new();
+        for id in self.landed(NOTED)?.into_iter().take(NOTED) {
+            let Some(commit) = tally.ref_change(id).and_then(|it| values.get(&it.name)) else {
+                continue;
+            };
+            for note in findings_of(tally, charter, id) {
+                if note.is_open_note() && note.has_lines_in(session, *commit)? {
+                    notes.push(note);
+                }
+            }
+        }
+        Ok(notes)
+    }
+
     /// Returns `count` landed changes after the `skip` newest ones. Reads no older decision.
     pub fn history(&self, skip: usize, count: usize) -> Result<History> {
         let (session, tally) = (&self.session, &self.session.loaded.tally);
         let end = skip.saturating_add(count);
+        let ids = self.landed(end)?;
+        let landed = ids.iter().take(end).skip(skip).filter_map(|id| {
+            Some(Landed {
+                change_id: session.change_id(*id),
+                record: dossier(tally, session.loaded.objects(), *id)?,
+            })
+        });
+        Ok(History {
+            landed: landed.collect(),
+            has_older: ids.len() > end,
+        })
+    }
+
+    /// Returns landed changes, the newest first: more than `end`, if there are more.
+    fn landed(&self, end: usize) -> Result<Vec<EntryId>> {
+        let (session, tally) = (&self.session, &self.session.loaded.tally);
         let refs = tally.proposed_refs().cloned().map(Subject::Ref);
         let chains = Vec::from_iter(refs.chain([Subject::Charter]));
         let decisions = |subject| tally.decisions_back(subject).into_iter().flatten();
@@ -50,15 +88,6 @@ impl Reader {
             }
         }
         timed.sort_by_key(|(time, _)| Reverse(*time));
-        let landed = timed.iter().take(end).skip(skip).filter_map(|(_, id)| {
-            Some(Landed {
-                change_id: session.change_id(*id),
-                record: dossier(tally, session.loaded.objects(), *id)?,
-            })
-        });
-        Ok(History {
-            landed: landed.collect(),
-            has_older: timed.len() > end,
-        })
+        Ok(timed.into_iter().map(|(_, id)| id).collect())
     }
 }

@@ -99,14 +99,15 @@ impl ByHand {
             return Err(Error::new(Code::NoResult, message).next(NextStep::Show(id)));
         }
         let memory = Memory::open(&self.directory)?;
-        let rejections = Vec::from_iter(memory.rejections(context.clock.now()));
+        let rejections = Vec::from_iter(memory.rejections());
         let history = History::of(
             &session.loaded.tally,
             id,
             (&paths_of(session, id)?, fingerprint(session, id)?),
-            &rejections,
+            (&rejections, context.clock.now()),
         );
-        Assignment::of(session, id, &history.earlier())
+        let remembered = |key| memory.record(key, &self.name).reading();
+        Assignment::of(session, (id, &history.earlier()), &self.name, remembered)
     }
 
     fn no_result(&self, failure: &NoResult, kept: Option<&Path>) -> Error {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::jobs::{Jobs, Permit, Surroundings};
+use super::jobs::{Jobs, Permit, Programs, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
 use super::notify::Notifier;
@@ -27,6 +27,7 @@ use crate::id::Oid;
 use crate::service::mirror::Mirror;
 use crate::service::reviewer::export::Exports;
 use crate::service::reviewer::program::Program;
+use crate::service::reviewer::settings::ReviewerSettings;
 use crate::service::state::Health;
 use crate::service::state::directory::{Directory, home_in};
 use crate::service::state::memory::Memory;
@@ -90,12 +91,23 @@ impl<'a> Panel<'a> {
         check_members(settings, &session, context)?;
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
-        let (mut programs, exports) = (BTreeMap::new(), Exports::default());
-        for (name, reviewer) in &settings.reviewers {
-            let paths = (settings.base(), home_in(&settings.directory, name));
+        let (mut programs, mut stand_ins) = (Programs::new(), Programs::new());
+        let exports = Exports::default();
+        let open = |reviewer: &ReviewerSettings, home| {
+            let paths = (settings.base(), home);
             let mut program = Program::new(reviewer.clone(), paths, &host, &isolation)?;
             program.exports = exports.clone();
-            programs.insert(name.clone(), Arc::new(program));
+            Ok::<_, Error>(Arc::new(program))
+        };
+        for (name, reviewer) in &settings.reviewers {
+            programs.insert(
+                name.clone(),
+                open(reviewer, home_in(&settings.directory, name))?,
+            );
+            if let Some(other) = &reviewer.stand_in {
+                let home = home_in(&settings.directory.join("stand-ins"), name);
+                stand_ins.insert(name.clone(), open(other, home)?);
+            }
         }
         let mut first_export = None;
         if let Some(program) = programs.values().find(|it| it.is_read_only()).cloned()
@@ -109,6 +121,8 @@ impl<'a> Panel<'a> {
         let testers = Testers::new(settings, &host, &isolation)?;
         let roster = Roster {
             reviewers: settings.reviewers.keys().cloned().collect(),
+            with_stand_in: stand_ins.keys().cloned().collect(),
+            hears_disputes: settings.hear_disputes,
             testers: testers.roles(),
             main_tester: testers.for_main().cloned(),
             reviews_per_day: settings.reviews_per_day,
@@ -139,7 +153,7 @@ impl<'a> Panel<'a> {
             planner: Planner::new(roster.clone()),
             roster,
             memory: Memory::open(&settings.directory)?,
-            jobs: Jobs::new(programs, testers),
+            jobs: Jobs::new(programs, stand_ins, testers),
             members: Members::new(settings.keys.keys().cloned()),
             mirror: Mirror::of(mirror, &settings.directory, context),
             publisher,
@@ -245,10 +259,18 @@ impl<'a> Panel<'a> {
             self.publisher.publish_notes(link, notes);
         }
         self.directory.keep_scratch()?;
-        let plan = self.plan_and_start(link, errors)?;
+        let (plan, health) = self.plan_and_start(link, errors)?;
         self.publisher.publish(link, plan.events);
         for rejection in plan.rejections {
             errors.extend(self.memory.add_rejection(rejection).err());
+        }
+        for (id, reading) in &plan.verdicts {
+            errors.extend(
+                self.memory
+                    .record(id.content, &id.reviewer)
+                    .save(reading)
+                    .err(),
+            );
         }
         let mut keys = CloneKeys {
             settings: &self.settings,
@@ -257,6 +279,7 @@ impl<'a> Panel<'a> {
         let time = (self.context.clock.now(), self.opened.elapsed());
         let failures = self.members.tick(&mut keys, plan.statements, time);
         self.publisher.publish(link, failures);
+        errors.extend(self.directory.record(health).err());
         errors.extend(self.step_mirror(link).err());
         if self.entries() != entries {
             return Ok(Some(Duration::ZERO));
@@ -273,8 +296,9 @@ impl<'a> Panel<'a> {
             .map(|it| it.max(SHORTEST)))
     }
 
-    /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan.
-    fn plan_and_start(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<Plan> {
+    /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan,
+    /// and the health to record when its statements are signed.
+    fn plan_and_start(&mut self, link: &Link, errors: &mut Vec<Error>) -> Result<(Plan, Health)> {
         let (session, clock) = (&self.observer.session, &*self.context.clock);
         let mut around = Surroundings {
             session,
@@ -283,7 +307,7 @@ impl<'a> Panel<'a> {
             alarm: link.queue.waker.alarm(),
             events: Vec::new(),
         };
-        self.jobs.collect(&mut around);
+        let ended = self.jobs.collect(&mut around);
         self.publisher.publish(link, around.events.drain(..));
         let sources = Sources {
             session,
@@ -328,9 +352,14 @@ impl<'a> Panel<'a> {
             reviewers,
             jobs: self.jobs.descriptions(),
             main: self.planner.results_on_main().cloned().collect(),
+            waiting: std::mem::take(&mut plan.waiting),
+            week: self.memory.usage_of_week(date(clock)),
         };
-        errors.extend(self.directory.record(health).err());
-        Ok(plan)
+        // An author waits for all findings, so a review counts as running until it is signed.
+        let mut unsigned = health.clone();
+        unsigned.jobs.extend(ended);
+        errors.extend(self.directory.record(unsigned).err());
+        Ok((plan, health))
     }
 
     fn step_mirror(&mut self, link: &Link) -> Result<()> {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use super::main_branch::run_on;
-use super::planner::{JobId, JobResult, Load, NewJob, Priority, Work};
+use super::planner::{JobId, JobResult, Load, NewJob, Priority, ReviewKind, Work};
 use super::runner::Shared;
 use super::survey::date;
 use super::testers::{TestRun, Testers};
@@ -18,12 +18,17 @@ use crate::client::{Clock, Error, Result};
 use crate::id::EntryId;
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
+use crate::service::reviewer::reading::Reading;
 use crate::service::state::RunningJob;
 use crate::service::state::memory::Memory;
 
+/// A program for each reviewer.
+pub(super) type Programs = BTreeMap<MemberName, Arc<Program>>;
+
 /// The programs of a panel, and their running jobs.
 pub(super) struct Jobs {
-    programs: BTreeMap<MemberName, Arc<Program>>,
+    programs: Programs,
+    stand_ins: Programs,
     testers: Testers,
     running: BTreeMap<JobId, Running>,
     /// What the planner has not taken yet.
@@ -72,9 +77,10 @@ impl Drop for Permit {
 type Task = Box<dyn FnOnce(&AtomicBool) -> JobResult + Send>;
 
 impl Jobs {
-    pub fn new(programs: BTreeMap<MemberName, Arc<Program>>, testers: Testers) -> Self {
+    pub fn new(programs: Programs, stand_ins: Programs, testers: Testers) -> Self {
         Self {
             programs,
+            stand_ins,
             testers,
             running: BTreeMap::new(),
             results: Vec::new(),
@@ -121,18 +127,35 @@ impl Jobs {
                 change,
                 author,
                 earlier,
+                kind,
             } => {
-                let Some(program) = self.programs.get(&id.reviewer).cloned() else {
+                let (programs, stands_in_for) = match kind {
+                    ReviewKind::StandIn => (&self.stand_ins, Some(id.reviewer.clone())),
+                    _ => (&self.programs, None),
+                };
+                let Some(program) = programs.get(&id.reviewer).cloned() else {
                     return Err(Error::internal("A review has no program."));
                 };
-                let assignment = Assignment::of(session, change, &earlier)?;
+                let remembered = |key| around.memory.record(key, &id.reviewer).reading();
+                let assignment = match &kind {
+                    ReviewKind::Dispute(dispute) => {
+                        Assignment::of_dispute(session, change, dispute)?
+                    }
+                    _ => Assignment::of(session, (change, &earlier), &id.reviewer, remembered)?,
+                };
                 let today = date(around.clock);
-                around.memory.count_run(&author, &id.reviewer, today)?;
+                around
+                    .memory
+                    .count_run(&author, (&id.reviewer, change), today)?;
                 let record = around.memory.record(id.content, &id.reviewer);
                 around.report(EventKind::Reviewing, &id.reviewer, change, String::new());
                 let description = around.describe(&id.reviewer, Some(change), None);
                 let task = move |stop: &AtomicBool| {
                     let result = program.review(&assignment, &record.0, stop);
+                    let result = result.map(|it| Reading {
+                        stands_in_for,
+                        ..it
+                    });
                     if let Ok(reading) = &result
                         && let Err(error) = record.save(reading)
                     {
@@ -171,15 +194,20 @@ impl Jobs {
         }
     }
 
-    /// Keeps and reports the results of the jobs that have ended.
-    pub fn collect(&mut self, around: &mut Surroundings<'_>) {
+    /// Keeps and reports the results of the jobs that have ended. Returns the reviews among them.
+    pub fn collect(&mut self, around: &mut Surroundings<'_>) -> Vec<RunningJob> {
+        let mut reviews = Vec::new();
         for (id, mut running) in std::mem::take(&mut self.running) {
             if let Some(result) = running.job.take() {
                 self.finish(&running.work, result, around);
+                if let JobId::Review(_) = id {
+                    reviews.push(running.description);
+                }
             } else {
                 self.running.insert(id, running);
             }
         }
+        reviews
     }
 
     pub fn take_results(&mut self) -> Vec<JobResult> {
@@ -191,7 +219,11 @@ impl Jobs {
         match (work, &result) {
             (Work::Review { change, .. }, JobResult::Review(id, Ok(reading))) => {
                 let today = date(around.clock);
-                if let Err(error) = around.memory.count_usage(&id.reviewer, reading, today) {
+                if let Err(error) =
+                    around
+                        .memory
+                        .count_usage((&id.reviewer, *change), reading, today)
+                {
                     tracing::warn!(%error, "the usage was not saved");
                 }
                 let verdict = reading.verdict.as_str().to_owned();

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use crate::charter::Charter;
 use crate::client::Result;
-use crate::client::changes::successor::{replaced_changes, successor};
+use crate::client::changes::comments::statements_of_owners;
+use crate::client::changes::successor::revisions;
 use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
@@ -55,34 +56,15 @@ fn essence(objects: &Objects, file: Option<TreeFile>) -> Result<Vec<u8>> {
 
 /// Returns the changes that an owner rejects, and their revisions that she has not approved.
 pub(super) fn unwanted(tally: &Tally, charter: &Charter) -> BTreeSet<EntryId> {
-    let (dag, mut found) = (tally.dag(), BTreeSet::new());
-    for owner in charter.members().iter().map(|it| &it.name) {
-        if !charter.is_owner(owner) {
-            continue;
-        }
-        let (mut lane, mut seen) = (dag.tips(owner), BTreeSet::new());
-        while let Some(entry) = lane.pop().map(|index| dag.entry(index)) {
-            if entry.member != *owner || !seen.insert(entry.id) {
-                continue;
-            }
-            lane.extend(&entry.parents);
-            for statement in &entry.statements {
-                if let Statement::Review(review) = statement
-                    && tally.opinion(owner, review.proposal) == Some(Verdict::Reject)
-                {
-                    let versions = with_revisions(tally, tally.first_version(review.proposal));
-                    found.extend(
-                        versions.filter(|id| tally.opinion(owner, *id) != Some(Verdict::Approve)),
-                    );
-                }
-            }
+    let mut found = BTreeSet::new();
+    for (owner, statement) in statements_of_owners(tally, charter) {
+        if let Statement::Review(review) = statement
+            && tally.opinion(owner, review.proposal) == Some(Verdict::Reject)
+        {
+            let change = tally.first_version(review.proposal);
+            let versions = revisions(tally, change).chain([change]);
+            found.extend(versions.filter(|id| tally.opinion(owner, *id) != Some(Verdict::Approve)));
         }
     }
     found
-}
-
-fn with_revisions(tally: &Tally, change: EntryId) -> impl Iterator<Item = EntryId> {
-    let last = tally.first_version(successor(tally, change).unwrap_or(change));
-    let back = [last].into_iter().chain(replaced_changes(tally, last));
-    back.take_while(move |id| *id != change).chain([change])
 }

@@ -67,6 +67,9 @@ pub(crate) struct Settings {
     /// After how many seconds without a reviewer's result a quorum is enough.
     #[serde(default = "wait_for_reviewer")]
     pub wait_for_reviewer: u64,
+    /// Whether reviewers judge a disputed finding before the owner does.
+    #[serde(default)]
+    pub hear_disputes: bool,
     pub notify: Option<Words>,
     /// Whether jobs are confined.
     #[serde(default = "yes")]
@@ -188,6 +191,12 @@ impl Settings {
             keys.push((name.clone(), key));
             paths.extend(reviewer.read.iter_mut().flatten());
             paths.extend(reviewer.secrets.iter_mut().flat_map(BTreeMap::values_mut));
+            if let Some(other) = reviewer.stand_in.as_deref_mut() {
+                let completed = std::mem::take(other).with_preset(&format!("{name}.stand_in"));
+                *other = completed.map_err(|error| invalid(file, &error.message))?;
+                paths.extend(other.read.iter_mut().flatten());
+                paths.extend(other.secrets.iter_mut().flat_map(BTreeMap::values_mut));
+            }
         }
         for (name, tester) in &mut settings.testers {
             keys.push((name.clone(), tester.key.clone()));

@@ -3,23 +3,31 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::planner::{MainBranch, OpenChange, Roster, Situation};
+use super::planner::{MainBranch, OpenChange, Roster, SentBack, Situation};
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
+use crate::client::changes::status::Blocker;
 use crate::client::changes::stopped::kind_for_person;
 use crate::client::runtime::events::Moment;
 use crate::client::runtime::jobs::is_safe_to_check;
 use crate::client::session::Session;
 use crate::client::{Clock, Code, Error, Result};
-use crate::consensus::State;
+use crate::consensus::{State, Subject};
 use crate::id::{Digest, EntryId};
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Memory;
+use crate::store::Fit;
 
 /// How many paths of a change are remembered.
 const PATHS: usize = 200;
 
-/// What was read from objects about open proposals. It never changes.
+/// With how many older changes of the same files a change is merged on trial.
+const COMPARED: usize = 4;
+
+/// How many changes that were sent back are remembered.
+const SENT_BACK: usize = 64;
+
+/// What was read from objects about open proposals, and which ones a conflict has closed.
 #[derive(Default)]
 pub(super) struct Survey {
     /// The paths of the changes that match their objects.
@@ -27,6 +35,9 @@ pub(super) struct Survey {
     safe_to_check: BTreeSet<EntryId>,
     /// Those of open changes, and of the changes that the owner does not want.
     fingerprints: BTreeMap<EntryId, Option<Digest>>,
+    /// Whether the second change conflicts once the first one has landed.
+    conflicts: BTreeMap<(EntryId, EntryId), bool>,
+    sent_back: Vec<SentBack>,
 }
 
 /// Where a survey reads.
@@ -49,7 +60,7 @@ impl Survey {
     ) -> Result<Situation<'a>> {
         let (session, open) = (sources.session, &sources.moment.open);
         let (tally, now) = (&session.loaded.tally, sources.clock.now());
-        self.paths.retain(|id, _| open.contains_key(id));
+        self.forget_closed(sources, uptime)?;
         let mut unwanted = BTreeSet::new();
         if !open.is_empty() {
             unwanted = repetition::unwanted(tally, session.charter()?.1);
@@ -72,6 +83,7 @@ impl Survey {
             }
         }
         changes.sort_by_cached_key(|change| tally.age(change.version));
+        self.find_conflicts(session, &mut changes);
         if !sources.roster.testers.is_empty() {
             self.find_safe_to_check(session, errors);
         }
@@ -82,10 +94,47 @@ impl Survey {
             safe_to_check: self.safe_to_check.clone(),
             main: main_branch(session)?,
             paused: session.paused_reviewers(),
-            rejections: sources.memory.rejections(now).collect(),
+            sent_back: self.sent_back.clone(),
+            rejections: sources.memory.rejections().collect(),
             now,
             uptime,
         })
+    }
+
+    fn forget_closed(&mut self, sources: &Sources<'_>, since: Duration) -> Result<()> {
+        let (session, open) = (sources.session, &sources.moment.open);
+        self.conflicts
+            .retain(|(a, b), _| open.contains_key(a) && open.contains_key(b));
+        self.sent_back
+            .retain(|it| !session.loaded.tally.is_withdrawn(it.id));
+        for (id, paths) in std::mem::take(&mut self.paths) {
+            if open.contains_key(&id) {
+                self.paths.insert(id, paths);
+            } else if session.change_view(id)?.status.blocker == Some(Blocker::Conflict) {
+                self.sent_back.insert(0, SentBack { id, paths, since });
+            }
+        }
+        self.sent_back.truncate(SENT_BACK);
+        Ok(())
+    }
+
+    /// `changes` has the oldest first.
+    fn find_conflicts(&mut self, session: &Session, changes: &mut [OpenChange]) {
+        let mut older: Vec<&OpenChange> = Vec::new();
+        for change in changes {
+            let sharing = older
+                .iter()
+                .filter(|it| !it.paths.is_disjoint(&change.paths));
+            for first in sharing.rev().take(COMPARED) {
+                // If they cannot be compared, the change just does not wait.
+                let compare = || conflicts_after(session, first.id, change.id).unwrap_or(false);
+                let known = self.conflicts.entry((first.id, change.id));
+                if *known.or_insert_with(compare) {
+                    change.conflicts.insert(first.id);
+                }
+            }
+            older.push(change);
+        }
     }
 
     fn change(
@@ -118,6 +167,7 @@ impl Survey {
             blocker: view.status.blocker,
             kind_for_person: kind_for_person(session, view),
             paths: self.paths.get(&id).cloned().unwrap_or_default(),
+            conflicts: BTreeSet::new(),
             verdicts,
             runs_of_author: memory.runs_today(&view.proposer, date(sources.clock)),
         })
@@ -167,6 +217,23 @@ impl Survey {
             }
         }
     }
+}
+
+/// Returns whether a change would conflict once the change `id` has landed.
+fn conflicts_after(session: &Session, id: EntryId, change: EntryId) -> Result<bool> {
+    let tally = &session.loaded.tally;
+    let (Some(first), Some(change)) = (tally.ref_change(id), tally.ref_change(change)) else {
+        return Ok(false);
+    };
+    let slot = tally.next_slot(&Subject::Ref(change.name.clone()));
+    let (Some(slot), true) = (slot, first.name == change.name) else {
+        return Ok(false);
+    };
+    // Nothing can be carried into the first slot of a ledger.
+    if first.base == slot.base {
+        return Ok(session.carrier(id)?.fit(change)? == Fit::Conflicts);
+    }
+    Ok(session.carrier(slot.base)?.conflicts_after(first, change)?)
 }
 
 /// Returns `main` or `master`, or else the first protected branch.

@@ -87,7 +87,7 @@ impl Testers {
         let names = self.settings.keys().chain(&self.stand_ins);
         for name in names.filter(|name| self.settings_of(name).is_some()) {
             let tester = Tester {
-                is_stand_in: !self.settings.contains_key(name),
+                is_reviewer: !self.settings.contains_key(name),
                 runs_early: self.runs_early(name),
                 fills_cache: self.is_confined(name) || self.has_fixed_directories(name),
                 parallel: self.settings_of(name).and_then(|it| it.parallel),

@@ -3,6 +3,7 @@
 use serde::Deserialize;
 
 use super::no_result::NoResult;
+use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::Finding;
 use crate::client::excerpt::clipped;
 use crate::quote;
@@ -18,14 +19,29 @@ const FINDINGS_BYTES: usize = 12_000;
 const PART_BYTES: usize = 1_000;
 
 /// The answer as a JSON Schema. Strict modes want every field to be required.
-pub(super) const SCHEMA: &str = r#"{"type":"object","additionalProperties":false,"required":["words","summary","findings"],"properties":{"words":{"type":"array","items":{"type":"string"}},"summary":{"type":"string"},"findings":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["blocking","file","line","what","when"],"properties":{"blocking":{"type":"boolean"},"file":{"type":"string"},"line":{"type":"integer"},"what":{"type":"string"},"when":{"type":"string"}}}}}}"#;
+const SCHEMA: &str = r#"{"type":"object","additionalProperties":false,"required":["words","summary","findings"],"properties":{"words":{"type":"array","items":{"type":"string"}},"summary":{"type":"string"},"findings":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["blocking","file","line","what","when"],"properties":{"blocking":{"type":"boolean"},"file":{"type":"string"},"line":{"type":"integer"},"what":{"type":"string"},"when":{"type":"string"}}}}}}"#;
+
+/// The field that [`SCHEMA`] gains if the prompt asks about findings.
+const JUDGEMENTS: &str = r#""judgements"],"properties":{"judgements":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["id","holds","why"],"properties":{"id":{"type":"string"},"holds":{"type":"boolean"},"why":{"type":"string"}}}},"#;
+
+/// How many findings a review calls fixed, and the longest reason in bytes.
+const FIXED: (usize, usize) = (10, 200);
+
+pub(super) fn schema(has_judgements: bool) -> String {
+    if !has_judgements {
+        return SCHEMA.to_owned();
+    }
+    SCHEMA.replacen(r#"],"properties":{"#, &format!(",{JUDGEMENTS}"), 1)
+}
 
 /// A well-formed answer.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(super) struct Answer {
     words: Vec<String>,
+    #[serde(default)]
     pub summary: String,
     findings: Vec<RawFinding>,
+    judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
     pub model: Option<String>,
 }
@@ -34,9 +50,18 @@ pub(super) struct Answer {
 struct RawFinding {
     blocking: bool,
     file: String,
-    line: Option<u64>,
+    /// Models also write `"7"` and `"7-9"`.
+    line: Option<serde_json::Value>,
     what: String,
     when: Option<String>,
+}
+
+/// Whether an earlier finding still holds.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct Judgement {
+    id: String,
+    holds: bool,
+    why: Option<String>,
 }
 
 impl Answer {
@@ -107,13 +132,56 @@ impl Answer {
             findings.push(Finding {
                 blocking: raw.blocking,
                 file: clipped(quote::line(&raw.file), PART_BYTES),
-                line: raw.line.filter(|line| *line > 0),
+                line: raw.line.as_ref().and_then(line_number),
                 what,
             });
         }
         findings.sort_by_key(|finding| !finding.blocking);
         findings
     }
+
+    /// Returns whether a finding holds, and why. Of two judgements, the one that upholds it counts.
+    fn judgement(&self, id: &str) -> Option<(bool, String)> {
+        let all = self.judgements.iter().flatten();
+        let own = all
+            .filter(|it| it.id.trim() == id)
+            .max_by_key(|it| it.holds)?;
+        Some((own.holds, one_line(own.why.as_deref().unwrap_or_default())))
+    }
+
+    /// Returns a line for each of these findings that no longer holds.
+    pub fn fixed(&self, ids: &[String]) -> String {
+        let mut text = String::new();
+        for id in ids.iter().take(FIXED.0) {
+            if let Some((false, why)) = self.judgement(id) {
+                text += &Mark::Fixed.line(id, &clipped(why, FIXED.1));
+            }
+        }
+        text
+    }
+
+    /// Returns whether the reviewer still objects, and a line for each disputed finding.
+    pub fn on_dispute(&self, ids: &[String]) -> Result<(bool, String), NoResult> {
+        let (mut objects, mut text) = (self.is_blocking(), String::new());
+        for id in ids {
+            let Some((holds, why)) = self.judgement(id) else {
+                return Err(NoResult::retry("it does not judge findings"));
+            };
+            objects |= holds;
+            text += &if holds { Mark::Upheld } else { Mark::Refuted }.line(id, &why);
+        }
+        Ok((objects, text))
+    }
+}
+
+/// Returns the number with which a value begins. `None` stands for the whole file.
+fn line_number(value: &serde_json::Value) -> Option<u64> {
+    let text = value.to_string();
+    let digits = text
+        .trim_start_matches(['"', '[', 'L'])
+        .split(|it: char| !it.is_ascii_digit())
+        .next()?;
+    digits.parse().ok().filter(|line| *line > 0)
 }
 
 /// Returns where the JSON object ends with which a text begins. `None` if it begins otherwise.
@@ -144,6 +212,12 @@ pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
         text += &line;
     }
     format!("{text}checked: {}", one_line(summary))
+}
+
+/// Returns whether [`signed_text`] has left findings out.
+pub(crate) fn is_cut(text: &str) -> bool {
+    text.lines()
+        .any(|it| it.starts_with("and ") && it.ends_with(" more findings"))
 }
 
 /// Returns whether a program's output rejects, and the text that a review would sign for it.
@@ -214,6 +288,51 @@ mod tests {
         ] {
             let result = read(&output);
             assert!(result.clone().unwrap_err().contains(cause), "{result:?}");
+        }
+    }
+
+    #[test]
+    fn a_line_as_a_string_or_a_range_and_a_missing_summary_void_no_review() {
+        for line in ["\"7\"", "\"7-9\"", "\"L7\"", "[7,9]", "7.0"] {
+            let (_, text) = read(FAULT.replace(":7,", &format!(":{line},"))).unwrap();
+            assert!(text.starts_with("blocking: a:7: "), "{line}: {text}");
+        }
+        let (_, text) = read(FAULT.replace(":7,", ":-1,")).unwrap();
+        assert!(text.starts_with("blocking: a: "));
+        assert!(
+            !read(FINE.replace("\"summary\":\"All of it.\",", ""))
+                .unwrap()
+                .0
+        );
+    }
+
+    #[test]
+    fn only_a_clear_judgement_of_each_finding_ends_an_objection() {
+        let judged = |answer: &str, judgements: &str| {
+            let output = answer.replacen('{', &format!("{{\"judgements\":[{judgements}],"), 1);
+            let answer = Answer::find(output.as_bytes(), &[]).unwrap();
+            answer.on_dispute(&["0000000a".to_owned()]).ok()
+        };
+        let refuted = r#"{"id":"0000000a","holds":false,"why":"No.\nfixed 0000000b"}"#;
+        let text = "refuted 0000000a: No. fixed 0000000b\n".to_owned();
+        assert_eq!(judged(FINE, refuted), Some((false, text.clone())));
+        assert_eq!(judged(FAULT, refuted), Some((true, text)));
+        let upheld = refuted.replace("false", "true");
+        assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
+        assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
+        assert_eq!(judged(FINE, ""), None);
+    }
+
+    #[test]
+    fn the_schema_requires_judgements_only_if_they_are_asked_for() {
+        for is_asked in [false, true] {
+            let schema: serde_json::Value = serde_json::from_str(&schema(is_asked)).unwrap();
+            let required = schema["required"].as_array().unwrap();
+            assert_eq!(required.contains(&"judgements".into()), is_asked);
+            assert_eq!(
+                required.len(),
+                schema["properties"].as_object().unwrap().len()
+            );
         }
     }
 

@@ -10,11 +10,14 @@ use std::time::{Duration, SystemTime};
 use super::no_result::{NoResult, Reaction};
 use crate::client::Error;
 use crate::id::Oid;
-use crate::repo::{Objects, Scratch, TreeFile, fold};
+use crate::repo::{Objects, Scratch, TreeFile, fold, remove_all};
 use crate::signer::new_nonce;
 
 /// The file with the word that proves that a reviewer can read files.
 pub(super) const WORD_FILE: &str = "check-word.txt";
+
+/// The directory with the base's versions of the changed files. No proposed file gets this name.
+pub(super) const BASE_DIRECTORY: &str = "renamed-base";
 
 /// What stands before each name that an agent program could obey.
 const PREFIX: &str = "renamed-";
@@ -49,6 +52,8 @@ pub(super) struct Export {
     pub files: PathBuf,
     /// The word in [`WORD_FILE`].
     pub word: String,
+    /// The commit whose files are in [`BASE_DIRECTORY`].
+    base: Option<Oid>,
     commit: Option<Oid>,
     created: SystemTime,
 }
@@ -63,7 +68,7 @@ impl Exports {
     pub(super) fn of(
         &self,
         objects: &Objects,
-        commit: Oid,
+        (base, commit): (Option<Oid>, Oid),
         scratch: &Path,
         stop: &AtomicBool,
     ) -> Result<Arc<Export>, NoResult> {
@@ -72,7 +77,10 @@ impl Exports {
             it.created.elapsed().is_ok_and(|age| age < LIFETIME)
                 && it.files.join(WORD_FILE).exists()
         });
-        if let Some(same) = all.iter().find(|it| it.commit == Some(commit)) {
+        if let Some(same) = all
+            .iter()
+            .find(|it| (it.base, it.commit) == (base, Some(commit)))
+        {
             return Ok(same.clone());
         }
         let unused = all.iter().position(|it| Arc::strong_count(it) == 1);
@@ -80,7 +88,7 @@ impl Exports {
             Some(old) => old,
             None => Export::empty(scratch).map_err(|error| Error::file(scratch, error))?,
         };
-        let export = Arc::new(old.moved_to(objects, commit, stop)?);
+        let export = Arc::new(old.moved_to(objects, (base, commit), stop)?);
         all.push(export.clone());
         Ok(export)
     }
@@ -103,6 +111,7 @@ impl Export {
             _root: Scratch(root),
             files,
             word: String::new(),
+            base: None,
             commit: None,
             created: SystemTime::now(),
         })
@@ -112,7 +121,7 @@ impl Export {
     fn moved_to(
         mut self,
         objects: &Objects,
-        commit: Oid,
+        (base, commit): (Option<Oid>, Oid),
         stop: &AtomicBool,
     ) -> Result<Self, NoResult> {
         let (mut written, mut bytes) = (Vec::new(), 0);
@@ -125,7 +134,15 @@ impl Export {
             }
             if let Some(new) = change.new.filter(|new| !new.is_submodule()) {
                 bytes += objects.size_of(new.oid)?;
-                written.push((change.path, new.oid));
+                written.push((self.files.join(inert_path(&change.path)), new.oid));
+            }
+        }
+        let base_directory = self.files.join(BASE_DIRECTORY);
+        remove_all(&base_directory).map_err(|error| Error::file(&base_directory, error))?;
+        for change in objects.changed_files(base.or(Some(commit)), Some(commit))? {
+            if let Some(old) = change.old.filter(|old| !old.is_submodule()) {
+                bytes += objects.size_of(old.oid)?;
+                written.push((base_directory.join(inert_path(&change.path)), old.oid));
             }
         }
         if written.len() > MOST.0 || bytes > MOST.1 {
@@ -136,10 +153,10 @@ impl Export {
             if stop.load(Ordering::Relaxed) {
                 return Err(NoResult::retry("it was ended"));
             }
-            let mut file = create(&self.files.join(inert_path(&path)))?;
+            let mut file = create(&path)?;
             objects.copy_blob(blob, &mut |piece| file.write_all(piece))?;
         }
-        (self.word, self.commit) = (new_word()?, Some(commit));
+        (self.word, self.base, self.commit) = (new_word()?, base, Some(commit));
         let path = self.files.join(WORD_FILE);
         fs::write(&path, format!("check-word: {}\n", self.word))
             .map_err(|error| Error::file(&path, error))?;
@@ -193,7 +210,7 @@ fn inert_path(path: &[u8]) -> PathBuf {
 
 /// Returns the path in the repository for a path in the export.
 pub(super) fn original_path(inert: &str) -> String {
-    let names = inert.split('/');
+    let names = inert.split('/').skip_while(|name| *name == BASE_DIRECTORY);
     let originals: Vec<_> = names
         .map(|name| name.strip_prefix(PREFIX).unwrap_or(name))
         .collect();
@@ -253,9 +270,11 @@ mod tests {
         let mut earlier: Option<(PathBuf, String)> = None;
         for files in versions {
             let commit = sandbox.commit_text(&repo, &[], files);
-            let export = kept.of(&objects, commit, sandbox.path(), &GO_ON).unwrap();
+            let export = kept
+                .of(&objects, (None, commit), sandbox.path(), &GO_ON)
+                .unwrap();
             let new = Exports::default()
-                .of(&objects, commit, sandbox.path(), &GO_ON)
+                .of(&objects, (None, commit), sandbox.path(), &GO_ON)
                 .unwrap();
             assert_eq!(
                 listing(&export.files, &export.files),
@@ -280,12 +299,33 @@ mod tests {
         let repo = sandbox.bare("r");
         let (objects, kept) = (repo.objects().unwrap(), Exports::default());
         let [one, two] = ["1", "2"].map(|text| sandbox.commit_text(&repo, &[], &[("f", text)]));
-        let export = |commit| kept.of(&objects, commit, sandbox.path(), &GO_ON).unwrap();
+        let export = |commit| {
+            kept.of(&objects, (None, commit), sandbox.path(), &GO_ON)
+                .unwrap()
+        };
         let (first, second) = (export(one), export(two));
         assert_eq!(export(one).files, first.files);
         assert_eq!(fs::read(first.files.join("f")).unwrap(), b"1");
         fs::remove_dir_all(&second.files).unwrap();
         assert_eq!(fs::read(export(two).files.join("f")).unwrap(), b"2");
+    }
+
+    #[test]
+    fn an_export_has_the_old_versions_of_the_changed_files_of_its_own_change() {
+        let sandbox = Sandbox::new();
+        let repo = sandbox.bare("r");
+        let (objects, kept) = (repo.objects().unwrap(), Exports::default());
+        let [one, two, three] = [["1", "1"], ["2", "1"], ["2", "3"]]
+            .map(|[f, g]| sandbox.commit_text(&repo, &[], &[(".f", f), ("renamed-base/g", g)]));
+        for (span, old) in [
+            ((Some(one), two), "renamed-.f"),
+            ((Some(two), three), "renamed-renamed-base/g"),
+        ] {
+            let export = kept.of(&objects, span, sandbox.path(), &GO_ON).unwrap();
+            let base = export.files.join(BASE_DIRECTORY);
+            assert_eq!(fs::read(base.join(old)).unwrap(), b"1");
+            assert_eq!(fs::read_dir(base).unwrap().count(), 1);
+        }
     }
 
     #[test]

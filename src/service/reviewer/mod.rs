@@ -4,6 +4,7 @@
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
 mod answer;
+mod briefing;
 pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;
@@ -16,5 +17,6 @@ pub(crate) mod prompt;
 pub(crate) mod reading;
 pub(crate) mod settings;
 
+pub(crate) use answer::is_cut;
 #[doc(hidden)]
 pub use answer::signed_text_of;

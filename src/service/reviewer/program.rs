@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::answer::{ANSWER_BYTES, Answer, SCHEMA, one_line, signed_text};
+use super::answer::{ANSWER_BYTES, Answer, one_line, schema, signed_text};
 use super::export::Exports;
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, read_secrets};
@@ -122,9 +122,12 @@ impl Program {
     /// Writes the shared export of a commit, so that the next review needs only a difference.
     pub fn prepare_export(&self, repo: &Repo, commit: Oid, stop: &AtomicBool) -> Result<()> {
         // The next review meets the same failure, and reports it.
-        let _ = self
-            .exports
-            .of(&repo.objects()?, commit, &self.host.options.scratch, stop);
+        let _ = self.exports.of(
+            &repo.objects()?,
+            (None, commit),
+            &self.host.options.scratch,
+            stop,
+        );
         Ok(())
     }
 
@@ -143,21 +146,25 @@ impl Program {
         } else {
             &own
         };
+        let reads_files = self.settings.reads_files == Some(true);
         let export = exports.of(
             &material.objects,
-            assignment.to,
+            (assignment.from.filter(|_| reads_files), assignment.to),
             &self.host.options.scratch,
             stop,
         )?;
         workspace.files.clone_from(&export.files);
-        let word = (self.settings.reads_files == Some(true)).then_some(&*export.word);
+        let word = reads_files.then_some(&*export.word);
         let prompt = Prompt::new(assignment, &material, word)?;
         let program = self.name_and_version(&workspace, stop);
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
         let limit = self.settings.time_limit();
-        let words = workspace.installation.words(self.args(&workspace)?);
+        let schema = schema(!assignment.asked.is_empty());
+        let words = workspace
+            .installation
+            .words(self.args(&workspace, &schema)?);
         let ran = self.run(&workspace, words, Some(input), limit, stop)?;
         write(
             &kept.join("output"),
@@ -185,16 +192,22 @@ impl Program {
         };
         write(&kept.join("answer"), &bytes)?;
         let answer = Answer::find(&bytes, &prompt.words)?;
+        let (objects, text) = if assignment.is_dispute {
+            answer.on_dispute(&assignment.asked)?
+        } else {
+            let findings = located_text(&answer, &material, &workspace.files)?;
+            (
+                answer.is_blocking(),
+                answer.fixed(&assignment.asked) + &findings,
+            )
+        };
         Ok(Reading {
-            verdict: if answer.is_blocking() {
+            verdict: if objects {
                 Verdict::Reject
             } else {
                 Verdict::Approve
             },
-            text: self.masked(
-                located_text(&answer, &material, &workspace.files)?,
-                &workspace,
-            ),
+            text: self.masked(text, &workspace),
             program,
             model: output
                 .model()
@@ -204,6 +217,7 @@ impl Program {
             answer: Digest::of(&bytes),
             not_read: material.not_read,
             usage: output.usage(),
+            stands_in_for: None,
         })
     }
 
@@ -237,15 +251,15 @@ impl Program {
     }
 
     /// Returns the arguments, with what their placeholders stand for.
-    fn args(&self, workspace: &Workspace) -> Result<Vec<OsString>> {
+    fn args(&self, workspace: &Workspace, schema: &str) -> Result<Vec<OsString>> {
         let settings = &self.settings;
         let mut args = Vec::new();
         for arg in &workspace.installation.args {
             match arg.to_str() {
-                Some("{schema}") => args.push(SCHEMA.into()),
+                Some("{schema}") => args.push(schema.into()),
                 Some("{schema_file}") => {
                     let file = workspace.temporary.join("schema.json");
-                    write(&file, SCHEMA)?;
+                    write(&file, schema)?;
                     args.push(file.into());
                 }
                 Some(ANSWER_FILE) => args.push(workspace.answer_file().into()),

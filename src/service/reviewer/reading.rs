@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::answer::one_line;
-use crate::audit::provenance::{MODEL, NOT_READ, NOT_READ_BY, PROGRAM};
+use crate::audit::provenance::{MODEL, NOT_READ, NOT_READ_BY, PROGRAM, STAND_IN};
+use crate::charter::MemberName;
 use crate::client::excerpt::clipped;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Review, Verdict, limits};
@@ -26,13 +27,24 @@ pub(crate) struct Reading {
     pub not_read: Vec<String>,
     /// The tokens, as the program reports them.
     pub usage: Option<serde_json::Value>,
+    /// The reviewer in whose place the program has read.
+    pub stands_in_for: Option<MemberName>,
 }
 
 impl Reading {
+    pub fn rejects(&self) -> bool {
+        self.verdict == Verdict::Reject
+    }
+
     /// Returns the review to sign. `absent` names the reviewers that had no result, with the cause.
     pub fn review(&self, proposal: EntryId, absent: &[String]) -> Review {
         let mut evidence = vec![format!("{PROGRAM}{}", self.program)];
         evidence.extend(self.model.iter().map(|model| format!("{MODEL}{model}")));
+        evidence.extend(
+            self.stands_in_for
+                .iter()
+                .map(|it| format!("{STAND_IN}{it}")),
+        );
         evidence.push(format!("prompt: sha256:{}", self.prompt));
         evidence.push(format!("answer: sha256:{}", self.answer));
         append_list(&mut evidence, NOT_READ_BY, absent, limits::EVIDENCE / 2);
@@ -74,6 +86,7 @@ mod tests {
             answer: Digest::of(b"a"),
             not_read: vec!["a.png (asset)".to_owned(); 40],
             usage: None,
+            stands_in_for: None,
         };
         let absent = vec!["codex".to_owned(); 9];
         let evidence = reading.review(EntryId::new([0; 32]), &absent).evidence;

@@ -78,6 +78,8 @@ reviewer_settings! {
     preset: String,
     command: Words,
     model: String,
+    /// The program that reads while this one is paused or has no quota.
+    stand_in: Box<ReviewerSettings>,
     /// Whether the answer must repeat a word from a file.
     reads_files: bool,
     /// Whether the program works in a directory that it cannot write.

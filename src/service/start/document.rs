@@ -211,10 +211,10 @@ impl Document {
         self.0.get("testers")?.get(TESTER)
     }
 
-    /// Returns whether the tester lacks settings that a new panel gets.
+    /// Returns whether it lacks settings that a new panel gets.
     pub fn is_outdated(&self) -> bool {
-        self.tester()
-            .is_some_and(|it| it.get("ci").is_none() || it.get("parallel").is_none())
+        let is_old = |tester: &Item| tester.get("ci").is_none() || tester.get("parallel").is_none();
+        !self.0.contains_key("hear_disputes") || self.tester().is_some_and(is_old)
     }
 
     /// Reads the settings of her tools. `None` if the tests do not get them.
@@ -234,7 +234,7 @@ impl Document {
     }
 
     fn record_tool_settings(&mut self, site: &Site<'_>) -> Result<()> {
-        if self.is_outdated() {
+        if self.tester().is_some() {
             let tester = self.table(&["testers", TESTER])?;
             tester.entry("ci").or_insert(value(true));
             tester.entry("parallel").or_insert(value(1));
@@ -291,6 +291,7 @@ impl Document {
     pub fn record_environment(&mut self, site: &Site<'_>) -> Result<()> {
         let clone = path_setting(site.top())?;
         self.0.insert("source", value(&clone));
+        self.0.entry("hear_disputes").or_insert(value(true));
         let hidden = self.0.entry("hide").or_insert(value(Array::new()));
         if let Some(paths) = hidden.as_array_mut()
             && paths.iter().all(|known| known.as_str() != Some(&clone))

@@ -25,6 +25,12 @@ pub(crate) struct Health {
     pub jobs: Vec<RunningJob>,
     /// The checks whose result on the main branch is known.
     pub main: Vec<MainCheck>,
+    /// The changes that are not reviewed yet because of another change, each with that change.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub waiting: BTreeMap<EntryId, EntryId>,
+    /// What reviewers have used for the changes that they read in the last seven days.
+    #[serde(default)]
+    pub week: Usage,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -110,6 +116,17 @@ impl fmt::Display for MainCheck {
             Some(log) if !self.passed => write!(f, "; its log is {}", quote::path(log)),
             _ => Ok(()),
         }
+    }
+}
+
+impl std::iter::Sum for Usage {
+    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+        all.fold(Self::default(), |sum, it| Self {
+            runs: sum.runs.saturating_add(it.runs),
+            input_tokens: sum.input_tokens.saturating_add(it.input_tokens),
+            output_tokens: sum.output_tokens.saturating_add(it.output_tokens),
+            cost: sum.cost.into_iter().chain(it.cost).reduce(|a, b| a + b),
+        })
     }
 }
 

@@ -17,7 +17,7 @@ const RECENT_COUNT: usize = 256;
 
 const DAY_MILLIS: i64 = 86_400_000;
 
-/// For how long a rejection is recent.
+/// For how long a rejection is recent, and a run counts for the week.
 const RECENT_MILLIS: i64 = 7 * DAY_MILLIS;
 
 /// A change that a reviewer of the panel has rejected.
@@ -33,13 +33,28 @@ pub(crate) struct Rejection {
     pub time: i64,
 }
 
-/// The runs of one day in UTC.
+impl Rejection {
+    pub fn is_recent(&self, now: i64) -> bool {
+        now.saturating_sub(self.time) < RECENT_MILLIS
+    }
+}
+
+/// The runs of one day in UTC, and what the changes of the last week have used.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Runs {
     day: i64,
     by_author: BTreeMap<MemberName, u32>,
     #[serde(default)]
     by_reviewer: BTreeMap<MemberName, Usage>,
+    /// Each with the time of its last run, in milliseconds since 1970.
+    #[serde(default)]
+    by_change: BTreeMap<EntryId, (i64, Usage)>,
+}
+
+/// Reads what reviewers have used for each change of the last week.
+pub(crate) fn usage_by_change(directory: &Path) -> Result<Option<BTreeMap<EntryId, Usage>>> {
+    let runs: Option<Runs> = StateFile::RUNS.read(directory)?;
+    Ok(runs.map(|it| it.by_change.iter().map(|(id, it)| (*id, it.1)).collect()))
 }
 
 /// The rejections and the runs of a panel, as its files have them.
@@ -80,10 +95,9 @@ impl Memory {
         Record::of(&self.directory, change, reviewer)
     }
 
-    /// Returns the recent rejections, the newest first.
-    pub fn rejections(&self, now: i64) -> impl Iterator<Item = &Rejection> {
-        let all = self.rejections.iter().rev().take(RECENT_COUNT);
-        all.filter(move |it| now.saturating_sub(it.time) < RECENT_MILLIS)
+    /// Returns the last rejections, the newest first.
+    pub fn rejections(&self) -> impl Iterator<Item = &Rejection> {
+        self.rejections.iter().rev().take(RECENT_COUNT)
     }
 
     pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {
@@ -106,44 +120,61 @@ impl Memory {
         }
     }
 
+    /// Returns what reviewers have used for the changes that they read in the last seven days.
+    pub fn usage_of_week(&self, now: i64) -> Usage {
+        let all = self.runs.by_change.values();
+        let recent = all.filter(|(time, _)| now.saturating_sub(*time) < RECENT_MILLIS);
+        recent.map(|(_, usage)| *usage).sum()
+    }
+
     pub fn count_run(
         &mut self,
         author: &MemberName,
-        reviewer: &MemberName,
+        run: (&MemberName, EntryId),
         now: i64,
     ) -> Result<()> {
-        self.update_runs(now, |runs| {
-            *runs.by_author.entry(author.clone()).or_default() += 1;
-            runs.by_reviewer.entry(reviewer.clone()).or_default().runs += 1;
-        })
+        let runs = self.runs_at(now);
+        *runs.by_author.entry(author.clone()).or_default() += 1;
+        self.update_usage(run, now, |usage| usage.runs += 1)
     }
 
     /// Adds the tokens and the cost of a verdict.
     pub fn count_usage(
         &mut self,
-        reviewer: &MemberName,
+        run: (&MemberName, EntryId),
         reading: &Reading,
         now: i64,
     ) -> Result<()> {
-        let Some(reported) = &reading.usage else {
-            return Ok(());
-        };
-        self.update_runs(now, |runs| {
-            runs.by_reviewer
-                .entry(reviewer.clone())
-                .or_default()
-                .add(reported);
-        })
+        match &reading.usage {
+            Some(reported) => self.update_usage(run, now, |usage| usage.add(reported)),
+            None => Ok(()),
+        }
     }
 
-    fn update_runs(&mut self, now: i64, update: impl FnOnce(&mut Runs)) -> Result<()> {
-        if self.runs.day != now / DAY_MILLIS {
-            self.runs = Runs {
-                day: now / DAY_MILLIS,
-                ..Runs::default()
-            };
+    /// Returns the runs, and forgets the older ones when a new day has begun.
+    fn runs_at(&mut self, now: i64) -> &mut Runs {
+        let runs = &mut self.runs;
+        if runs.day != now / DAY_MILLIS {
+            runs.day = now / DAY_MILLIS;
+            runs.by_author.clear();
+            runs.by_reviewer.clear();
+            runs.by_change
+                .retain(|_, (time, _)| now.saturating_sub(*time) < RECENT_MILLIS);
         }
-        update(&mut self.runs);
+        runs
+    }
+
+    fn update_usage(
+        &mut self,
+        (reviewer, change): (&MemberName, EntryId),
+        now: i64,
+        update: impl Fn(&mut Usage),
+    ) -> Result<()> {
+        let runs = self.runs_at(now);
+        update(runs.by_reviewer.entry(reviewer.clone()).or_default());
+        let (time, usage) = runs.by_change.entry(change).or_default();
+        *time = now;
+        update(usage);
         StateFile::RUNS.write(&self.directory, &self.runs)
     }
 }
@@ -158,7 +189,9 @@ mod tests {
         let (ann, bob) = ("ann".parse().unwrap(), "bob".parse().unwrap());
         let mut memory = Memory::open(directory.path()).unwrap();
         for now in [0, DAY_MILLIS, DAY_MILLIS + 1] {
-            memory.count_run(&ann, &bob, now).unwrap();
+            memory
+                .count_run(&ann, (&bob, EntryId::new([0; 32])), now)
+                .unwrap();
         }
         let memory = Memory::open(directory.path()).unwrap();
         assert_eq!(memory.runs_today(&ann, 2 * DAY_MILLIS - 1), 2);
@@ -166,5 +199,7 @@ mod tests {
         assert_eq!(memory.runs_today(&bob, DAY_MILLIS), 0);
         assert_eq!(memory.usage_today(&bob, DAY_MILLIS).runs, 2);
         assert_eq!(memory.usage_today(&bob, 2 * DAY_MILLIS).runs, 0);
+        assert_eq!(memory.usage_of_week(7 * DAY_MILLIS).runs, 3);
+        assert_eq!(memory.usage_of_week(9 * DAY_MILLIS).runs, 0);
     }
 }

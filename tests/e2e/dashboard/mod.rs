@@ -98,7 +98,9 @@ fn findings_stand_at_their_lines_and_what_members_write_stays_text() {
     assert_quoted(&board, 4);
 
     let page = site.until(&format!("{}/change/{change}", site.ledger()), "commented");
-    assert_quoted(&page, 11);
+    // The list of findings has the file twice and the words once more.
+    assert_quoted(&page, 14);
+    assert!(text(&page).contains("open, and blocking finding"), "{page}");
     let (_, patch) = page.split_once("id=\"patch\"").unwrap();
     let patch = text(patch);
     let order = [

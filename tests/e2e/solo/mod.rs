@@ -1,6 +1,7 @@
 //! One person's repository after `git quorum start`, with scripted reviewers and the real service.
 
 mod agent;
+mod findings;
 mod habits;
 mod health;
 mod job_environment;

@@ -9,6 +9,7 @@ use crate::cli::style::{Role, Text};
 use crate::cli::texts;
 use crate::cli::texts::decision_record::signers;
 use crate::client::SHOWN;
+use crate::client::changes::finding_state::Mark;
 use crate::client::evidence::audit::report::{
     ApprovalPair, CharterPeriod, DecisionRow, Delays, Exception, Population, Report, SubjectCount,
     Undecided,
@@ -239,6 +240,14 @@ pub fn programs(row: &DecisionRow) -> Vec<String> {
             Some(model) => format!("{member} ran {program} with the model {model}"),
             None => format!("{member} ran {program}"),
         });
+        if made_by.stands_in_for.is_some() {
+            lines.push(format!("that was a stand-in for {member}"));
+        }
+        for (mark, id, why) in review.text.lines().filter_map(Mark::parse) {
+            if mark == Mark::Retracted {
+                lines.push(format!("{member} retracted the finding {id}: {why}"));
+            }
+        }
         gaps.extend(made_by.not_read.iter().map(|it| format!("not read: {it}")));
         gaps.extend(
             made_by

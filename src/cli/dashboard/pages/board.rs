@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::findings::findings;
 use super::history::landed_list;
 use super::needs::{cards, count};
 use super::sidebar::sidebar;
@@ -26,6 +27,7 @@ const STEPS: usize = 6;
 pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
     let (board, history) = (reader.board()?, reader.history(0, LANDED)?);
     let (changes, cards) = (&board.changes, cards(&board));
+    let open_notes = reader.open_notes()?;
     let main = html! {
         header.heading {
             h1 { (headline(count(&board))) }
@@ -70,6 +72,7 @@ pub fn board(reader: &Reader, place: &Place<'_>) -> Result<Document> {
                     (landed_list(&history, place))
                     @if history.has_older { p.more { a href=(place.links.history(0)) { "All that landed" } } }
                 }
+                (findings("Open notes", &open_notes, place))
             }
             (sidebar(&board, place))
         }

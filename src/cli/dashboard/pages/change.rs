@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::findings::findings;
 use super::needs::Card;
 use super::patch::content;
 use super::remarks::remarks;
@@ -31,6 +32,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
                 code { (view.change_id.short()) }
                 span { (view.proposer) " to " (branch(&format!("{:#}", view.subject))) }
                 @if let Some(time) = change.progress.proposed { (ago(time, place.now)) }
+                @if let Some(usage) = &change.usage { span { (texts::health::usage(usage, "of reviewers")) } }
                 @if let Some(words) = texts::proposal::waits_for(view) { (line(&words)) }
             }
             (prose(&record.text))
@@ -41,6 +43,7 @@ pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> 
             div {
                 @if let Some(need) = &change.need { section #needs { (Card::of_need(need).render(place)) } }
                 @if let Some(decision) = &record.decision { (why(&change, decision, place)) }
+                (findings("Findings", &change.tracked, place))
                 (remarks(&change, place))
             }
             aside { (steps(&change, place)) (relatives(&change, place)) }

@@ -3,6 +3,7 @@
 mod board;
 mod change;
 mod failure;
+mod findings;
 mod history;
 mod index;
 mod needs;

@@ -10,8 +10,7 @@ use crate::cli::texts::health::duration;
 use crate::service::dashboard::board::Board;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::mirror::{MirrorCondition, MirrorState};
-use crate::service::state::{Health, ReviewerHealth, ReviewerState, Usage};
-use crate::wording::counted;
+use crate::service::state::{Health, ReviewerHealth, ReviewerState};
 use crate::wording::with_commas;
 
 pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
@@ -24,6 +23,7 @@ pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
                     section #reviewers {
                         h2 { "Reviewers" }
                         ul.roster { @for (name, it) in &health.work.reviewers { (reviewer(name, it, place.now)) } }
+                        p.meta { (words::usage(&health.work.week, "this week")) }
                     }
                 }
                 @if let Some(state) = &health.mirror { (mirror(state, place.now)) }
@@ -86,25 +86,13 @@ fn reviewer(name: &MemberName, health: &ReviewerHealth, now: u64) -> Markup {
         li {
             (tone.icon())
             p { b { (name) } " " (words::reviewer_state(health.state)) }
-            p.meta { (usage(&health.today)) }
+            p.meta { (words::usage(&health.today, "today")) }
             @if let Some(cause) = &health.cause { p.meta { (line(&format!("No result: {cause}"))) } }
             @if let Some(left) = health.retry_at.and_then(|time| time.checked_sub(now)) {
                 p.meta { "Tries again in " (duration(left)) }
             }
         }
     }
-}
-
-fn usage(today: &Usage) -> String {
-    let mut parts = vec![format!("{} today", counted(today.runs as usize, "run"))];
-    match today.input_tokens.saturating_add(today.output_tokens) {
-        0 => {}
-        tokens @ ..10_000 => parts.push(format!("{tokens} tokens")),
-        tokens @ ..1_000_000 => parts.push(format!("{}k tokens", tokens / 1000)),
-        tokens => parts.push(format!("{:.1}M tokens", tokens as f64 / 1e6)),
-    }
-    parts.extend(today.cost.map(|dollars| format!("${dollars:.2}")));
-    parts.join(" · ")
 }
 
 fn mirror(mirror: &MirrorState, now: u64) -> Markup {

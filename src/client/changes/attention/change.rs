@@ -1,7 +1,8 @@
 //! What one change needs from the owner, according to its status and the ledger.
 
 use super::need::{Need, NeedKind};
-use crate::charter::MemberName;
+use crate::charter::{Charter, MemberName};
+use crate::client::changes::finding_state::{FindingState, findings_of, held_approvals};
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
@@ -26,6 +27,7 @@ pub(crate) fn need_of_change(
     }
     let change = Change {
         session,
+        charter: session.charter()?.1,
         owner,
         view,
     };
@@ -42,6 +44,7 @@ pub(crate) fn need_of_change(
 /// One change, as the owner sees it.
 struct Change<'a> {
     session: &'a Session,
+    charter: &'a Charter,
     owner: &'a MemberName,
     view: &'a ProposalView,
 }
@@ -123,10 +126,7 @@ impl Change<'_> {
             }
             _ => return None,
         };
-        let findings = self.session.findings(self.view.id).into_iter().take(SHOWN);
-        let mut details: Vec<_> = findings
-            .map(|signed| format!("{}, {}", signed.member, signed.finding))
-            .collect();
+        let mut details = self.opinions();
         details.extend(self.last_word_of_author());
         // The override is her approval of these too.
         details.extend(self.own_paths());
@@ -201,10 +201,10 @@ impl Change<'_> {
         if names.is_empty() {
             return Vec::new();
         }
-        let (Ok((_, charter)), Some(branch)) = (session.charter(), view.subject.ref_name()) else {
+        let Some(branch) = view.subject.ref_name() else {
             return Vec::new();
         };
-        let conditions = charter.conditions_for(branch);
+        let conditions = self.charter.conditions_for(branch);
         let own: Vec<_> = conditions.filter(|it| names.contains(&&it.name)).collect();
         // Missing objects must not hide the need.
         let changed = session.loaded.objects().changed_paths(view.from, view.to);
@@ -222,6 +222,22 @@ impl Change<'_> {
             shown.push(format!("and {more} more"));
         }
         shown
+    }
+
+    /// Returns a line for each open finding, each opinion on one, and each approval that is held back.
+    fn opinions(&self) -> Vec<String> {
+        let (tally, id) = (&self.session.loaded.tally, self.view.change_id);
+        let mut findings = findings_of(tally, self.charter, id);
+        findings.retain(|it| it.state == FindingState::Open);
+        let mut lines = Vec::new();
+        for it in findings.iter().take(SHOWN) {
+            lines.push(format!("{}, {} (finding {})", it.member, it.finding, it.id));
+            lines.extend(it.marks.iter().take(SHOWN).map(ToString::to_string));
+        }
+        for member in held_approvals(tally, id) {
+            lines.push(format!("{member} has no objection, and holds its approval"));
+        }
+        lines
     }
 
     fn last_word_of_author(&self) -> Option<String> {

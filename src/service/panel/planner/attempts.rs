@@ -1,15 +1,20 @@
 //! The runs of reviewers: which are under way, what they gave, and the pauses after failures.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::history::rejecters;
 use super::plan::{JobId, Planning, ReviewId};
 use super::situation::Situation;
 use crate::backoff::Backoff;
 use crate::charter::MemberName;
+use crate::client::changes::successor::replaced_changes;
+use crate::consensus::Opinion;
+use crate::id::Digest;
 use crate::service::reviewer::no_result::{NoResult, Reaction};
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
+use crate::service::state::memory::Rejection;
 use crate::service::state::{ReviewerHealth, ReviewerState, Usage};
 
 /// The first pause after a lack of quota, after a lack of a login, and the longest pause. The unit
@@ -34,15 +39,30 @@ pub(super) struct Attempt {
     /// The uptime at which its first run was due.
     pub since: Duration,
     pub is_running: bool,
+    pub stand_in: StandInRun,
     /// Also on disk, unless that is full.
     pub reading: Option<Reading>,
     pub failure: Option<Failure>,
+}
+
+/// The one run of a reviewer's stand-in on a change.
+#[derive(Default, Clone, Copy, PartialEq, Eq)]
+pub(super) enum StandInRun {
+    #[default]
+    NotStarted,
+    Running,
+    Ended,
 }
 
 /// Runs in a row without a result.
 pub(super) struct Failure {
     pub last: NoResult,
     pub backoff: Backoff,
+}
+
+/// Returns the key of the runs that judge the findings of a rejection.
+pub(super) fn hearing_key(rejection: &Opinion) -> Digest {
+    Digest::of(format!("dispute {}", rejection.entry).as_bytes())
 }
 
 impl Attempts {
@@ -64,6 +84,13 @@ impl Attempts {
         self.outages.get(&id.reviewer).into_iter().chain(own)
     }
 
+    /// Returns whether a reviewer waits for its quota.
+    pub fn lacks_quota(&self, name: &MemberName, now: i64) -> bool {
+        self.outages.get(name).is_some_and(|it| {
+            it.last.reaction == Reaction::WaitForQuota && !it.backoff.left(now).is_zero()
+        })
+    }
+
     pub fn finish(
         &mut self,
         planning: &Planning<'_>,
@@ -74,6 +101,11 @@ impl Attempts {
             return;
         };
         attempt.is_running = false;
+        if attempt.stand_in == StandInRun::Running {
+            // It says nothing about the reviewer's own program.
+            (attempt.stand_in, attempt.reading) = (StandInRun::Ended, result.ok());
+            return;
+        }
         let last = match result {
             Ok(reading) => {
                 self.outages.remove(name);
@@ -103,21 +135,27 @@ impl Attempts {
         }
     }
 
-    /// Ends the runs on changes that are not open, and those of paused reviewers. After a pause, a
+    /// Ends the runs that no change has a use for, and those of paused reviewers. After a pause, a
     /// reviewer starts afresh.
-    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>) {
-        let Situation {
-            tally,
-            changes,
-            paused,
-            ..
-        } = planning.situation;
-        let contents = changes.iter().filter_map(|it| tally.ref_change(it.id));
-        let open: Vec<_> = contents.map(verdict_key).collect();
+    pub fn end_unwanted(&mut self, planning: &mut Planning<'_>, rejected: &[&Rejection]) {
+        let (tally, situation) = (planning.tally, planning.situation);
+        let mut ids = Vec::from_iter(situation.changes.iter().map(|it| it.id));
+        ids.extend(situation.sent_back.iter().map(|it| it.id));
+        ids.extend(rejected.iter().map(|it| it.change));
+        let mut wanted = BTreeSet::new();
+        for id in ids {
+            let versions = replaced_changes(tally, id).chain([id]);
+            wanted.extend(versions.filter_map(|it| tally.ref_change(it).map(verdict_key)));
+            wanted.extend(rejecters(tally, id).map(|it| hearing_key(&it)));
+        }
+        let paused = &situation.paused;
         self.outages.retain(|name, _| !paused.contains(name));
         self.attempts.retain(|id, attempt| {
-            let is_paused = paused.contains(&id.reviewer) && attempt.reading.is_none();
-            let is_wanted = open.contains(&id.content) && !is_paused;
+            let is_paused = paused.contains(&id.reviewer)
+                && attempt.reading.is_none()
+                && (attempt.stand_in == StandInRun::NotStarted
+                    || (attempt.stand_in == StandInRun::Ended && attempt.is_running));
+            let is_wanted = wanted.contains(&id.content) && !is_paused;
             if !is_wanted && attempt.is_running {
                 planning.plan.end.push(JobId::Review(id.clone()));
             }

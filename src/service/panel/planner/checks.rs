@@ -261,8 +261,8 @@ fn testers_of<'a>(
     for name in &due.holders {
         own.extend(planning.roster.testers.get(name).map(|it| (name, it)));
     }
-    if own.iter().any(|(_, tester)| !tester.is_stand_in) {
-        own.retain(|(_, tester)| !tester.is_stand_in);
+    if own.iter().any(|(_, tester)| !tester.is_reviewer) {
+        own.retain(|(_, tester)| !tester.is_reviewer);
     }
     own.retain(|(_, tester)| priority == Priority::Landing || tester.runs_early);
     own.into_iter().map(|(name, _)| name).collect()

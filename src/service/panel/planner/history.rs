@@ -14,8 +14,8 @@ const RELATED: usize = 4;
 /// What came before a change.
 pub(crate) struct History {
     /// The rejected versions of the same work, the newest first.
-    versions: Vec<EntryId>,
-    /// Other recently rejected changes that share a file with it.
+    pub(super) versions: Vec<EntryId>,
+    /// Other recently rejected changes that share a file with it, and whose work has not landed.
     related: Vec<EntryId>,
 }
 
@@ -27,7 +27,7 @@ impl History {
         tally: &Tally,
         change: EntryId,
         (paths, fingerprint): (&BTreeSet<String>, Option<Digest>),
-        rejections: &[&Rejection],
+        (rejections, now): (&[&Rejection], i64),
     ) -> Self {
         let mut versions: Vec<_> = replaced_changes(tally, change).collect();
         versions.retain(|old| rejecters(tally, *old).next().is_some());
@@ -36,13 +36,13 @@ impl History {
             if old.change == change
                 || versions.contains(&old.change)
                 || old.paths.is_disjoint(paths)
+                || !old.is_recent(now)
+                || has_landed(tally, old.change)
             {
                 continue;
             }
             let is_repeated = fingerprint.is_some() && old.fingerprint == fingerprint;
-            if (is_repeated || is_same_work(tally, old.change, change))
-                && !has_landed(tally, old.change)
-            {
+            if is_repeated || is_same_work(tally, old.change, change) {
                 versions.push(old.change);
             } else if related.len() < RELATED {
                 related.push(old.change);

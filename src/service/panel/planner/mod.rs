@@ -6,15 +6,19 @@
 
 mod attempts;
 mod checks;
+mod conflicts;
+mod disputes;
 mod history;
 mod load;
 mod main_checks;
 mod plan;
+mod rejections;
 mod reviews;
 mod situation;
 
 use attempts::Attempts;
 use checks::Checks;
+use conflicts::Waits;
 pub(crate) use history::History;
 pub(crate) use load::{Load, Priority};
 use main_checks::MainChecks;
@@ -22,8 +26,8 @@ pub(crate) use main_checks::checks_with_commands;
 use plan::Planning;
 #[cfg(test)]
 pub(crate) use plan::ReviewId;
-pub(crate) use plan::{JobId, JobResult, NewJob, Plan, Work, is_due};
-pub(crate) use situation::{MainBranch, OpenChange, Roster, Situation, Tester};
+pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due};
+pub(crate) use situation::{MainBranch, OpenChange, Roster, SentBack, Situation, Tester};
 
 use crate::charter::MemberName;
 use crate::service::state::{MainCheck, ReviewerHealth};
@@ -32,6 +36,7 @@ use crate::service::state::{MainCheck, ReviewerHealth};
 pub(crate) struct Planner {
     roster: Roster,
     attempts: Attempts,
+    waits: Waits,
     checks: Checks,
     main: MainChecks,
 }
@@ -41,6 +46,7 @@ impl Planner {
         Self {
             roster,
             attempts: Attempts::default(),
+            waits: Waits::default(),
             checks: Checks::default(),
             main: MainChecks::default(),
         }
@@ -64,16 +70,25 @@ impl Planner {
             }
         }
         planning.tests = Vec::from_iter(self.checks.running().chain(self.main.running()).cloned());
-        self.attempts.end_unwanted(&mut planning);
+        let rejected = rejections::unsettled(situation);
+        self.attempts.end_unwanted(&mut planning, &rejected);
+        self.waits.forget_closed(situation);
         self.checks.end_unwanted(&mut planning);
         self.checks.report(&mut planning);
         self.checks.test_for_landing(&mut planning);
         for change in &situation.changes {
             let tests = self.checks.test_early(&mut planning, change);
-            reviews::advance(&mut planning, &mut self.attempts, change, tests);
+            reviews::advance(
+                &mut planning,
+                (&mut self.attempts, &mut self.waits),
+                change,
+                tests,
+            );
+        }
+        for rejection in rejected {
+            rejections::advance(&mut planning, &mut self.attempts, rejection);
         }
         reviews::retry(&mut planning, &mut self.attempts);
-        reviews::end_loops(&mut planning);
         self.main.advance(&mut planning);
         planning.plan
     }

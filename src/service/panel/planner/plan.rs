@@ -8,6 +8,7 @@ use super::load::{Load, Priority};
 use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::finding_state::Mark;
 use crate::client::changes::notices::{Notice, needs_person};
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::{CheckId, has_reported};
@@ -16,6 +17,7 @@ use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
 use crate::ledger::{Statement, Verdict};
 use crate::service::reviewer::no_result::NoResult;
+use crate::service::reviewer::prompt::Dispute;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::MainCheck;
 use crate::service::state::memory::Rejection;
@@ -30,8 +32,12 @@ pub(crate) struct Plan {
     pub start: Vec<NewJob>,
     /// These are saved before the statements are signed, because a rejection can close its change.
     pub rejections: Vec<Rejection>,
+    /// The verdicts that take the place of remembered ones. These are saved first too.
+    pub verdicts: Vec<(ReviewId, Reading)>,
     pub statements: BTreeMap<MemberName, Vec<Statement>>,
     pub events: Vec<Event>,
+    /// The changes that wait for another one, each with that change.
+    pub waiting: BTreeMap<EntryId, EntryId>,
     /// When to plan again, even if nothing happens. `None` if nothing waits for a time.
     pub wake_after: Option<Duration>,
 }
@@ -39,7 +45,7 @@ pub(crate) struct Plan {
 /// One reviewer's work on the content of a change.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct ReviewId {
-    /// The key of its verdict.
+    /// The key of its verdict, or of its judgement of a dispute.
     pub content: Digest,
     pub reviewer: MemberName,
 }
@@ -69,6 +75,7 @@ pub(crate) enum Work {
         author: MemberName,
         /// The rejected changes whose findings the reviewer gets.
         earlier: Vec<EntryId>,
+        kind: ReviewKind,
     },
     Check(CheckId),
     Main {
@@ -78,6 +85,14 @@ pub(crate) enum Work {
         /// Whether an earlier pass of the same files is in doubt.
         must_run: bool,
     },
+}
+
+/// Who reads a change, and for what.
+#[derive(Debug, Clone)]
+pub(crate) enum ReviewKind {
+    Own,
+    StandIn,
+    Dispute(Dispute),
 }
 
 /// How a job has ended.
@@ -150,6 +165,22 @@ impl<'a> Planning<'a> {
         }
     }
 
+    /// Signs a reviewer's verdict on a rejected change. An approval becomes a notice.
+    pub fn sign_on_rejected(&mut self, member: &MemberName, change: EntryId, reading: &Reading) {
+        if reading.verdict == Verdict::Reject {
+            self.sign(member, Statement::Review(reading.review(change, &[])));
+        } else if self.tally.opinion(member, change).is_none() {
+            self.sign(member, Notice::HoldsApproval(&reading.text).on(change));
+        }
+    }
+
+    /// Returns the reviewers that may judge a change of an author.
+    pub fn reviewers_for(&self, author: &MemberName) -> Vec<&'a MemberName> {
+        let mut reviewers = Vec::from_iter(&self.roster.reviewers);
+        reviewers.retain(|name| *name != author && self.situation.charter.member(name).is_some());
+        reviewers
+    }
+
     /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.
     pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: &str) {
         let charter = self.situation.charter;
@@ -220,7 +251,8 @@ pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) 
         Statement::Review(review) => match tally.opinion(member, review.proposal) {
             None => true,
             // A new charter can end an approval.
-            Some(signed) => signed == Verdict::Approve && review.verdict == signed,
+            Some(Verdict::Approve) => review.verdict == Verdict::Approve,
+            Some(_) => matches!(Mark::parse(&review.text), Some((Mark::Retracted, ..))),
         },
         Statement::Check(report) => !has_reported(tally, report.proposal, &report.name, member),
         Statement::Comment(comment) => match Notice::parse(&comment.text) {

@@ -2,15 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use super::attempts::Attempts;
+use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
-use super::history::{History, rejecters};
+use super::conflicts::Waits;
+use super::history::History;
 use super::load::Priority;
-use super::plan::{Planning, ReviewId, Work};
+use super::plan::{Planning, ReviewId, ReviewKind, Work};
+use super::rejections::{VERSIONS, too_many_versions};
 use super::situation::OpenChange;
 use crate::charter::MemberName;
-use crate::client::changes::notices::{Notice, is_disputed};
+use crate::client::changes::notices::Notice;
 use crate::client::changes::status::{Blocker, ProposalState};
+use crate::client::changes::successor::replaced_changes;
 use crate::consensus::{ConditionKind, ConditionReport};
 use crate::id::Digest;
 use crate::ledger::{Statement, Verdict};
@@ -19,9 +22,6 @@ use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 use crate::wording::with_commas;
-
-/// After how many rejected versions a change waits for the owner.
-const VERSIONS: usize = 3;
 
 /// Where the reviewers of a panel stand on one change.
 struct Standing<'a> {
@@ -39,19 +39,19 @@ struct Standing<'a> {
     unsigned: Vec<(&'a MemberName, Reading)>,
     /// The reviewers without a verdict.
     unread: Vec<&'a MemberName>,
+    /// Those of them in whose place a stand-in may read now.
+    for_stand_in: Vec<&'a MemberName>,
     is_rejected: bool,
 }
 
 /// Takes one open change a step further.
 pub(super) fn advance<'a>(
     planning: &mut Planning<'a>,
-    attempts: &mut Attempts,
+    (attempts, waits): (&mut Attempts, &mut Waits),
     change: &'a OpenChange,
     tests: Tests,
 ) {
-    let charter = planning.situation.charter;
-    let mut reviewers = Vec::from_iter(&planning.roster.reviewers);
-    reviewers.retain(|name| **name != change.author && charter.member(name).is_some());
+    let reviewers = planning.reviewers_for(&change.author);
     let Some(&first) = reviewers.first() else {
         return;
     };
@@ -73,6 +73,10 @@ pub(super) fn advance<'a>(
     };
     if standing.is_rejected {
         standing.sign_rejections(planning);
+        return;
+    }
+    let is_signed = standing.unread.is_empty() && standing.unsigned.is_empty();
+    if !is_signed && !planning.tally.is_reviewed(change.version) && waits.hold(planning, change) {
         return;
     }
     let speaker = standing.unread.first().copied().unwrap_or(first);
@@ -120,29 +124,6 @@ pub(super) fn retry(planning: &mut Planning<'_>, attempts: &mut Attempts) {
     }
 }
 
-/// Leaves rejected changes to the owner if they are disputed, or if they were the last try.
-pub(super) fn end_loops(planning: &mut Planning<'_>) {
-    let (tally, reviewers) = (planning.tally, &planning.roster.reviewers);
-    for rejection in &planning.situation.rejections {
-        let id = rejection.change;
-        if tally.is_reviewed(id) {
-            continue;
-        }
-        let mut own = rejecters(tally, id).filter(|it| reviewers.contains(&it.member));
-        if rejection.versions >= VERSIONS {
-            if let Some(review) = own.next() {
-                planning.leave_to_owner(&review.member, id, &too_many_versions());
-            }
-        } else if let Some(review) = own.find(|it| is_disputed(tally, id, it.entry)) {
-            planning.leave_to_owner(&review.member, id, "the author disputes a finding");
-        }
-    }
-}
-
-fn too_many_versions() -> String {
-    format!("{VERSIONS} versions were rejected")
-}
-
 impl<'a> Standing<'a> {
     /// Returns `None` for a batch, which nobody reviews.
     ///
@@ -172,6 +153,7 @@ impl<'a> Standing<'a> {
             objectors: objections.map(|it| it.member).collect(),
             unsigned: Vec::new(),
             unread: Vec::new(),
+            for_stand_in: Vec::new(),
             is_rejected: false,
         };
         let has_objections = planning.situation.charter.policy().objections;
@@ -188,14 +170,54 @@ impl<'a> Standing<'a> {
             let attempt = attempts.get(&standing.review_by(name));
             let known = attempt.and_then(|it| it.reading.as_ref());
             match known.or(change.verdicts.get(name)) {
-                Some(reading) => {
-                    standing.is_rejected |= reading.verdict == Verdict::Reject;
+                Some(reading)
+                    if reading.rejects()
+                        || reading.stands_in_for.is_none()
+                        || !standing.has_objected(planning, name) =>
+                {
+                    standing.is_rejected |= reading.rejects();
                     standing.unsigned.push((name, reading.clone()));
                 }
-                None => standing.unread.push(name),
+                _ => {
+                    standing.unread.push(name);
+                    if standing.may_stand_in(planning, attempts, name) {
+                        standing.for_stand_in.push(name);
+                    }
+                }
             }
         }
         Some(standing)
+    }
+
+    fn may_stand_in(
+        &self,
+        planning: &Planning<'_>,
+        attempts: &Attempts,
+        name: &MemberName,
+    ) -> bool {
+        let (situation, attempt) = (planning.situation, attempts.get(&self.review_by(name)));
+        planning.roster.with_stand_in.contains(name)
+            && (situation.paused.contains(name) || attempts.lacks_quota(name, situation.now))
+            && attempt.is_none_or(|it| it.stand_in == StandInRun::NotStarted && !it.is_running)
+            && !self.has_objected(planning, name)
+    }
+
+    /// Returns whether a reviewer objects to the change, or to a recent one of the same files.
+    fn has_objected(&self, planning: &Planning<'_>, name: &MemberName) -> bool {
+        let rejects = |id| planning.tally.opinion(name, id) == Some(Verdict::Reject);
+        self.objectors.contains(name) || self.history(planning).earlier().into_iter().any(rejects)
+    }
+
+    /// Returns whether a reviewer still reads a version that the change replaces.
+    fn reads_older(&self, planning: &Planning<'_>, attempts: &Attempts, name: &MemberName) -> bool {
+        let older = replaced_changes(planning.tally, self.change.id);
+        let mut keys = older.filter_map(|it| planning.tally.ref_change(it).map(verdict_key));
+        keys.any(|content| {
+            let reviewer = name.clone();
+            attempts
+                .get(&ReviewId { content, reviewer })
+                .is_some_and(|it| it.is_running)
+        })
     }
 
     fn review_by(&self, reviewer: &MemberName) -> ReviewId {
@@ -216,16 +238,14 @@ impl<'a> Standing<'a> {
             planning.tally,
             *id,
             (paths, *fingerprint),
-            &planning.situation.rejections,
+            (&planning.situation.rejections, planning.situation.now),
         )
     }
 
     fn sign_rejections(&self, planning: &mut Planning<'_>) {
         let (id, situation) = (self.change.id, planning.situation);
         for (name, reading) in &self.unsigned {
-            if reading.verdict == Verdict::Reject {
-                planning.sign(name, Statement::Review(reading.review(id, &[])));
-            }
+            planning.sign_on_rejected(name, id, reading);
         }
         if situation.rejections.iter().all(|it| it.change != id) {
             planning.plan.rejections.push(Rejection {
@@ -245,10 +265,13 @@ impl<'a> Standing<'a> {
         let mut absent = Vec::new();
         for name in &self.unread {
             let id = self.review_by(name);
+            let is_running = attempts.get(&id).is_some_and(|it| it.is_running);
+            if is_running || self.for_stand_in.contains(name) {
+                continue;
+            }
             if situation.paused.contains(name) {
                 absent.push(format!("{name} (paused by the owner)"));
             } else if let Some(attempt) = attempts.get(&id)
-                && !attempt.is_running
                 && let Some(failure) = attempts.failures(&id).next_back()
                 && failure.last.reaction != Reaction::LeaveToPerson
                 && !planning.waits_for(wait.saturating_sub(situation.uptime - attempt.since))
@@ -300,14 +323,20 @@ impl<'a> Standing<'a> {
     fn start(&self, planning: &mut Planning<'_>, attempts: &mut Attempts) -> Option<String> {
         let (change, situation) = (self.change, planning.situation);
         let (mut ready, mut is_begun) = (Vec::new(), self.unread.len() < self.reviewers.len());
-        for name in self
-            .unread
-            .iter()
-            .filter(|it| !situation.paused.contains(it))
-        {
+        for name in &self.unread {
             let id = self.review_by(name);
             if attempts.get(&id).is_some_and(|it| it.is_running) {
                 is_begun = true;
+                continue;
+            }
+            if self.reads_older(planning, attempts, name) {
+                continue;
+            }
+            if self.for_stand_in.contains(name) {
+                ready.push((id, Priority::Review));
+                continue;
+            }
+            if situation.paused.contains(name) {
                 continue;
             }
             let own = attempts.get(&id).and_then(|it| it.failure.as_ref());
@@ -343,7 +372,13 @@ impl<'a> Standing<'a> {
             ready.retain(|(_, priority)| *priority == Priority::Review);
         }
         for (id, priority) in ready {
+            let is_stand_in = self.for_stand_in.contains(&&id.reviewer);
             let work = Work::Review {
+                kind: if is_stand_in {
+                    ReviewKind::StandIn
+                } else {
+                    ReviewKind::Own
+                },
                 id: id.clone(),
                 change: change.id,
                 author: author.clone(),
@@ -352,7 +387,11 @@ impl<'a> Standing<'a> {
             if priority == Priority::Early {
                 planning.retries.push((id, work));
             } else if planning.start(work, priority) {
-                attempts.begin(&id, situation.uptime).is_running = true;
+                let attempt = attempts.begin(&id, situation.uptime);
+                attempt.is_running = true;
+                if is_stand_in {
+                    attempt.stand_in = StandInRun::Running;
+                }
             }
         }
         None

@@ -15,6 +15,9 @@ use crate::service::state::memory::Rejection;
 #[derive(Debug, Clone)]
 pub(crate) struct Roster {
     pub reviewers: BTreeSet<MemberName>,
+    /// The reviewers that have a stand-in.
+    pub with_stand_in: BTreeSet<MemberName>,
+    pub hears_disputes: bool,
     /// The members that can run the command of a check.
     pub testers: BTreeMap<MemberName, Tester>,
     /// The tester of the main branch.
@@ -29,7 +32,7 @@ pub(crate) struct Roster {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Tester {
     /// Whether it is a reviewer, which runs a check only after the testers have reported.
-    pub is_stand_in: bool,
+    pub is_reviewer: bool,
     /// Whether it may run code that nobody has read.
     pub runs_early: bool,
     /// Whether its passes on the main branch fill a lasting cache.
@@ -50,7 +53,9 @@ pub(crate) struct Situation<'a> {
     pub main: Option<MainBranch>,
     /// The reviewers that the owner has paused.
     pub paused: BTreeSet<MemberName>,
-    /// The recent rejections, the newest first.
+    /// The changes that a conflict has sent back, and that their authors have not replaced yet.
+    pub sent_back: Vec<SentBack>,
+    /// The last rejections, the newest first.
     pub rejections: Vec<&'a Rejection>,
     /// Milliseconds since 1970.
     pub now: i64,
@@ -75,10 +80,20 @@ pub(crate) struct OpenChange {
     pub fingerprint: Option<Digest>,
     /// A change with that fingerprint which the owner does not want.
     pub repeats: Option<EntryId>,
+    /// Older open changes after whose landing it would conflict.
+    pub conflicts: BTreeSet<EntryId>,
     /// The remembered verdicts on its content.
     pub verdicts: BTreeMap<MemberName, Reading>,
     /// How many runs of reviewers the changes of its author have had today.
     pub runs_of_author: u32,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct SentBack {
+    pub id: EntryId,
+    pub paths: BTreeSet<String>,
+    /// The uptime at which that happened.
+    pub since: Duration,
 }
 
 /// `main` or `master`, or else the first protected branch.

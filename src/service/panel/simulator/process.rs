@@ -17,8 +17,8 @@ use crate::id::{Digest, Oid};
 use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
-    JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, Situation,
-    Work,
+    JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, SentBack,
+    Situation, Work,
 };
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
@@ -34,6 +34,9 @@ impl JobId {
 
 pub const MAIN: &str = "refs/heads/main";
 
+/// The planner is told that all changes of this file conflict. They land all the same.
+pub const CONTESTED: &str = "contested";
+
 /// What outlasts the process.
 #[derive(Clone)]
 pub struct Disk {
@@ -45,6 +48,8 @@ pub struct Disk {
     pub timers: BTreeMap<MemberName, Timers>,
     /// The value to which somebody has moved the main branch past the gate.
     pub forced_main: Option<Oid>,
+    /// The changes that a story has closed with a conflict.
+    pub sent_back: Vec<SentBack>,
 }
 
 /// The machine of a panel at one moment.
@@ -166,6 +171,10 @@ impl Process {
             machine.power.write()?;
             machine.disk.rejections.push(rejection);
         }
+        for (id, reading) in plan.verdicts {
+            machine.power.write()?;
+            machine.remember(JobId::Review(id), reading);
+        }
         super::promises::check_statements(machine, &self.roster, &plan.statements);
         let failures = self.members.tick(machine, plan.statements, (now, uptime));
         if machine.power.is_off() {
@@ -211,12 +220,7 @@ impl Process {
             let ending = match &self.jobs[&id].result {
                 JobResult::Review(_, Ok(reading)) => {
                     machine.power.write()?;
-                    let verdicts = if machine.is_full {
-                        &mut machine.unsaved
-                    } else {
-                        &mut machine.disk.verdicts
-                    };
-                    verdicts.insert(id.clone(), reading.clone());
+                    machine.remember(id.clone(), reading.clone());
                     Ending::Result
                 }
                 JobResult::Check(_, Ok(_)) | JobResult::Main(_, Ok(_)) => Ending::Result,
@@ -257,6 +261,17 @@ impl Disk {
         let tally = &self.ledger.tally;
         let mut changes = Vec::from_iter(tally.unsettled().filter_map(|it| self.open(roster, it)));
         changes.sort_by_cached_key(|change| tally.age(change.version));
+        changes.retain(|change| self.sent_back.iter().all(|it| it.id != change.id));
+        let mut older: Vec<&OpenChange> = Vec::new();
+        for change in &mut changes {
+            let sharing = older.iter().filter(|it| it.paths == change.paths);
+            if change.paths.contains(CONTESTED) {
+                change.conflicts = sharing.map(|it| it.id).collect();
+            }
+            older.push(change);
+        }
+        let mut sent_back = self.sent_back.clone();
+        sent_back.retain(|it| !tally.is_withdrawn(it.id));
         let reports = tally.unsettled().filter_map(|it| tally.report(it.id));
         Situation {
             tally,
@@ -268,6 +283,7 @@ impl Disk {
                 .collect(),
             main: Some(self.main()),
             paused: paused_reviewers(tally),
+            sent_back,
             rejections: self.rejections.iter().rev().collect(),
             now,
             uptime,
@@ -316,6 +332,7 @@ impl Disk {
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
             fingerprint: None,
             repeats: None,
+            conflicts: BTreeSet::new(),
             verdicts,
             runs_of_author: self.runs.get(&proposal.author).copied().unwrap_or(0),
         })
@@ -323,6 +340,15 @@ impl Disk {
 }
 
 impl Machine {
+    fn remember(&mut self, id: JobId, reading: Reading) {
+        if self.is_full {
+            self.unsaved.insert(id, reading);
+        } else {
+            self.unsaved.remove(&id);
+            self.disk.verdicts.insert(id, reading);
+        }
+    }
+
     pub fn writer(&self, member: &MemberName, power: Power) -> SimWriter {
         let timers = self.disk.timers.get(member).cloned();
         let timers = timers.unwrap_or_else(|| Timers::new(None, BTreeMap::new()));

@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
+use crate::client::changes::finding_state::Mark;
 use crate::client::{Code, Error};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;
-use crate::service::panel::planner::{JobResult, Work};
+use crate::service::panel::planner::{JobResult, ReviewKind, Work};
 use crate::service::reviewer::no_result::{NoResult, Reaction};
 use crate::service::reviewer::reading::Reading;
 
@@ -65,6 +66,10 @@ pub enum Habit {
     Slow,
     ApprovesAll,
     RejectsAll,
+    /// It rejects all changes, and judges a dispute honestly.
+    Mistaken,
+    /// It reviews honestly, and believes every reply of an author.
+    GivesIn,
     Hangs,
     Crashes,
     NoQuota,
@@ -89,6 +94,7 @@ pub enum Suite {
 pub struct Programs {
     pub dice: Dice,
     pub habits: BTreeMap<MemberName, Habit>,
+    pub stand_in: Habit,
     pub suite: Suite,
     /// How much longer than usual the tests take.
     pub slowness: Duration,
@@ -107,14 +113,22 @@ impl Programs {
     pub fn run(&mut self, tally: &Tally, work: &Work) -> (Duration, JobResult) {
         let usual = Duration::from_millis(10_000 + self.dice.below(10_000));
         match work {
-            Work::Review { id, change, .. } => {
-                let habit = self.habits.get(&id.reviewer).copied().unwrap_or_default();
+            Work::Review {
+                id, change, kind, ..
+            } => {
+                let habit = match kind {
+                    ReviewKind::StandIn => self.stand_in,
+                    _ => self.habits.get(&id.reviewer).copied().unwrap_or_default(),
+                };
                 let takes = match habit {
                     Habit::Hangs => TIME_LIMIT,
                     Habit::Slow => Duration::from_secs(600) + usual,
                     _ => usual,
                 };
-                let result = self.review(tally, *change, habit);
+                let mut result = self.review(tally, *change, habit, kind);
+                if let (Ok(reading), ReviewKind::StandIn) = (&mut result, kind) {
+                    reading.stands_in_for = Some(id.reviewer.clone());
+                }
                 (takes, JobResult::Review(id.clone(), result))
             }
             Work::Check(id) if self.has(tally, id.proposal, Quality::BreaksSetup) => {
@@ -142,7 +156,17 @@ impl Programs {
         }
     }
 
-    fn review(&self, tally: &Tally, change: EntryId, habit: Habit) -> Result<Reading, NoResult> {
+    fn review(
+        &self,
+        tally: &Tally,
+        change: EntryId,
+        habit: Habit,
+        kind: &ReviewKind,
+    ) -> Result<Reading, NoResult> {
+        let dispute = match kind {
+            ReviewKind::Dispute(dispute) => Some(dispute),
+            _ => None,
+        };
         let verdict = match habit {
             _ if self.has(tally, change, Quality::Huge) => return Err(NoResult::too_large("it")),
             Habit::Hangs => return Err(NoResult::retry("it took too long")),
@@ -153,18 +177,28 @@ impl Programs {
             Habit::SmallContext => return Err(NoResult::too_large("it")),
             Habit::RejectsAll => Verdict::Reject,
             Habit::ApprovesAll => Verdict::Approve,
+            Habit::Mistaken if dispute.is_none() => Verdict::Reject,
+            Habit::GivesIn if dispute.is_some_and(|it| !it.reply.is_empty()) => Verdict::Approve,
             _ if self.has(tally, change, Quality::Buggy) => Verdict::Reject,
-            Habit::Honest | Habit::Slow => Verdict::Approve,
+            Habit::Honest | Habit::Slow | Habit::Mistaken | Habit::GivesIn => Verdict::Approve,
+        };
+        let path = &tally.ref_change(change).unwrap().text;
+        let text = match (dispute, verdict) {
+            (Some(it), Verdict::Reject) => Mark::Upheld.line(&it.findings[0].id, "It is so."),
+            (Some(it), _) => Mark::Refuted.line(&it.findings[0].id, "It is not so."),
+            (None, Verdict::Reject) => format!("blocking: {path}:1: {change} is wrong."),
+            (None, _) => "read it".to_owned(),
         };
         Ok(Reading {
             verdict,
-            text: "read it".to_owned(),
+            text,
             program: "judge".to_owned(),
             model: None,
             prompt: Digest::of(b""),
             answer: Digest::of(b""),
             not_read: Vec::new(),
             usage: None,
+            stands_in_for: None,
         })
     }
 

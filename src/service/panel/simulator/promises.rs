@@ -9,9 +9,10 @@ use super::world::{Fate, OWNER, World};
 use crate::audit::provenance::NOT_READ_BY;
 use crate::charter::MemberName;
 use crate::client::runtime::events::EventKind;
+use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
 use crate::service::panel::members::Keys as _;
-use crate::service::panel::planner::{JobId, Priority, Roster, Work};
+use crate::service::panel::planner::{JobId, Priority, ReviewKind, Roster, Work};
 use crate::service::reviewer::prompt::verdict_key;
 
 /// The shortest pause after a run without a result, in milliseconds.
@@ -41,6 +42,17 @@ pub fn check_statements(
         if review.verdict != Verdict::Approve {
             continue;
         }
+        if own.is_some_and(|it| it.stands_in_for.is_some()) {
+            let objections = tally.objections(review.proposal);
+            assert!(
+                objections.iter().all(|it| it.member != *member),
+                "a stand-in overrules"
+            );
+        }
+        if tally.opinion(member, review.proposal) == Some(Verdict::Reject) {
+            check_retraction(machine, roster, member, review.proposal);
+            continue;
+        }
         let author = &tally.proposal(review.proposal).unwrap().author;
         for other in roster
             .reviewers
@@ -58,6 +70,26 @@ pub fn check_statements(
                 None => assert!(review.evidence.iter().any(|it| it.starts_with(&start))),
             }
         }
+    }
+}
+
+/// Every reviewer has refuted the findings, and only the objector has read the author's reply.
+fn check_retraction(machine: &Machine, roster: &Roster, objector: &MemberName, of: EntryId) {
+    let verdicts = BTreeMap::from_iter(machine.disk.verdicts.iter().chain(&machine.unsaved));
+    assert!(roster.hears_disputes && roster.reviewers.len() > 1);
+    for reviewer in &roster.reviewers {
+        let last = machine.runs.iter().rev().find_map(|run| match &run.work {
+            Work::Review {
+                id,
+                change,
+                kind: ReviewKind::Dispute(dispute),
+                ..
+            } if *change == of && id.reviewer == *reviewer => Some((run.work.id(), dispute)),
+            _ => None,
+        });
+        let (job, dispute) = last.expect("a reviewer was not asked");
+        assert_eq!(verdicts[&job].verdict, Verdict::Approve, "{reviewer}");
+        assert_eq!(dispute.reply.is_empty(), reviewer != objector);
     }
 }
 
@@ -118,7 +150,9 @@ fn check_load(world: &World) {
     let most = setup.reviews_per_day as usize * (1 + world.restarts.len());
     let mut verdicts: BTreeMap<&MemberName, usize> = BTreeMap::new();
     for run in runs {
-        if let (Work::Review { author, .. }, Some((_, Ending::Result))) = (&run.work, run.end) {
+        if let (Work::Review { author, kind, .. }, Some((_, Ending::Result))) = (&run.work, run.end)
+            && !matches!(kind, ReviewKind::Dispute(_))
+        {
             *verdicts.entry(author).or_default() += 1;
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use super::process::Disk;
+use super::process::{CONTESTED, Disk};
 use super::programs::{Dice, Habit, Quality, Suite};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{AUTHORS, Fate, OWNER, Setup, World, minutes, review};
@@ -25,11 +25,14 @@ const QUALITIES: [Quality; 10] = [
     Quality::SlowTests,
 ];
 
-const HABITS: [Habit; 9] = [
+const HABITS: [Habit; 12] = [
     Habit::Honest,
     Habit::Slow,
     Habit::ApprovesAll,
     Habit::RejectsAll,
+    Habit::Mistaken,
+    Habit::Mistaken,
+    Habit::GivesIn,
     Habit::Hangs,
     Habit::Crashes,
     Habit::NoQuota,
@@ -53,10 +56,12 @@ impl Schedule {
             has_check: dice.chance(85),
             is_confined: dice.chance(70),
             has_secrets: dice.chance(10),
-            has_stand_ins: dice.chance(20),
+            reviewers_test: dice.chance(20),
             parallel: dice.pick(&[0, 1, 1, 2]),
             jobs: dice.pick(&[1, 2, 4, 8]),
             reviews_per_day: dice.pick(&[6, 300, 300, 300]),
+            hears_disputes: dice.chance(80),
+            has_stand_in: dice.chance(40),
         };
         Self {
             dice,
@@ -108,9 +113,9 @@ impl Schedule {
         let is_over = matches!(fate, Fate::Landed | Fate::Withdrawn);
         let version = world.tally().current_version(id);
         let is_past_stopping = is_over || world.tally().state(version) == Some(State::Approved);
-        match dice.below(20) {
+        match dice.below(25) {
             0..=2 if !is_past_stopping => format!("{id} is revised: {}", world.revise(id, quality)),
-            3 if fate == Fate::Rejected => {
+            3 | 20..=23 if fate == Fate::Rejected => {
                 world.comment(&author, id, "That is no bug.");
                 format!("{id} is disputed")
             }
@@ -167,6 +172,13 @@ impl Schedule {
                 world.comment(OWNER, id, &format!("{notice}{reviewer}"));
                 world.restarts.push(world.machine.now);
                 format!("{notice}{reviewer}")
+            }
+            24 => {
+                let change = world.draft(&format!("after {id}"), CONTESTED, quality);
+                format!(
+                    "contested, {quality:?}: {}",
+                    world.submit(&author, change, None)
+                )
             }
             _ => format!(
                 "{quality:?}: {}",

@@ -50,11 +50,14 @@ pub struct Setup {
     /// Whether the tester has secrets, and so runs only approved code.
     pub has_secrets: bool,
     /// Whether the reviewers hold the check too, as in the charter of a team.
-    pub has_stand_ins: bool,
+    pub reviewers_test: bool,
     /// How many directories the check has. 0 stands for a new one for each job.
     pub parallel: u8,
     pub jobs: usize,
     pub reviews_per_day: u32,
+    pub hears_disputes: bool,
+    /// Whether `r1` has an honest stand-in.
+    pub has_stand_in: bool,
 }
 
 impl Default for Setup {
@@ -64,10 +67,12 @@ impl Default for Setup {
             has_check: true,
             is_confined: true,
             has_secrets: false,
-            has_stand_ins: false,
+            reviewers_test: false,
             parallel: 0,
             jobs: 8,
             reviews_per_day: 300,
+            hears_disputes: false,
+            has_stand_in: false,
         }
     }
 }
@@ -157,7 +162,7 @@ impl Setup {
                 it.as_str(),
                 MemberKind::Agent,
                 true,
-                self.has_stand_ins,
+                self.reviewers_test,
             ));
         }
         let by = Holders::Member(name(OWNER));
@@ -192,7 +197,7 @@ impl Setup {
         if self.has_check {
             for member in self.reviewer_names().into_iter().chain([name(TESTS)]) {
                 let tester = Tester {
-                    is_stand_in: member.as_str() != TESTS,
+                    is_reviewer: member.as_str() != TESTS,
                     runs_early: self.is_confined && !(self.has_secrets && member.as_str() == TESTS),
                     fills_cache: self.is_confined || self.parallel > 0,
                     parallel: self.parallel.try_into().ok(),
@@ -202,6 +207,8 @@ impl Setup {
         }
         Roster {
             reviewers: self.reviewer_names().into_iter().collect(),
+            with_stand_in: self.has_stand_in.then(|| name("r1")).into_iter().collect(),
+            hears_disputes: self.hears_disputes,
             testers,
             main_tester: self.has_check.then(|| name(TESTS)),
             reviews_per_day: self.reviews_per_day,
@@ -221,11 +228,13 @@ impl World {
                 runs: BTreeMap::new(),
                 timers: BTreeMap::new(),
                 forced_main: None,
+                sent_back: Vec::new(),
             },
             power: Power::default(),
             programs: Programs {
                 dice: Dice::new(!seed),
                 habits: BTreeMap::new(),
+                stand_in: Habit::Honest,
                 suite: Suite::Sound,
                 slowness: Duration::ZERO,
                 qualities: BTreeMap::new(),

@@ -44,7 +44,7 @@ fn failed_tests_cost_no_review() {
 #[test]
 fn a_stand_in_runs_the_check_only_after_the_tester_has_failed() {
     let mut world = panel(Setup {
-        has_stand_ins: true,
+        reviewers_test: true,
         ..Setup::default()
     });
     let testers = |world: &World, id| {

@@ -1,11 +1,15 @@
 //! One story for each rule of the planner.
 
 mod checks;
+mod conflicts;
 mod directories;
+mod disputes;
+mod findings;
 mod main_branch;
 mod recovery;
 mod reviewers;
 mod reviews;
+mod stand_ins;
 
 use std::time::Duration;
 
@@ -15,13 +19,14 @@ use super::programs::{Habit, Quality, Suite, TIME_LIMIT};
 use super::promises::{check_repetitions, check_safety};
 use super::world::{Fate, OWNER, Setup, TESTS, World, minutes, review};
 use crate::audit::provenance::NOT_READ_BY;
+use crate::client::changes::finding_state::{FindingState, TrackedFinding, findings_of};
 use crate::client::changes::notices::Notice;
 use crate::client::charter::edit::CharterEdit;
 use crate::client::runtime::events::EventKind;
 use crate::client::runtime::jobs::has_reported;
 use crate::id::EntryId;
 use crate::ledger::{Overrule, Statement, Verdict, Withdraw};
-use crate::service::panel::planner::{History, Priority, Work, is_due};
+use crate::service::panel::planner::{History, Priority, ReviewKind, Work, is_due};
 use crate::service::restore::{Gap, gap};
 use crate::service::state::ReviewerState;
 
@@ -96,6 +101,10 @@ impl World {
         let tally = self.tally();
         let comments = tally.versions(id).flat_map(|it| tally.comments(it));
         comments.map(|(_, it)| it.text.clone()).collect()
+    }
+
+    fn findings(&self, id: EntryId) -> Vec<TrackedFinding> {
+        findings_of(self.tally(), self.machine.disk.ledger.charter(), id)
     }
 
     fn events(&self) -> Vec<EventKind> {

@@ -116,7 +116,12 @@ fn a_panel_that_has_said_everything_does_not_sync() {
     assert_eq!(syncs[0], syncs[1]);
     assert_eq!(world.machine.disk.rejections.len(), 1);
     let rejections = Vec::from_iter(&world.machine.disk.rejections);
-    let history = History::of(world.tally(), id, (&rejections[0].paths, None), &rejections);
+    let history = History::of(
+        world.tally(),
+        id,
+        (&rejections[0].paths, None),
+        (&rejections, world.machine.now),
+    );
     assert_eq!(history.earlier(), []);
 }
 

@@ -74,7 +74,7 @@ fn only_rejected_versions_of_the_same_unfinished_work_count() {
     assert_eq!(world.fate(id), Fate::Landed);
     let other_file = world.try_out("ann", ("Tidy", "g"), Quality::Buggy);
     assert_eq!(world.earlier(other_file), []);
-    for title in ["One", "Two", "Three"] {
+    for title in ["One", "Two", "Three", "Five", "Six"] {
         world.try_out("bob", (title, "f"), Quality::Buggy);
     }
     let related = world.try_out("bob", ("Four", "f"), Quality::Good);
@@ -200,7 +200,7 @@ fn reviews_keep_the_order_of_the_charter() {
         let mut world = panel(Setup {
             has_secrets,
             is_confined,
-            has_stand_ins: true,
+            reviewers_test: true,
             ..Setup::default()
         });
         world.edit_charter(CharterEdit::ReviewAfter(vec![name(OWNER)]));

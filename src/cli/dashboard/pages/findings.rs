@@ -1,0 +1,45 @@
+//! Findings with their ids, their states, and what members said about each.
+
+use maud::{Markup, html};
+
+use super::status::location;
+use crate::cli::dashboard::frame::Place;
+use crate::cli::dashboard::parts::{Tone, line, sentence};
+use crate::client::changes::finding_state::{FindingState, TrackedFinding};
+
+/// How many findings a list has, and how many marks of each.
+const SHOWN: (usize, usize) = (50, 10);
+
+/// Returns a section, or nothing if there is no finding.
+pub fn findings(heading: &str, findings: &[TrackedFinding], place: &Place<'_>) -> Markup {
+    html! {
+        @if !findings.is_empty() {
+            section #findings {
+                h2 { (heading) span.count { (findings.len()) } }
+                ol.card.rows { @for it in findings.iter().take(SHOWN.0) { (row(it, place)) } }
+            }
+        }
+    }
+}
+
+fn row(tracked: &TrackedFinding, place: &Place<'_>) -> Markup {
+    let (tone, state) = match tracked.state {
+        FindingState::Open if tracked.finding.blocking => (Tone::Bad, "open, and blocking"),
+        FindingState::Open => (Tone::Attention, "open"),
+        FindingState::Fixed => (Tone::Good, "fixed"),
+        FindingState::Retracted => (Tone::Quiet, "retracted"),
+        FindingState::Dismissed => (Tone::Quiet, "dismissed"),
+    };
+    html! {
+        li.remark {
+            (tone.icon())
+            p { b { (tracked.member) } " " (location(&tracked.finding)) " " (sentence(&tracked.finding.what)) }
+            p.meta {
+                span { (state) }
+                span { "finding " code { (tracked.id) } }
+                a href=(place.links.change(tracked.change)) { "change " (tracked.change.short()) }
+            }
+            @for mark in tracked.marks.iter().take(SHOWN.1) { p.fact { (line(&mark.to_string())) } }
+        }
+    }
+}

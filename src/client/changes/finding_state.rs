@@ -1,0 +1,280 @@
+//! The id and the state of a finding, which follow from lines in reviews and comments
+//! (`ledger-spec/steps.md`, "Findings").
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::comments::statements_of_owners;
+use super::findings::Finding;
+use super::notices::Notice;
+use super::successor::{replaced_changes, revisions};
+use crate::charter::{Charter, MemberName};
+use crate::client::Result;
+use crate::client::session::Session;
+use crate::consensus::Tally;
+use crate::id::{Digest, EntryId, Oid};
+use crate::ledger::{Statement, Verdict};
+use crate::repo::ObjectKind;
+
+/// What has become of a finding. The later variant wins.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum FindingState {
+    /// Nobody has settled it.
+    Open,
+    /// Its reviewer says so, or approves a later version.
+    Fixed,
+    /// Its reviewer no longer holds it.
+    Retracted,
+    /// The owner does not want it reported.
+    Dismissed,
+}
+
+/// What a line of a review or a comment says about a finding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mark {
+    Fixed,
+    Retracted,
+    Upheld,
+    Refuted,
+    Dismiss,
+}
+
+#[derive(Debug, Clone)]
+pub(crate) struct SignedMark {
+    pub member: MemberName,
+    pub mark: Mark,
+    /// Untrusted.
+    pub why: String,
+}
+
+/// A finding with its id and its state. Its texts are untrusted.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub(crate) struct TrackedFinding {
+    /// Eight hex digits.
+    pub id: String,
+    /// The reviewer.
+    pub member: MemberName,
+    #[serde(flatten)]
+    pub finding: Finding,
+    /// What has become of it.
+    pub state: FindingState,
+    /// The first version of the change that it is about.
+    #[serde(skip)]
+    pub change: EntryId,
+    #[serde(skip)]
+    pub marks: Vec<SignedMark>,
+}
+
+/// The text of a review or a comment.
+struct Said<'a> {
+    member: &'a MemberName,
+    /// `None` for a comment, unless that holds an approval back.
+    verdict: Option<Verdict>,
+    text: &'a str,
+}
+
+impl Mark {
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Fixed => "fixed",
+            Self::Retracted => "retracted",
+            Self::Upheld => "upheld",
+            Self::Refuted => "refuted",
+            Self::Dismiss => "dismiss",
+        }
+    }
+
+    pub fn line(self, id: &str, why: &str) -> String {
+        format!("{} {id}: {why}\n", self.word())
+    }
+
+    /// Returns the mark of a line, the finding's id and the reason. `None` for any other line.
+    pub fn parse(line: &str) -> Option<(Self, &str, &str)> {
+        use Mark::{Dismiss, Fixed, Refuted, Retracted, Upheld};
+        let (word, rest) = line.trim().split_once(' ')?;
+        let mut all = [Fixed, Retracted, Upheld, Refuted, Dismiss].into_iter();
+        let mark = all.find(|it| it.word().eq_ignore_ascii_case(word))?;
+        let (id, why) = rest.split_once(':').unwrap_or((rest, ""));
+        let is_id = id.len() == 8 && id.bytes().all(|it| it.is_ascii_hexdigit());
+        is_id.then(|| (mark, id, why.trim()))
+    }
+}
+
+impl std::fmt::Display for SignedMark {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.mark {
+            Mark::Fixed => write!(f, "{} found it fixed", self.member)?,
+            Mark::Dismiss => write!(f, "{} dismissed it", self.member)?,
+            mark => write!(f, "{} {} it", self.member, mark.word())?,
+        }
+        match self.why.as_str() {
+            "" => Ok(()),
+            why => write!(f, ": {why}"),
+        }
+    }
+}
+
+impl TrackedFinding {
+    pub fn is_open_note(&self) -> bool {
+        self.state == FindingState::Open && !self.finding.blocking
+    }
+
+    pub fn is_open_objection(&self) -> bool {
+        self.state == FindingState::Open && self.finding.blocking
+    }
+
+    /// Returns whether a commit still has the finding's line, with the one before and the one after.
+    pub fn has_lines_in(&self, session: &Session, commit: Oid) -> Result<bool> {
+        let (objects, path) = (session.loaded.objects(), self.finding.file.as_bytes());
+        let change = session.loaded.tally.ref_change(self.change);
+        let reviewed = match change.and_then(|it| it.to) {
+            Some(to) if objects.contains(to)? => objects.entry_at(to, path)?,
+            _ => return Ok(false),
+        };
+        let (old, new, line) = match (reviewed, objects.entry_at(commit, path)?, self.finding.line)
+        {
+            (old, new, _) if old == new => return Ok(true),
+            (Some(old), Some(new), Some(line)) if old.is_regular() && new.is_regular() => (
+                old.oid,
+                new.oid,
+                usize::try_from(line).unwrap_or(usize::MAX),
+            ),
+            _ => return Ok(false),
+        };
+        let old = objects.expect(old, ObjectKind::Blob)?;
+        let new = objects.expect(new, ObjectKind::Blob)?;
+        let [old, new] = [&old, &new].map(|text| Vec::from_iter(text.split(|it| *it == b'\n')));
+        let around = old.get(line.saturating_sub(2)..old.len().min(line.saturating_add(1)));
+        Ok(around.is_some_and(|it| !it.is_empty() && new.windows(it.len()).any(|new| new == it)))
+    }
+
+    fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
+        let approves =
+            |it: &Said<'_>| *it.member == self.member && it.verdict == Some(Verdict::Approve);
+        let mut state = FindingState::Open;
+        if self.finding.blocking && own.iter().any(approves) {
+            state = FindingState::Retracted;
+        } else if later.iter().any(approves) {
+            state = FindingState::Fixed;
+        }
+        for signed in &self.marks {
+            state = state.max(match signed.mark {
+                Mark::Fixed => FindingState::Fixed,
+                Mark::Retracted => FindingState::Retracted,
+                Mark::Dismiss => FindingState::Dismissed,
+                Mark::Upheld | Mark::Refuted => FindingState::Open,
+            });
+        }
+        state
+    }
+}
+
+/// Returns the findings in all reviews of a change, the blocking ones first.
+pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<TrackedFinding> {
+    let change = tally.first_version(id);
+    let author = tally.proposal(change).map(|it| &it.author);
+    let own = said_about(tally, change);
+    let later = Vec::from_iter(revisions(tally, change).flat_map(|it| said_about(tally, it)));
+    let mut marks: BTreeMap<&str, Vec<SignedMark>> = BTreeMap::new();
+    for said in own.iter().chain(&later) {
+        for (mark, id, why) in said.text.lines().filter_map(Mark::parse) {
+            let counts = match mark {
+                Mark::Dismiss => said.verdict.is_none() && charter.is_owner(said.member),
+                _ => Some(said.member) != author,
+            };
+            if counts {
+                let (member, why) = (said.member.clone(), why.to_owned());
+                marks
+                    .entry(id)
+                    .or_default()
+                    .push(SignedMark { member, mark, why });
+            }
+        }
+    }
+    let (mut found, mut ids) = (Vec::new(), BTreeSet::new());
+    for said in own.iter().filter(|it| it.verdict.is_some()) {
+        for finding in said.text.lines().filter_map(Finding::parse) {
+            let mut id = Digest::of(format!("{}\n{finding}", said.member).as_bytes()).to_string();
+            id.truncate(8);
+            let mut marks = marks.remove(id.as_str()).unwrap_or_default();
+            marks.retain(|it| {
+                it.member == *said.member || !matches!(it.mark, Mark::Fixed | Mark::Retracted)
+            });
+            let mut tracked = TrackedFinding {
+                id,
+                member: said.member.clone(),
+                finding,
+                state: FindingState::Open,
+                change,
+                marks,
+            };
+            tracked.state = tracked.state_after(&own, &later);
+            if ids.insert(tracked.id.clone()) {
+                found.push(tracked);
+            }
+        }
+    }
+    found.sort_by_key(|it| !it.finding.blocking);
+    found
+}
+
+/// Returns every finding that an owner has dismissed.
+pub(crate) fn dismissed_findings(tally: &Tally, charter: &Charter) -> Vec<TrackedFinding> {
+    let mut changes = BTreeSet::new();
+    for (_, statement) in statements_of_owners(tally, charter) {
+        if let Statement::Comment(comment) = statement
+            && comment.text.lines().any(|it| Mark::parse(it).is_some())
+        {
+            let change = tally.first_version(comment.proposal);
+            changes.extend(replaced_changes(tally, change).chain([change]));
+        }
+    }
+    let all = changes
+        .iter()
+        .flat_map(|it| findings_of(tally, charter, *it));
+    Vec::from_iter(all.filter(|it| it.state == FindingState::Dismissed))
+}
+
+/// Returns the reviewers of a panel that hold an approval of a change back.
+pub(crate) fn held_approvals(tally: &Tally, change: EntryId) -> BTreeSet<&MemberName> {
+    let author = tally.proposal(change).map(|it| &it.author);
+    let mut held = said_about(tally, change);
+    held.retain(|it| it.verdict.is_some() && Some(it.member) != author);
+    held.retain(|it| tally.opinion(it.member, change).is_none());
+    held.iter().map(|it| it.member).collect()
+}
+
+fn said_about(tally: &Tally, change: EntryId) -> Vec<Said<'_>> {
+    let mut all = Vec::new();
+    for version in tally.versions(change) {
+        for (entry, comment) in tally.comments(version) {
+            let (verdict, text) = match Notice::parse(&comment.text) {
+                Some(Notice::HoldsApproval(review)) => (Some(Verdict::Approve), review),
+                _ => (None, comment.text.as_str()),
+            };
+            let member = &entry.member;
+            all.push(Said {
+                member,
+                verdict,
+                text,
+            });
+        }
+        for entry in tally.judging(version).map(|it| tally.dag().entry(it)) {
+            for statement in &entry.statements {
+                if let Statement::Review(review) = statement
+                    && review.proposal == version
+                {
+                    all.push(Said {
+                        member: &entry.member,
+                        verdict: Some(review.verdict),
+                        text: &review.text,
+                    });
+                }
+            }
+        }
+    }
+    all
+}

@@ -1,0 +1,59 @@
+//! What follows a rejection, which may have closed its change: late verdicts, and the end of loops.
+
+use super::attempts::Attempts;
+use super::disputes;
+use super::history::rejecters;
+use super::plan::{Planning, ReviewId};
+use super::situation::Situation;
+use crate::client::changes::notices::is_disputed;
+use crate::service::reviewer::prompt::verdict_key;
+use crate::service::state::memory::Rejection;
+
+/// After how many rejected versions a change waits for the owner.
+pub(super) const VERSIONS: usize = 3;
+
+pub(super) fn too_many_versions() -> String {
+    format!("{VERSIONS} versions were rejected")
+}
+
+/// Returns the rejections whose changes are neither withdrawn nor approved after all.
+pub(super) fn unsettled<'a>(situation: &Situation<'a>) -> Vec<&'a Rejection> {
+    let (tally, all) = (situation.tally, situation.rejections.iter().copied());
+    Vec::from_iter(all.filter(|it| !tally.is_withdrawn(it.change) && !tally.is_reviewed(it.change)))
+}
+
+pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, rejection: &Rejection) {
+    let (tally, id) = (planning.tally, rejection.change);
+    let mut own = Vec::from_iter(rejecters(tally, id));
+    own.retain(|it| planning.roster.reviewers.contains(&it.member));
+    let (Some(first), Some(proposal)) = (own.first(), tally.proposal(id)) else {
+        return;
+    };
+    let Some(content) = tally.ref_change(id).map(verdict_key) else {
+        return;
+    };
+    let is_open = planning.situation.changes.iter().any(|it| it.id == id);
+    let mut is_read = false;
+    for name in planning.reviewers_for(&proposal.author) {
+        let reviewer = name.clone();
+        let Some(attempt) = attempts.get(&ReviewId { content, reviewer }) else {
+            continue;
+        };
+        is_read |= attempt.is_running;
+        if let (Some(reading), None) = (&attempt.reading, tally.opinion(name, id)) {
+            is_read |= reading.rejects();
+            if !is_open {
+                planning.sign_on_rejected(name, id, reading);
+            }
+        }
+    }
+    if rejection.versions >= VERSIONS {
+        planning.leave_to_owner(&first.member, id, &too_many_versions());
+    } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
+        // A further rejection would make a hearing useless.
+        && !(is_read && planning.roster.hears_disputes)
+        && let Some(why) = disputes::hear(planning, attempts, rejection, review)
+    {
+        planning.leave_to_owner(&review.member, id, &why);
+    }
+}

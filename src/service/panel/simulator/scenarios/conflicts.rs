@@ -1,0 +1,85 @@
+//! Changes that wait for each other.
+
+use super::super::process::CONTESTED;
+use super::*;
+use crate::service::panel::planner::SentBack;
+
+fn propose_in(world: &mut World, author: &str, path: &str, quality: Quality) -> EntryId {
+    let change = world.draft(&format!("change {}", world.changes.len()), path, quality);
+    world.submit(author, change, None)
+}
+
+/// Returns how many seconds after `since` the first review of a change began.
+fn delay(world: &World, id: EntryId, since: i64) -> i64 {
+    (world.reviews(id)[0].started - since) / 1000
+}
+
+/// Lands another change, and proposes a change again on top of it.
+fn send_back(world: &mut World, id: EntryId) -> EntryId {
+    land_by_hand(world);
+    world.revise(id, Quality::Good)
+}
+
+#[test]
+fn a_change_that_would_conflict_is_read_after_the_outcome_of_the_older_one_or_after_five_minutes() {
+    for (path, quality, habit, seconds) in [
+        (CONTESTED, Quality::Good, Habit::Honest, 10..=20),
+        (CONTESTED, Quality::Buggy, Habit::Slow, 10..=20),
+        (CONTESTED, Quality::Huge, Habit::Honest, 10..=20),
+        (CONTESTED, Quality::Good, Habit::Slow, 300..=300),
+        ("merges", Quality::Good, Habit::Slow, 0..=0),
+    ] {
+        let mut world = panel_without_tests(2);
+        world.set_habit("r2", habit);
+        let now = world.machine.now;
+        let older = propose_in(&mut world, "ann", path, quality);
+        let later = propose_in(&mut world, "ann", path, Quality::Good);
+        world.run_for(minutes(30));
+        assert_eq!(delay(&world, older, now), 0);
+        assert!(
+            seconds.contains(&delay(&world, later, now)),
+            "{quality:?} {habit:?}"
+        );
+    }
+}
+
+#[test]
+fn a_change_that_was_sent_back_twice_keeps_its_turn() {
+    for (times, seconds) in [(1, 0), (2, 300)] {
+        let mut world = usual_panel();
+        world.set_habit("r1", Habit::Slow);
+        let mut id = propose_in(&mut world, "ann", "f", Quality::Good);
+        for _ in 0..times {
+            id = send_back(&mut world, id);
+        }
+        world.run_for(minutes(1));
+        let now = world.machine.now;
+        let later = propose_in(&mut world, "bob", "f", Quality::Good);
+        let elsewhere = propose_in(&mut world, "bob", "g", Quality::Good);
+        world.run_for(minutes(30));
+        assert!((seconds..=seconds + 40).contains(&delay(&world, later, now)));
+        assert!(delay(&world, elsewhere, now) <= 40);
+    }
+}
+
+#[test]
+fn it_keeps_its_turn_for_five_minutes_while_its_author_resolves_the_second_conflict() {
+    let mut world = usual_panel();
+    world.set_habit("r1", Habit::Slow);
+    let first = propose_in(&mut world, "ann", "f", Quality::Good);
+    let id = send_back(&mut world, first);
+    world.run_for(minutes(1));
+    let since = Duration::from_millis(world.elapsed() as u64);
+    let paths = ["f".to_owned()].into();
+    world
+        .machine
+        .disk
+        .sent_back
+        .push(SentBack { id, paths, since });
+    let now = world.machine.now;
+    world.run_for(minutes(3));
+    let later = propose_in(&mut world, "bob", "f", Quality::Good);
+    world.run_for(minutes(30));
+    assert_eq!(delay(&world, later, now), 300);
+    assert!(!endings(&world.reviews(id)).contains(&Ending::Ended));
+}

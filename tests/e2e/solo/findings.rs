@@ -1,0 +1,225 @@
+//! Findings, disputes, revisions and stand-ins, with the real service.
+
+use std::fs;
+
+use super::Solo;
+use super::habits::{assert_has, command_in};
+use crate::world::id;
+
+/// Keeps the prompt. Judges each finding that it is asked about as the file `holds` in its home says.
+const JUDGE: &str = r#"
+printf '%s\n' "$prompt" >"$HOME/prompt"
+finding=$(printf '%s\n' "$prompt" | sed -n 's/^    | .*(id \([0-9a-f]*\))$/\1/p' | head -n 1)
+case $prompt in *"Findings to judge"*) findings=; esac
+[ ! -f "$HOME/lenient" ] || findings=
+[ ! -f "$HOME/holds" ] || {
+    printf '{"words":[%s],"findings":[%s],"judgements":[{"id":"%s","holds":%s,"why":"I looked."}]}\n' \
+        "$words" "$findings" "$finding" "$(cat "$HOME/holds")"
+    exit
+}
+"#;
+
+impl Solo {
+    /// Returns a panel in which only `a` objects to a bug.
+    fn with_one_objector() -> Self {
+        let solo = Self::new();
+        for name in ["a", "b"] {
+            solo.put(name, "before", JUDGE);
+        }
+        solo.put("b", "lenient", "");
+        solo
+    }
+
+    fn put(&self, reviewer: &str, file: &str, text: &str) {
+        fs::write(self.panel().join(format!("homes/{reviewer}/{file}")), text).unwrap();
+    }
+
+    fn prompt_of(&self, reviewer: &str) -> String {
+        fs::read_to_string(self.panel().join(format!("homes/{reviewer}/prompt"))).unwrap()
+    }
+
+    /// Proposes a bug, and follows the hint to dispute it. Returns the change.
+    fn dispute_a_bug(&self) -> String {
+        self.write("code", "bug\n");
+        let objected = self.sh("git quorum propose --wait").out;
+        let hint = command_in(&objected, "git quorum comment");
+        self.works(&hint.replace("WHY", "'Trust me.'"));
+        hint.split(' ').nth(3).unwrap().to_owned()
+    }
+
+    fn as_owner(&self, args: &[&str]) {
+        let owner = ["--as", "owner", "--key", &self.owner_key];
+        self.app.ok(&[args, &owner].concat());
+    }
+}
+
+#[test]
+fn a_finding_that_all_refute_is_retracted_and_only_its_reviewer_reads_the_reply() {
+    let solo = Solo::with_one_objector();
+    for name in ["a", "b"] {
+        solo.put(name, "holds", "false");
+    }
+    solo.dispute_a_bug();
+    assert_has(
+        &solo.works("git quorum propose --wait"),
+        "approved by a and b",
+    );
+    assert_has(&solo.prompt_of("a"), "Trust me.");
+    assert_has(&solo.prompt_of("b"), "It is a bug.");
+    assert!(!solo.prompt_of("b").contains("Trust me."));
+    assert_has(&solo.works("git quorum audit"), "a retracted the finding");
+    solo.assert_sound();
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() {
+    let solo = Solo::with_one_objector();
+    solo.put("a", "holds", "false");
+    solo.put("b", "holds", "true");
+    let change = solo.dispute_a_bug();
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    let told = solo.app.run(&["next"]).out;
+    for words in [
+        "a refuted it: I looked.",
+        "b upheld it",
+        "b has no objection",
+    ] {
+        assert_has(&told, words);
+    }
+    let finding = &told.split_once("(finding ").unwrap().1[..8];
+    solo.as_owner(&["comment", &change, "-m", &format!("dismiss {finding}")]);
+    solo.as_owner(&["approve", &change, "--override", "-m", "It is fine."]);
+    solo.app.ok(&["propose", "--wait"]);
+    // The first line is the one of the finding, and the second one is next to it.
+    for (text, is_named) in [("bug\n\nmore\n", true), ("other\n\nmore\n", false)] {
+        solo.write("code", text);
+        solo.app.ok(&["propose", "--wait"]);
+        assert_eq!(solo.prompt_of("a").contains("It is a bug."), is_named);
+        assert_eq!(
+            solo.prompt_of("a").contains("# Dismissed findings"),
+            is_named
+        );
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_answer_without_judgements_refutes_nothing() {
+    let solo = Solo::with_one_objector();
+    solo.dispute_a_bug();
+    let run = solo.sh("git quorum propose --wait");
+    assert_eq!(run.code, 9);
+    assert_has(&run.out, "a gave no judgement");
+    assert!(!solo.has("code"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_author_gets_all_findings_of_a_round_and_the_notes_of_a_landing() {
+    let solo = Solo::new();
+    solo.put(
+        "b",
+        "before",
+        r#"until [ -e "$HOME/go" ]; do sleep 0.1; done; sleep 2"#,
+    );
+    solo.write("code", "bug\n");
+    solo.wait(|| solo.sh("git quorum propose --wait --timeout 1").code == 6);
+    solo.put("b", "go", "");
+    let objected = solo.sh("git quorum propose --wait").out;
+    assert_has(&objected, "a objects to");
+    assert_has(&objected, "b objects to");
+    assert_has(&solo.works("git quorum status"), "(2 runs of reviewers)");
+
+    let note = r#"findings='{"blocking":false,"file":"code","line":1,"what":"A typo."}'"#;
+    solo.put("b", "before", note);
+    let landed = solo.works("echo good >code && git commit -qam Fix && git quorum propose --wait");
+    assert_has(&landed, "b notes: code:1 A typo.");
+    assert_has(
+        &solo.works("git quorum status"),
+        "4 runs of reviewers this week",
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_revision_that_keeps_its_own_file_in_a_conflict_is_shown_with_what_it_undoes() {
+    let solo = Solo::with_one_objector();
+    solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    solo.lands("readme");
+    let objects = r#"case $prompt in *"that this version removes"*"| readme: fine"*)
+        findings='{"blocking":true,"file":"readme","line":1,"what":"It undoes a change."}'; esac"#;
+    solo.put("b", "before", objects);
+    solo.works("git switch -q mine && echo good >readme && git commit -qam Better");
+    solo.works(&format!("git merge -q -X ours {}", solo.main()));
+    assert_has(
+        &solo.sh("git quorum propose --wait").out,
+        "It undoes a change.",
+    );
+    let prompt = solo.prompt_of("a");
+    for words in [
+        "Your verdict was: reject",
+        "What differs from that version",
+        "\n-fine\n+good\n",
+    ] {
+        assert_has(&prompt, words);
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_change_that_is_about_to_conflict_costs_no_review() {
+    let solo = Solo::new();
+    solo.put(
+        "a",
+        "before",
+        r#"until [ -e "$HOME/go" ]; do sleep 0.1; done"#,
+    );
+    let before = solo.runs("b");
+    solo.write("readme", "first\n");
+    let first = id(&solo.app.ok(&["propose", "-m", "First"]));
+    solo.wait(|| solo.runs("b") > before);
+    solo.works(
+        "git switch -qc second quorum/main && echo second >readme && git commit -qam Second",
+    );
+    let waits = format!("for {}, which changes the same files", &first[..12]);
+    solo.wait(|| {
+        solo.sh("git quorum propose --wait --timeout 1")
+            .out
+            .contains(&waits)
+    });
+    solo.put("a", "go", "");
+    assert_has(
+        &solo.sh("git quorum propose --wait 2>&1").out,
+        "conflicts in readme",
+    );
+    assert_eq!(solo.runs("b"), before + 1);
+
+    solo.put("b", "before", JUDGE);
+    solo.works(&format!(
+        "git merge -q -X ours {} && git quorum propose --wait",
+        solo.main()
+    ));
+    assert_has(&solo.prompt_of("b"), "| readme: first");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
+    let solo = Solo::new();
+    let (file, script) = (
+        solo.panel().join("panel.toml"),
+        solo.world.path("review.sh"),
+    );
+    let table = format!("\n[reviewers.a.stand_in]\ncommand = [{script:?}]\n");
+    fs::write(&file, fs::read_to_string(&file).unwrap() + &table).unwrap();
+    solo.start(&[]);
+    solo.put("a", "before", "exit 75");
+    solo.write("code", "fine\n");
+    assert_has(
+        &solo.works("git quorum propose --wait"),
+        "a stand-in read for a",
+    );
+    assert_has(&solo.works("git quorum audit"), "that was a stand-in for a");
+}
