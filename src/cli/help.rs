@@ -101,6 +101,10 @@ pub const SETTINGS: &[Row] = &[
         "The remote to sync with. By default origin, or the only one.",
     ),
     (
+        "quorum.skipHooks",
+        "true if `propose` skips your own pre-push and commit-msg hooks, in a clone of `start`.",
+    ),
+    (
         "quorum.landingAccount",
         "true if only a landing account may push to protected refs. The output then suggests no `land`.",
     ),

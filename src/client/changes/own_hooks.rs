@@ -9,12 +9,15 @@ use crate::id::Oid;
 use crate::repo::Repo;
 use crate::store::commit_message;
 
+/// The setting that does for `propose` what `--no-verify` does for Git.
+const SKIP_KEY: &str = "quorum.skipHooks";
+
 /// Fails if her `pre-push` hooks refuse a commit as the push of a branch.
 pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<()> {
     let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(());
     };
-    if !repo.is_service(&remote)? {
+    if !repo.is_service(&remote)? || repo.is_on(SKIP_KEY)? {
         return Ok(());
     }
     // Many hooks look at the remote's name. With a `pushurl`, Git would also ask that address.
@@ -32,6 +35,9 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<
 
 /// Lets her `commit-msg` hooks edit or refuse the message of a squash.
 pub(super) fn edit_message(repo: &Repo, wanted: &mut Wanted) -> Result<()> {
+    if repo.is_on(SKIP_KEY)? {
+        return Ok(());
+    }
     let edited = repo.message_after_hooks(&commit_message(&wanted.title, &wanted.text))?;
     let edited = edited.map_err(|words| refused("commit-msg", &words))?;
     let (title, text) = edited.split_once('\n').unwrap_or((&edited, ""));

@@ -183,7 +183,7 @@ fn she_can_skip_her_own_hooks_once_and_the_reviewers_still_judge() {
     let solo = started_after(
         "printf '#!/bin/sh\\nexit 1\\n' >.git/hooks/pre-push && chmod +x .git/hooks/pre-push",
     );
-    let skipping = "git -c core.hooksPath=/dev/null quorum propose --wait";
+    let skipping = "git -c quorum.skipHooks=true quorum propose --wait";
     solo.write("code", "bug\n");
     assert_has(
         &solo.sh("git quorum propose --wait").err,
