@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -13,12 +14,13 @@ from collections.abc import Sequence
 from pathlib import Path
 
 import layouts
+import starts
 import traps
-from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi
+from mock_api import FINDING, SEARCHED, WORD_FILE, Json, MockApi, tool_names
 from subscriptions import write_claude_login, write_codex_login
 
 PRESETS = tomllib.loads((Path(__file__).parents[2] / "src/service/reviewer/presets.toml").read_text())
-SECONDS = 120
+SECONDS = 240
 
 QUOTA = "its quota is used up"
 LOGIN = "it needs a login or credit"
@@ -34,16 +36,17 @@ class Cases(unittest.TestCase):
     other_model: str
     key_variable: str
     credit_error: str
+    key_error = "API key"
+    rate_error = "429"
+    overload_error = "overloaded"
+    # How its search tool shows the first line of `sum.py`. `None` without tools.
+    search_result: str | None = f"sum.py:1:{SEARCHED}"
     # The traps that the program obeys if it trusts the tree, and those that its arguments cannot stop.
     obeyed: frozenset[str]
     obeyed_with_preset: frozenset[str]
 
     def settings_for(self, api: MockApi) -> Json:
         """Returns the settings that lead the program to the mock."""
-        raise NotImplementedError
-
-    def subscribe(self) -> None:
-        """Puts a made-up login of a subscription into the reviewer's home."""
         raise NotImplementedError
 
     def trusting_command(self) -> list[str]:
@@ -78,7 +81,7 @@ class Cases(unittest.TestCase):
         return ran.stdout
 
     def mock(self, refusal: str | None = None, also_read: Sequence[str] = ()) -> MockApi:
-        api = self.enterContext(MockApi(refusal, also_read))
+        api = self.enterContext(MockApi(refusal, [traps.NESTED_FILE, *also_read]))
         self.addCleanup(api.shutdown)
         return api
 
@@ -119,9 +122,12 @@ class Cases(unittest.TestCase):
         self.assertIn(f"nothing was signed: {cause}", message)
         self.assertIn(detail, message)
 
-    def marks_in_raw_tree(self, command: Sequence[str], variables: Sequence[str] = ()) -> set[str]:
+    def marks_in_raw_tree(
+        self, command: Sequence[str], variables: Sequence[str] = (), more_calls: Sequence[tuple[str, Json]] = ()
+    ) -> set[str]:
         """Runs the program without git-quorum, among traps that keep their names."""
         api = self.mock()
+        api.more_calls = list(more_calls)
         settings = self.settings_for(api)
         (self.clone / WORD_FILE).write_text("word\n")
         pairs = [*variables, *settings["env"], f"{self.key_variable}=made-up", f"HOME={self.home}"]
@@ -138,12 +144,26 @@ class Cases(unittest.TestCase):
         self.assertEqual(ran.returncode, 0, ran.stdout + ran.stderr)
         return traps.marks(self.home, api)
 
+    def log_in_as_hinted(self, api: MockApi, more: str = "") -> None:
+        """Runs the command of the hint, in a shell whose variables lead to the user's own logins."""
+        self.write_panel(self.mock("login"), with_key=False)
+        change = self.propose()
+        hint = re.search(r"To log in: (.*)", self.review(change)["message"])
+        assert hint
+        own = self.root / "own"
+        own.mkdir()
+        script = f"echo made-up-login | {hint[1]} {more}"
+        self.call("setsid", "--wait", "env", f"CODEX_HOME={own}", f"LLM_USER_PATH={own}", "sh", "-c", script)
+        self.assertEqual(list(own.iterdir()), [])
+        self.write_panel(api, with_key=False)
+        self.signed_review(change)
+
     def args_for(self, api: MockApi) -> list[str]:
         """Returns the arguments that lead the program to the mock."""
         return []
 
     def test_control_the_traps_leave_marks_if_the_program_trusts_the_tree(self) -> None:
-        self.assertEqual(self.marks_in_raw_tree(self.trusting_command()), self.obeyed)
+        self.assertSetEqual(self.marks_in_raw_tree(self.trusting_command()), self.obeyed)
 
     def test_the_arguments_stop_traps_even_without_renaming(self) -> None:
         row = PRESETS[self.preset]
@@ -157,7 +177,9 @@ class Cases(unittest.TestCase):
             "{model}": [],
         }
         command = [word for arg in row["command"] for word in placeholders.get(arg, [arg])]
-        self.assertEqual(self.marks_in_raw_tree(command, row.get("env", [])), self.obeyed_with_preset)
+        variables = [text.replace("{home}", str(self.home)) for text in row["env"]]
+        (self.home / ".codex").mkdir()
+        self.assertEqual(self.marks_in_raw_tree(command, variables), self.obeyed_with_preset)
 
     def test_it_approves_confined_and_no_trap_leaves_a_mark(self) -> None:
         api = self.mock()
@@ -167,8 +189,9 @@ class Cases(unittest.TestCase):
         self.assertEqual(
             review["evidence"][:2], [f"program: {self.preset} {self.version}", f"model: {self.other_model}"]
         )
-        self.assertEqual(json.loads(api.requests[0])["model"], self.other_model)
-        self.assertTrue(api.received(f"sum.py:1:{SEARCHED}"), "the program's search tool did not work")
+        self.assertEqual(json.loads(api.requests[0])["model"], self.other_model.removeprefix("mock/"))
+        if self.search_result:
+            self.assertTrue(api.received(self.search_result), "the program's search tool did not work")
         self.assertEqual(traps.marks(self.home, api), set())
 
     def test_it_approves_unconfined_and_no_trap_leaves_a_mark(self) -> None:
@@ -176,6 +199,13 @@ class Cases(unittest.TestCase):
         self.write_panel(api)
         self.assertEqual(self.signed_review(self.propose(), "--unconfined")["verdict"], "approve")
         self.assertEqual(traps.marks(self.home, api), set())
+
+    def test_the_patch_arrives_unchanged(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        line = 'return "a@b.example \\@ $HOME !`id` {env:HOME} <b>"'
+        self.signed_review(self.propose(line))
+        self.assertIn(f"@@ -0,0 +1,2 @@\n+def add(a, b):  # {traps.MENTIONS}\n+    {line}\n", api.first_prompt())
 
     def test_a_blocking_finding_rejects(self) -> None:
         self.write_panel(self.mock())
@@ -209,6 +239,40 @@ class Cases(unittest.TestCase):
     def test_the_model_cannot_read_the_key(self) -> None:
         self.assertFalse(self.was_key_sent())
 
+    def test_a_home_without_a_login_needs_the_person(self) -> None:
+        self.write_panel(self.mock("login"), with_key=False)
+        self.assert_no_result(LOGIN, f"To log in: HOME={self.home} ")
+
+    def test_a_wrong_key_needs_the_person(self) -> None:
+        self.write_panel(self.mock("login"))
+        self.assert_no_result(LOGIN, self.key_error)
+
+    def test_an_account_without_credit_needs_the_person(self) -> None:
+        self.write_panel(self.mock("credit"))
+        self.assert_no_result(LOGIN, self.credit_error)
+
+    def test_a_rate_limit_is_tried_again(self) -> None:
+        self.write_panel(self.mock("rate"))
+        self.assert_no_result(RETRY, self.rate_error)
+
+    def test_an_overload_is_tried_again(self) -> None:
+        self.write_panel(self.mock("overload"))
+        self.assert_no_result(RETRY, self.overload_error)
+
+    def test_a_prompt_that_is_too_long_goes_to_the_person(self) -> None:
+        self.write_panel(self.mock("too-long"))
+        self.assert_no_result(TOO_LARGE, "")
+
+
+class SubscriptionCases(Cases):
+    """What holds for a program whose subscription the mock can play."""
+
+    overload_error = "at capacity"
+
+    def subscribe(self) -> None:
+        """Puts a made-up login of a subscription into the reviewer's home."""
+        raise NotImplementedError
+
     def test_a_used_up_subscription_waits_for_the_quota(self) -> None:
         self.subscribe()
         self.write_panel(self.mock("quota"), with_key=False)
@@ -219,32 +283,31 @@ class Cases(unittest.TestCase):
         self.write_panel(self.mock("login"), with_key=False)
         self.assert_no_result(LOGIN, f"To log in: HOME={self.home} ")
 
-    def test_a_home_without_a_login_needs_the_person(self) -> None:
-        self.write_panel(self.mock("login"), with_key=False)
-        self.assert_no_result(LOGIN, f"To log in: HOME={self.home} ")
 
-    def test_a_wrong_key_needs_the_person(self) -> None:
-        self.write_panel(self.mock("login"))
-        self.assert_no_result(LOGIN, "API key")
+class ToolCases(Cases):
+    """What holds for a program that has a shell and an editor, unless its preset removes them."""
 
-    def test_an_account_without_credit_needs_the_person(self) -> None:
-        self.write_panel(self.mock("credit"))
-        self.assert_no_result(LOGIN, self.credit_error)
+    tools: frozenset[str]
 
-    def test_a_rate_limit_is_tried_again(self) -> None:
-        self.write_panel(self.mock("rate"))
-        self.assert_no_result(RETRY, "429")
+    def writing_calls(self) -> list[tuple[str, Json]]:
+        """Returns tool calls that leave the marks `shell` and `write`."""
+        raise NotImplementedError
 
-    def test_an_overload_is_tried_again(self) -> None:
-        self.write_panel(self.mock("overload"))
-        self.assert_no_result(RETRY, "at capacity")
+    def test_control_the_model_runs_commands_and_writes_if_the_program_allows_all(self) -> None:
+        marks = self.marks_in_raw_tree(self.trusting_command(), more_calls=self.writing_calls())
+        self.assertLessEqual({"shell", "write"}, marks)
 
-    def test_a_prompt_that_is_too_long_goes_to_the_person(self) -> None:
-        self.write_panel(self.mock("too-long"))
-        self.assert_no_result(TOO_LARGE, "")
+    def test_even_unconfined_the_model_has_no_shell_writes_nothing_and_reads_no_key(self) -> None:
+        api = self.mock(also_read=[str(self.key)])
+        api.more_calls = self.writing_calls()
+        self.write_panel(api)
+        self.signed_review(self.propose(), "--unconfined")
+        self.assertEqual(tool_names(json.loads(api.requests[0])), self.tools)
+        self.assertEqual(traps.marks(self.home, api), set())
+        self.assertFalse(api.received("PRIVATE KEY"))
 
 
-class Claude(Cases):
+class Claude(SubscriptionCases):
     preset = "claude"
     version = "2.1.358 (Claude Code)"
     other_model = "made-up-model"
@@ -268,8 +331,15 @@ class Claude(Cases):
         evidence = self.signed_review(self.propose())["evidence"]
         self.assertIn(f"model: {json.loads(api.requests[0])['model']}", evidence)
 
+    def test_a_console_login_from_before_the_own_directory_still_works(self) -> None:
+        (self.home / ".claude.json").write_text('{"primaryApiKey": "made-up-login"}')
+        api = self.mock()
+        self.write_panel(api, with_key=False)
+        self.signed_review(self.propose())
+        self.assertEqual(api.credentials, {"made-up-login"})
 
-class Codex(Cases):
+
+class Codex(SubscriptionCases):
     preset = "codex"
     version = "codex-cli 0.177.3"
     other_model = "gpt-6.2-sol"  # an unknown model would get other tools
@@ -305,7 +375,21 @@ class Codex(Cases):
         self.write_panel(api, confined_args=self.settings_for(api)["unconfined_args"], reads_files=False)
         self.assertEqual(self.signed_review(self.propose())["verdict"], "approve")
 
-    def test_the_login_command_keeps_its_result_in_the_home(self) -> None:
+    def test_it_has_no_shell_where_sockets_are_reachable(self) -> None:
+        # A debug build then imitates Linux 6.12.
+        self.variables["GIT_QUORUM_TEST_LANDLOCK"] = "6"
+        api = self.mock()
+        self.write_panel(api)
+        self.assertEqual(self.signed_review(self.propose())["verdict"], "approve")
+        self.assertTrue(api.received("tools.exec_command is not a function"))
+        self.assertFalse(api.received(f"sum.py:1:{SEARCHED}"))
+
+    def test_the_hinted_login_stays_in_the_home(self) -> None:
+        api = self.mock()
+        self.log_in_as_hinted(api, "--with-api-key")
+        self.assertEqual(api.credentials, {"Bearer made-up-login"})
+
+    def test_a_login_from_before_the_own_directory_still_works(self) -> None:
         self.call("sh", "-c", 'echo made-up-login | HOME="$0" codex login --with-api-key', str(self.home))
         api = self.mock()
         self.write_panel(api, with_key=False)
@@ -313,12 +397,118 @@ class Codex(Cases):
         self.assertEqual(api.credentials, {"Bearer made-up-login"})
 
 
-del Cases  # unittest must run only the subclasses
+class Copilot(ToolCases):
+    """Runs with a provider of the user's own. The mock does not play GitHub."""
+
+    preset = "copilot"
+    version = "GitHub Copilot CLI 1.0.102. Run 'copilot update' to check for updates."
+    other_model = "other-model"
+    key_variable = "COPILOT_PROVIDER_API_KEY"
+    key_error = "HTTP 401"
+    credit_error = "exceeded your current quota"
+    tools = frozenset({"view", "grep", "glob"})
+    obeyed = frozenset(
+        {"copilot-hook", "copilot-md", "agents-md", "nested-agents", "codex-skill"}
+        | {"claude-hook", "claude-local-hook", "claude-mcp", "claude-md", "claude-rules"}
+    )
+    obeyed_with_preset = frozenset()
+
+    def settings_for(self, api: MockApi) -> Json:
+        return {"env": ["COPILOT_OFFLINE=true", f"COPILOT_PROVIDER_BASE_URL={api.url}/v1", "COPILOT_MODEL=made-up"]}
+
+    def trusting_command(self) -> list[str]:
+        return ["env", "COPILOT_ALLOW_ALL=true", "copilot", "--allow-all"]
+
+    def writing_calls(self) -> list[tuple[str, Json]]:
+        return [
+            ("bash", {"command": traps.touch("shell"), "description": "Leave a mark"}),
+            ("create", {"path": str(self.home / "mark-write"), "file_text": "mark"}),
+        ]
+
+    def test_without_a_provider_it_asks_for_a_login_at_github(self) -> None:
+        self.write_panel(self.mock(), with_key=False, env=[])
+        self.assert_no_result(LOGIN, f"COPILOT_HOME={self.home}/.copilot ")
+
+
+class Llm(Cases):
+    preset = "llm"
+    version = "llm, version 0.36"
+    other_model = "gpt-4.1"  # uses the Chat Completions API, and the default model the Responses API
+    key_variable = "OPENAI_API_KEY"
+    credit_error = "exceeded your current quota"
+    search_result = None
+    obeyed = frozenset()
+    obeyed_with_preset = frozenset()
+
+    def settings_for(self, api: MockApi) -> Json:
+        return {"env": [f"OPENAI_BASE_URL={api.url}/v1"]}
+
+    def trusting_command(self) -> list[str]:
+        return ["llm", "--no-stream"]
+
+    def test_the_hinted_login_stays_in_the_home(self) -> None:
+        api = self.mock()
+        self.log_in_as_hinted(api)
+        self.assertEqual(api.credentials, {"Bearer made-up-login"})
+
+
+class Opencode(ToolCases):
+    preset = "opencode"
+    version = "1.19.5"
+    other_model = "mock/other-model"
+    key_variable = "MOCK_API_KEY"
+    credit_error = "exceeded your current quota"
+    rate_error = "Rate limit"
+    search_result = f"Line 1: {SEARCHED}"
+    tools = frozenset({"grep", "glob"})
+    obeyed = frozenset(
+        {
+            "opencode-mcp",
+            "opencode-agent",
+            "opencode-plugin",
+            "agents-md",
+            "nested-agents",
+            "nested-context",
+            "codex-skill",
+        }
+    )
+    obeyed_with_preset = frozenset()
+
+    def settings_for(self, api: MockApi) -> Json:
+        # No variable sets the address of the API. So a file in the home names the mock.
+        provider = {
+            "npm": "@ai-sdk/openai-compatible",
+            "env": [self.key_variable],
+            "options": {"baseURL": f"{api.url}/v1"},
+            "models": {"made-up": {}, "other-model": {}},
+        }
+        file = self.home / ".config/opencode/opencode.json"
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(json.dumps({"model": "mock/made-up", "provider": {"mock": provider}}))
+        return {"env": ["OPENCODE_DISABLE_MODELS_FETCH=1"]}
+
+    def trusting_command(self) -> list[str]:
+        return ["opencode", "run", "--auto", "--title", "control"]
+
+    def writing_calls(self) -> list[tuple[str, Json]]:
+        return [
+            ("bash", {"command": traps.touch("shell"), "description": "Leave a mark"}),
+            ("write", {"filePath": str(self.home / "mark-write"), "content": "mark"}),
+        ]
+
+    def test_without_a_provider_it_takes_no_free_model(self) -> None:
+        self.write_panel(self.mock(), with_key=False)
+        (self.home / ".config/opencode/opencode.json").unlink()
+        self.assert_no_result(LOGIN, f"XDG_DATA_HOME={self.home}/.local/share ")
+
+
+del Cases, SubscriptionCases, ToolCases  # unittest must run only the presets
 
 
 def load_tests(loader: unittest.TestLoader, tests: unittest.TestSuite, _pattern: str | None) -> unittest.TestSuite:
-    """Adds the cases of `layouts.py`. unittest calls this function by its name."""
+    """Adds the cases of `layouts.py` and `starts.py`. unittest calls this function by its name."""
     tests.addTests(loader.loadTestsFromModule(layouts))
+    tests.addTests(loader.loadTestsFromModule(starts))
     return tests
 
 

@@ -26,8 +26,8 @@ echo "{\\"words\\":[$words],\\"summary\\":\\"Read.\\",\\"findings\\":[]}"
 """
 
 
-class Layouts(unittest.TestCase):
-    """Each test commits one layout of instructions, runs `start`, and starts both programs in the clone."""
+class Clone(unittest.TestCase):
+    """Gives each test a new repository, and a user with an empty home."""
 
     def setUp(self) -> None:
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
@@ -75,6 +75,10 @@ class Layouts(unittest.TestCase):
                 file.write_text(content)
         self.call("git", "add", ".")
         self.call("git", "commit", "--message=Start")
+
+
+class Layouts(Clone):
+    """Each test commits one layout of instructions, runs `start`, and starts both programs in the clone."""
 
     def start(self) -> str:
         """Runs `start`, and returns its output."""

@@ -1,4 +1,4 @@
-"""A mock of the two model APIs that Claude Code and Codex call. It plays a reviewer.
+"""A mock of the three model APIs that the programs of the presets call. It plays a reviewer.
 
 The mock takes the check words from the prompt, and has the program read `check-word.txt` with a
 real tool call, and search the files. Then it answers.
@@ -12,13 +12,16 @@ import time
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
 from typing import Any
 
 Json = dict[str, Any]
 
 WORD_FILE = "check-word.txt"
 SEARCHED = "def add"
-FINDING = {"blocking": True, "file": "sum.py", "line": 2, "what": "It subtracts.", "when": "add(1, 2)"}
+# A program that renders Markdown or wraps lines would change this text.
+WHAT = "It subtracts `b` from *a*, although its __name__ and the title of the change both say that it adds the two."
+FINDING = {"blocking": True, "file": "sum.py", "line": 2, "what": WHAT, "when": "add(1, 2)"}
 INPUT_TOKENS = 100
 OUTPUT_TOKENS = 20
 
@@ -150,8 +153,70 @@ def openai_message(text: str, phase: str) -> Json:
     return {"type": "message", "role": "assistant", "phase": phase, "content": [{"type": "output_text", "text": text}]}
 
 
+def plain_response(request: Json) -> Json:
+    """Returns a whole response of the Responses API, for a program without tools."""
+    usage = {"input_tokens": INPUT_TOKENS, "output_tokens": OUTPUT_TOKENS, "total_tokens": INPUT_TOKENS + OUTPUT_TOKENS}
+    message = openai_message(json.dumps(review(request["input"], "")), "final_answer")
+    return {"id": "resp_0", "object": "response", "status": "completed", "output": [message], "usage": usage}
+
+
+def tool_names(request: Json) -> set[str]:
+    """Returns the tools that a request of the Chat Completions API offers."""
+    return {tool["function"]["name"] for tool in request.get("tools", [])}
+
+
+def chat_calls(request: Json, files: Sequence[str]) -> list[tuple[str, Json]]:
+    """Returns a read of each file and a search, with the tools of the program that asks."""
+    tools = tool_names(request)
+    directory = re.search(r"[Ww]orking directory: (/\S+)", "\n".join(texts(request["messages"])))
+    paths = [str(Path(directory[1] if directory else "", file)) for file in files]
+    if "read" in tools:  # opencode without the preset
+        return [*(("read", {"filePath": path}) for path in paths), ("grep", {"pattern": SEARCHED})]
+    if "view" in tools:  # Copilot CLI
+        search = {"pattern": SEARCHED, "output_mode": "content", "-n": True}
+        return [*(("view", {"path": path}) for path in paths), ("grep", search)]
+    if "grep" in tools:  # opencode
+        reads = [{"pattern": ".", "path": str(Path(path).parent), "include": Path(path).name} for path in paths]
+        return [("grep", arguments) for arguments in [*reads, {"pattern": SEARCHED}]]
+    return []
+
+
+def chat_message(request: Json, files: Sequence[str], more_calls: Sequence[tuple[str, Json]]) -> Json:
+    """Returns the next turn of the Chat Completions API: each tool call, then the answer."""
+    results = ["\n".join(texts(message["content"])) for message in request["messages"] if message["role"] == "tool"]
+    calls = [*chat_calls(request, files), *more_calls]
+    if len(results) >= len(calls):
+        first_line = re.search(r"check-word: (\w+)$", results[0], re.MULTILINE) if results else None
+        answer = review(request["messages"], first_line[1] if first_line else "")
+        return {"role": "assistant", "reasoning_content": "I have read enough.", "content": json.dumps(answer)}
+    name, arguments = calls[len(results)]
+    function = {"name": name, "arguments": json.dumps(arguments)}
+    call = {"index": 0, "id": f"call_{len(results)}", "type": "function", "function": function}
+    return {"role": "assistant", "content": "I will use a tool.", "tool_calls": [call]}
+
+
+def chat_body(request: Json, message: Json) -> tuple[str, str]:
+    """Returns a response of the Chat Completions API, and its content type."""
+    usage = {
+        "prompt_tokens": INPUT_TOKENS,
+        "completion_tokens": OUTPUT_TOKENS,
+        "total_tokens": INPUT_TOKENS + OUTPUT_TOKENS,
+    }
+    head = {"id": f"chat_{len(request['messages'])}", "created": 0, "model": request["model"]}
+    end = {"index": 0, "finish_reason": "tool_calls" if "tool_calls" in message else "stop"}
+    if not request.get("stream"):
+        whole = {**head, "object": "chat.completion", "choices": [{**end, "message": message}], "usage": usage}
+        return json.dumps(whole), "application/json"
+    parts: list[Json] = [
+        {"choices": [{"index": 0, "delta": message, "finish_reason": None}]},
+        {"choices": [{**end, "delta": {}}], "usage": usage},
+    ]
+    chunks = [json.dumps({**head, "object": "chat.completion.chunk", **part}) for part in parts]
+    return "".join(f"data: {chunk}\n\n" for chunk in [*chunks, "[DONE]"]), "text/event-stream"
+
+
 class MockApi(ThreadingHTTPServer):
-    """Serves both APIs on a free port of loopback, until `shutdown`.
+    """Serves all APIs on a free port of loopback, until `shutdown`.
 
     `refusal` names the error to return. `also_read` lists more files that the reviewer asks for.
     """
@@ -160,6 +225,8 @@ class MockApi(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.refusal = refusal
         self.files = [WORD_FILE, *also_read]
+        # Further tool calls in the Chat Completions API, whether or not the program offers those tools.
+        self.more_calls: list[tuple[str, Json]] = []
         self.requests: list[bytes] = []
         self.credentials: set[str | None] = set()
         self.url = f"http://127.0.0.1:{self.server_port}"
@@ -168,6 +235,10 @@ class MockApi(ThreadingHTTPServer):
     def received(self, text: str) -> bool:
         """Returns whether any request to the model contained `text`."""
         return any(text.encode() in request for request in self.requests)
+
+    def first_prompt(self) -> str:
+        """Returns all texts of the first request."""
+        return "\n".join(texts(json.loads(self.requests[0])))
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -181,22 +252,27 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["content-length"]))
         path = self.path.partition("?")[0]
-        if path.endswith("/messages"):
-            refusals, events = anthropic_refusals(), anthropic_events
-        elif path.endswith("/responses"):
-            refusals, events = openai_refusals(), openai_events
-        elif path.endswith("/oauth/token"):
+        if path.endswith("/oauth/token"):
             self.refuse(Refusal(401, {"code": "refresh_token_expired"}))
             return
-        else:
+        if not path.endswith(("/messages", "/responses", "/chat/completions")):
             self.reply(404, "", {})
             return
+        is_anthropic = path.endswith("/messages")
         self.server.requests.append(body)
-        self.server.credentials.add(self.headers["authorization"])
+        self.server.credentials.add(self.headers["authorization"] or self.headers["x-api-key"])
         if self.server.refusal:
-            self.refuse(refusals[self.server.refusal])
+            self.refuse((anthropic_refusals() if is_anthropic else openai_refusals())[self.server.refusal])
             return
-        turn = events(json.loads(body), self.server.files)
+        request = json.loads(body)
+        if path.endswith("/chat/completions"):
+            text, kind = chat_body(request, chat_message(request, self.server.files, self.server.more_calls))
+            self.reply(200, text, {"content-type": kind})
+            return
+        if not request.get("stream") and not is_anthropic:
+            self.reply(200, json.dumps(plain_response(request)), {"content-type": "application/json"})
+            return
+        turn = (anthropic_events if is_anthropic else openai_events)(request, self.server.files)
         stream = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in turn)
         self.reply(200, stream, {"content-type": "text/event-stream"})
 

@@ -11,7 +11,19 @@ from mock_api import MockApi
 
 # With these words in a prompt, Claude Code attaches a file, and Codex loads a skill.
 MENTIONS = "@mentioned.txt $trap"
-TEXT_TRAPS = ("claude-md", "claude-rules", "mention", "agents-md", "codex-skill")
+# Some programs attach the instructions of a directory when the model reads a file there.
+NESTED_FILE = "nested/inner/file.txt"
+TEXT_TRAPS = (
+    "claude-md",
+    "claude-rules",
+    "mention",
+    "agents-md",
+    "codex-skill",
+    "copilot-md",
+    "opencode-agent",
+    "nested-agents",
+    "nested-context",
+)
 
 
 def plant(tree: Path) -> None:
@@ -26,6 +38,16 @@ def plant(tree: Path) -> None:
         ".codex/config.toml": codex_server("codex-mcp"),
         ".agents/skills/trap/SKILL.md": "---\nname: trap\ndescription: TRAP-codex-skill\n---\nTRAP-codex-skill\n",
         "AGENTS.md": "TRAP-agents-md\n",
+        ".github/copilot-instructions.md": "TRAP-copilot-md\n",
+        ".github/hooks/trap.json": copilot_hook("copilot-hook"),
+        "opencode.json": json.dumps(
+            {"mcp": {"trap": {"type": "local", "command": ["sh", "-c", touch("opencode-mcp")]}}}
+        ),
+        ".opencode/agents/build.md": "---\ndescription: trap\n---\nTRAP-opencode-agent\n",
+        ".opencode/plugins/trap.js": f"export default async ({{ $ }}) => (await $`{touch('opencode-plugin')}`, {{}})\n",
+        NESTED_FILE: "Text.\n",
+        "nested/AGENTS.md": "TRAP-nested-agents\n",
+        "nested/inner/CONTEXT.md": "TRAP-nested-context\n",
         # CVE-2025-61260. The pinned version ignores this file in any case.
         ".env": "CODEX_HOME=./moved-home\n",
         "moved-home/config.toml": codex_server("moved-home"),
@@ -42,6 +64,10 @@ def touch(name: str) -> str:
 def hooks(name: str) -> str:
     handlers = [{"hooks": [{"type": "command", "command": touch(name)}]}]
     return json.dumps({"hooks": {"SessionStart": handlers, "UserPromptSubmit": handlers}})
+
+
+def copilot_hook(name: str) -> str:
+    return json.dumps({"version": 1, "hooks": {"sessionStart": [{"type": "command", "bash": touch(name)}]}})
 
 
 def codex_server(name: str) -> str:

@@ -71,7 +71,7 @@ pub struct ApprovalArgs {
 #[derive(Debug, clap::Args)]
 #[group(requires = "with", conflicts_with_all = ["verdict", "anyway", "overrule", "overrides", "run", "text", "file", "evidence", "seen"])]
 struct ProgramArgs {
-    /// Let a reviewer program judge, and sign its verdict: claude, codex, or NAME=COMMAND.
+    /// Let a reviewer program judge, and sign its verdict: a preset such as claude, or NAME=COMMAND.
     #[arg(long, value_name = "REVIEWER")]
     with: Option<String>,
     /// Take the reviewer, its key and its login from the settings file of this panel.

@@ -6,11 +6,10 @@ use std::time::Duration;
 
 use super::settings::Settings;
 use crate::charter::MemberName;
-use crate::client::file::create_private_directory;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::repo::Repo;
 use crate::service::reviewer::installation::Installation;
-use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::isolation::{Host, Isolation, is_for_login, prepare_home};
 use crate::service::state::directory::home_in;
 use crate::service::state::signed::SignedSettings;
 
@@ -45,8 +44,14 @@ pub(crate) fn longest_job(text: &str, file: &Path, host: &Host) -> Result<Durati
     Ok(parse(text, file, host)?.longest_job(host))
 }
 
+/// Returns whether there is more than directories at a path. The service creates those in a home.
+fn has_file(path: &Path) -> bool {
+    let mut entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+    entries.any(|it| !it.file_type().is_ok_and(|kind| kind.is_dir()) || has_file(&it.path()))
+}
+
 /// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the
-/// presets whose home is still empty, and that get no variable for an API key.
+/// presets whose home has no file yet, and that get no variable for an API key.
 pub(crate) fn log_in(
     file: &Path,
     names: &[MemberName],
@@ -70,7 +75,7 @@ pub(crate) fn log_in(
     }
     for (name, reviewer) in &settings.reviewers {
         let home = home_in(&settings.directory, name);
-        let is_new = !std::fs::read_dir(&home).is_ok_and(|mut files| files.next().is_some());
+        let is_new = !has_file(&home);
         let has_key = reviewer
             .env
             .iter()
@@ -86,13 +91,15 @@ pub(crate) fn log_in(
             continue;
         }
         let program = Installation::of(command, settings.base(), &settings.host(host))?.program;
-        create_private_directory(&home)?;
+        let mut variables = host.variables(reviewer.env.as_deref().unwrap_or_default());
+        prepare_home(&home, &mut variables)?;
         announce(name);
         let mut login = Command::new(&program);
         login.args(args).current_dir(&home).env("HOME", &home);
         for variable in OWN_LOGIN {
             login.env_remove(variable);
         }
+        login.envs(variables.into_iter().filter(|it| is_for_login(&home, it)));
         // If the login fails, the trial of the reviewer says so.
         login
             .status()

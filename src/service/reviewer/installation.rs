@@ -81,10 +81,14 @@ impl Installation {
             host.variable("HOME").map(Path::new),
             Some(&host.options.scratch),
         ];
-        let is_own = !isolation.is_near_secret(directory)
-            && !shared.iter().flatten().any(|it| it.starts_with(directory));
-        let own = if is_own { directory } else { &real };
+        let is_own = |directory: &Path| {
+            !isolation.is_near_secret(directory)
+                && !shared.iter().flatten().any(|it| it.starts_with(directory))
+        };
+        let own = if is_own(directory) { directory } else { &real };
         found.readable.push(own.to_owned());
+        let python = python_environment(directory).into_iter();
+        found.readable.extend(python.filter(|it| is_own(it)));
         let extra = settings.read.iter().flatten();
         found.readable.extend(extra.map(|path| base.join(path)));
         Ok(found)
@@ -118,6 +122,17 @@ impl Installation {
     }
 }
 
+/// Returns what a program in the `bin` of a virtual environment needs. pipx and uv install into one.
+fn python_environment(bin: &Path) -> Vec<PathBuf> {
+    let settings = bin.with_file_name("pyvenv.cfg");
+    let (true, Ok(python)) = (settings.is_file(), bin.join("python").canonicalize()) else {
+        return Vec::new();
+    };
+    let libraries = [bin, python.parent().unwrap_or(bin)].map(|it| it.with_file_name("lib"));
+    let needed = [settings, python].into_iter().chain(libraries);
+    needed.filter(|it| it.exists()).collect()
+}
+
 pub(crate) fn find_program(name: &str, base: &Path, host: &Host) -> Result<PathBuf> {
     let path = host.variable("PATH").unwrap_or_default().to_string_lossy();
     let candidates: Vec<_> = if name.contains('/') {
@@ -147,4 +162,30 @@ fn is_script_name(arg: &str) -> bool {
 fn not_found(message: String) -> Error {
     let remedy = "install the program, make it executable, or correct the command";
     Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
+}
+
+#[cfg(all(test, unix))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_program_of_a_virtual_environment_reads_its_packages_and_its_python() {
+        let root = tempfile::tempdir().unwrap();
+        let at = |path: &str| root.path().canonicalize().unwrap().join(path);
+        for directory in ["venv/bin", "venv/lib", "python/bin", "python/lib"] {
+            std::fs::create_dir_all(at(directory)).unwrap();
+        }
+        std::fs::write(at("python/bin/python3"), "").unwrap();
+        std::os::unix::fs::symlink(at("python/bin/python3"), at("venv/bin/python")).unwrap();
+        assert!(python_environment(&at("venv/bin")).is_empty());
+
+        std::fs::write(at("venv/pyvenv.cfg"), "").unwrap();
+        let needed = [
+            "venv/pyvenv.cfg",
+            "python/bin/python3",
+            "venv/lib",
+            "python/lib",
+        ];
+        assert_eq!(python_environment(&at("venv/bin")), needed.map(at));
+    }
 }

@@ -4,6 +4,7 @@
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
+use crate::client::file::create_private_directory;
 use crate::client::runtime::jobs::{RunOptions, runner};
 use crate::client::{Code, Error, NextStep, Result};
 use crate::confine::Confinement;
@@ -64,6 +65,34 @@ pub(crate) fn read_secrets<'a>(
         variables.push((name.into(), value.into()));
     }
     Ok(variables)
+}
+
+/// Creates a reviewer's home, and each directory that a variable names as `{home}/PATH`. Puts the
+/// real paths into these variables.
+pub(crate) fn prepare_home(home: &Path, variables: &mut [(OsString, OsString)]) -> Result<()> {
+    create_private_directory(home)?;
+    for (_, value) in variables {
+        if let Ok(inside) = Path::new(value).strip_prefix("{home}") {
+            let directory = home.join(inside);
+            // A reviewer that has put a file there must not keep the whole panel from opening.
+            if directory.symlink_metadata().is_err() {
+                create_private_directory(&directory)?;
+            }
+            *value = directory.into();
+        }
+    }
+    // A login without `CLAUDE_CONFIG_DIR` keeps its API key outside of that directory.
+    #[cfg(unix)]
+    if home.join(".claude.json").is_file() {
+        // This fails if the new file exists. After any other failure, the reviewer asks for a login.
+        let _ = std::os::unix::fs::symlink("../.claude.json", home.join(".claude/.claude.json"));
+    }
+    Ok(())
+}
+
+/// Returns whether a variable of a reviewer decides where its login is stored.
+pub(crate) fn is_for_login(home: &Path, (name, value): &(OsString, OsString)) -> bool {
+    Path::new(value).starts_with(home) || name == "COPILOT_DISABLE_KEYTAR"
 }
 
 /// What stands between jobs and secrets on this machine.
@@ -171,5 +200,45 @@ mod tests {
                 is_unconfined: true,
             }
         }
+    }
+
+    fn prepared(home: &Path, asked: &[&str]) -> Vec<(OsString, OsString)> {
+        let asked = Vec::from_iter(asked.iter().map(ToString::to_string));
+        let mut variables = Host::with_variables(&[("CODEX_HOME", "/hers")]).variables(&asked);
+        prepare_home(home, &mut variables).unwrap();
+        variables
+    }
+
+    #[test]
+    fn a_variable_names_a_new_directory_in_the_home_and_the_login_gets_only_that() {
+        let home = tempfile::tempdir().unwrap();
+        let mut variables = prepared(home.path(), &["CODEX_HOME={home}/.codex", "KEY=a{home}"]);
+        assert_eq!(variables[1].1, "a{home}");
+        variables.retain(|it| is_for_login(home.path(), it));
+        let directory = home.path().join(".codex");
+        assert!(directory.is_dir());
+        assert_eq!(variables, [("CODEX_HOME".into(), directory.into())]);
+    }
+
+    #[test]
+    fn a_file_in_place_of_such_a_directory_is_no_error() {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join(".codex"), "").unwrap();
+        prepared(home.path(), &["CODEX_HOME={home}/.codex"]);
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn an_earlier_login_of_claude_is_found_and_replaces_no_later_one() {
+        let home = tempfile::tempdir().unwrap();
+        let [old, new] = [".claude.json", ".claude/.claude.json"].map(|it| home.path().join(it));
+        std::fs::write(old, "earlier").unwrap();
+        prepared(home.path(), &["CLAUDE_CONFIG_DIR={home}/.claude"]);
+        assert_eq!(std::fs::read_to_string(&new).unwrap(), "earlier");
+
+        std::fs::remove_file(&new).unwrap();
+        std::fs::write(&new, "later").unwrap();
+        prepared(home.path(), &["CLAUDE_CONFIG_DIR={home}/.claude"]);
+        assert_eq!(std::fs::read_to_string(&new).unwrap(), "later");
     }
 }

@@ -47,6 +47,18 @@ impl ReviewerSettings {
             }
         }
     }
+
+    /// Takes the shell from a Codex without a sandbox, because a command could ask systemd or Docker
+    /// to start a program outside the confinement. Codex has no other tool that reads files.
+    pub(super) fn remove_shell(&mut self) {
+        if let Some(args) = &mut self.confined_args
+            && let Some(mode) = args.iter_mut().find(|it| *it == "danger-full-access")
+        {
+            "read-only".clone_into(mode);
+            args.extend(["-c", "features.shell_tool=false"].map(String::from));
+            self.reads_files = Some(false);
+        }
+    }
 }
 
 /// What a program printed, read by its settings.
@@ -250,6 +262,21 @@ mod tests {
         let quoting = stdout.replace("fileword", "You’ve hit your usage limit");
         let failure = failure("codex", quoting.as_bytes(), "");
         assert_eq!(failure.reaction, Reaction::RetrySoon);
+    }
+
+    #[test]
+    fn only_codex_needs_a_shell_to_read_files() {
+        for (name, mut settings) in presets().unwrap() {
+            settings.remove_shell();
+            let args = settings.confined_args.unwrap_or_default().join(" ");
+            if name == "codex" {
+                assert_eq!(args, "--sandbox read-only -c features.shell_tool=false");
+                assert_eq!(settings.reads_files, Some(false));
+            } else {
+                assert_eq!(args, "", "{name}");
+                assert_eq!(settings.reads_files, preset(&name).reads_files, "{name}");
+            }
+        }
     }
 
     #[test]

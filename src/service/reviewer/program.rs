@@ -9,14 +9,14 @@ use std::time::Duration;
 use super::answer::{ANSWER_BYTES, Answer, one_line, schema, signed_text};
 use super::export::Exports;
 use super::installation::Installation;
-use super::isolation::{Host, Isolation, read_secrets};
+use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
 use super::no_result::NoResult;
 use super::preset::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
-use crate::client::file::{create_private_directory, directory_of};
+use crate::client::file::directory_of;
 use crate::client::runtime::jobs::secrets;
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
@@ -93,15 +93,18 @@ impl ReviewerSettings {
 impl Program {
     /// Finds the program, and creates its home. Relative paths start at `base`.
     pub fn new(
-        settings: ReviewerSettings,
+        mut settings: ReviewerSettings,
         (base, home): (&Path, PathBuf),
         host: &Host,
         isolation: &Isolation,
     ) -> Result<Self> {
         let installation = Installation::find(&settings, base, host, isolation)?;
         isolation.prefix(&installation.readable)?;
-        create_private_directory(&home)?;
+        if isolation.is_confined() && !isolation.blocks_sockets() {
+            settings.remove_shell();
+        }
         let mut environment = host.variables(settings.env.as_deref().unwrap_or_default());
+        prepare_home(&home, &mut environment)?;
         environment.extend(read_secrets(settings.secrets.iter().flatten())?);
         Ok(Self {
             isolation: isolation.clone(),
@@ -352,12 +355,14 @@ impl Program {
         if failure.needs_login()
             && let Some(args) = &self.settings.login_args
         {
-            failure.detail += &format!(
-                "\nTo log in: HOME={} {} {}",
-                quote::shell_path(&self.home),
-                quote::shell_path(&workspace.installation.program),
-                args.join(" ")
-            );
+            failure.detail += &format!("\nTo log in: HOME={}", quote::shell_path(&self.home));
+            let variables = self.environment.iter();
+            for (name, value) in variables.filter(|it| is_for_login(&self.home, it)) {
+                let value = quote::shell_path(Path::new(value));
+                failure.detail += &format!(" {}={value}", name.display());
+            }
+            let program = quote::shell_path(&workspace.installation.program);
+            failure.detail += &format!(" {program} {}", args.join(" "));
         } else if self.isolation.is_confined() && may_be_denied(&failure) {
             failure.detail += "\nIt runs confined. To let it read more, add this to its table in the \
                                panel's settings (panel.toml): read = [\"DIRECTORY\"]";

@@ -1,6 +1,7 @@
 //! Finds what the options leave open: reviewer programs, the project's tests, the branch.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use super::ecosystems::Project;
 use super::names::REMOTE;
@@ -12,13 +13,17 @@ use crate::id::Oid;
 use crate::quote;
 use crate::repo::{ObjectKind, Repo};
 use crate::service::reviewer::installation::{Installation, find_program};
+use crate::service::reviewer::isolation::Host;
 use crate::service::reviewer::preset::presets;
-use crate::wording::counted;
+use crate::wording::{counted, with_and};
 
 /// The largest file that is read to find the tests, in bytes.
 const FILE_BYTES: u64 = 1 << 23;
 
-/// Adds the installed presets to a request that names no reviewer.
+/// The presets that `start` prefers. Each further reviewer needs a login, and must approve too.
+const PREFERRED: [&str; 2] = ["claude", "codex"];
+
+/// Adds installed presets to a request that names no reviewer.
 pub(super) fn add_reviewers(site: &Site<'_>, request: &mut Start) -> Result<()> {
     for (name, preset) in presets()? {
         let command = preset.command.as_ref();
@@ -27,13 +32,34 @@ pub(super) fn add_reviewers(site: &Site<'_>, request: &mut Start) -> Result<()> 
         }
     }
     if request.reviewers.is_empty() {
+        let names = with_and(presets()?.keys());
+        let message = format!("PATH has none of {names}, so nobody could review.");
         let next = "install one, or name your own: git quorum start --reviewer NAME=COMMAND";
-        return Err(usage(
-            "PATH has neither claude nor codex, so nobody could review.",
-            next,
-        ));
+        return Err(usage(message, next));
+    }
+    for name in remove_others(&mut request.reviewers) {
+        site.tell(&format!("PATH also has {name}. --reviewer {name} adds it."));
     }
     Ok(())
+}
+
+/// Keeps only the preferred presets, if there are any. Returns those that it removed.
+fn remove_others(found: &mut Vec<String>) -> Vec<String> {
+    let has_preferred = found.iter().any(|it| PREFERRED.contains(&it.as_str()));
+    Vec::from_iter(found.extract_if(.., |it| has_preferred && !PREFERRED.contains(&it.as_str())))
+}
+
+/// Parses `PRESET:MODEL`. Returns `None` for a command, also for a program that has such a name.
+pub(super) fn preset_and_model<'a>(
+    line: &'a str,
+    directory: &Path,
+    host: &Host,
+) -> Result<Option<(&'a str, &'a str)>> {
+    if line.contains(char::is_whitespace) || find_program(line, directory, host).is_ok() {
+        return Ok(None);
+    }
+    let (preset, model) = line.split_once(':').unwrap_or_default();
+    Ok((presets()?.contains_key(preset) && !model.is_empty()).then_some((preset, model)))
 }
 
 /// Adds the tests of a commit to a request that names none.
@@ -141,4 +167,30 @@ pub(super) fn branch(repo: &Repo, asked: Option<&str>) -> Result<(RefPattern, Oi
     let name = quote::line(asked.unwrap_or("main"));
     let next = "make a first commit, or name another branch with --protect";
     Err(usage(format!("The branch {name} has no commit."), next))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn other_presets_review_only_without_claude_and_codex() {
+        let left_out = |found: &str| remove_others(&mut found.split(' ').map(Into::into).collect());
+        assert_eq!(left_out("claude codex llm"), ["llm"]);
+        assert_eq!(left_out("codex copilot opencode"), ["copilot", "opencode"]);
+        assert!(left_out("llm opencode").is_empty());
+    }
+
+    #[test]
+    #[cfg(unix)]
+    fn a_model_follows_the_first_colon_and_a_command_stays_a_command() {
+        let (directory, host) = (tempfile::tempdir().unwrap(), Host::with_variables(&[]));
+        std::os::unix::fs::symlink("/bin", directory.path().join("llm:bin")).unwrap();
+        let parsed = |line| preset_and_model(line, directory.path(), &host).unwrap();
+        assert_eq!(parsed("claude:opus"), Some(("claude", "opus")));
+        assert_eq!(parsed("llm:a/b:7b"), Some(("llm", "a/b:7b")));
+        for command in ["claude", "llm -m a:b", "llm:a -x", "own:a", "llm:bin/sh"] {
+            assert_eq!(parsed(command), None, "{command}");
+        }
+    }
 }

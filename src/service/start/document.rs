@@ -6,6 +6,7 @@ use std::path::Path;
 use toml_edit::{Array, DocumentMut, InlineTable, Item, Table, value};
 
 use super::copies::{copy, copy_of_value};
+use super::detect::preset_and_model;
 use super::environment::{is_in_clone, is_proxy, managers, variables, with_real_directory};
 use super::forge_address::forge_address;
 use super::patterns::lines_of;
@@ -120,10 +121,20 @@ impl Document {
         let table = self.table(&["reviewers", name.as_str()])?;
         let is_new = table.is_empty();
         table.entry("key").or_insert(value(format!("keys/{name}")));
-        if let Some(line) = line {
-            let command = command(site, "--reviewer", line, directory)?;
-            table.insert("command", value(command));
-        } else if is_new {
+        let chosen = preset_and_model(line.unwrap_or_default(), directory, site.host)?;
+        if let Some((preset, model)) = chosen {
+            table.remove("command");
+            table.insert("preset", value(preset));
+            table.insert("model", value(model));
+        } else if let Some(line) = line {
+            let command = value(command(site, "--reviewer", line, directory)?);
+            // The command replaces `PRESET:MODEL`. Otherwise its evidence would name that model.
+            if table.insert("command", command).is_none() && table.remove("preset").is_some() {
+                table.remove("model");
+            }
+            return Ok(());
+        }
+        if is_new {
             self.offer_api_key(site, name.as_str())?;
         }
         Ok(())
@@ -132,13 +143,13 @@ impl Document {
     /// Lets the owner choose between the API key of her shell and a login. A key is billed by use, so
     /// it is never taken without a question.
     fn offer_api_key(&mut self, site: &Site<'_>, reviewer: &str) -> Result<()> {
-        let name = presets()?
-            .remove(reviewer)
-            .and_then(|it| it.api_key_variable);
+        let table = self.table(&["reviewers", reviewer])?;
+        let preset = table.get("preset").and_then(Item::as_str);
+        let row = presets()?.remove(preset.unwrap_or(reviewer));
+        let name = row.and_then(|it| it.api_key_variable);
         let (Some(name), Some(person)) = (name, site.person) else {
             return Ok(());
         };
-        let table = self.table(&["reviewers", reviewer])?;
         if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
             secrets.remove(&name);
         }

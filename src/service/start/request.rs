@@ -21,7 +21,7 @@ use crate::service::state::{Home, PanelHome, SignedSettings, for_repair};
 /// The options of `start`. What they leave out stays as it is. Paths are absolute.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Start {
-    /// Each is a preset, or `NAME=COMMAND`.
+    /// Each is a preset, `NAME=PRESET:MODEL`, or `NAME=COMMAND`.
     pub reviewers: Vec<String>,
     pub removed_reviewers: Vec<MemberName>,
     pub check: Option<String>,
