@@ -47,11 +47,10 @@ mod armed {
     use std::fs::{self, OpenOptions};
     use std::io::{self, Write as _};
     use std::path::{Path, PathBuf};
+    use std::process::Command;
     use std::sync::OnceLock;
     use std::sync::atomic::{AtomicUsize, Ordering};
     use std::time::{Duration, Instant};
-
-    use rustix::process::{Signal, getpid, kill_process};
 
     /// The longest that a process waits for a test.
     const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -115,7 +114,10 @@ mod armed {
     /// Kills this process with `SIGKILL`, which no handler sees. A test can distinguish that from
     /// an abort.
     fn die() -> ! {
-        let _ = kill_process(getpid(), Signal::KILL);
+        // A shell sends it, because a test compiles this file alone, without any crate.
+        let _ = Command::new("/bin/sh")
+            .args(["-c", "kill -9 $PPID"])
+            .status();
         std::process::abort();
     }
 
