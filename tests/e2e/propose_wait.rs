@@ -105,6 +105,23 @@ fn short(change: &Value) -> String {
 }
 
 #[test]
+fn a_merge_that_brings_one_landed_change_is_not_taken_for_it() {
+    let desk = Desk::new();
+    desk.author.commit("code", "first");
+    desk.pending(&[]);
+    desk.start_branch("other");
+    desk.author.commit("other", "other");
+    desk.accept(&desk.pending(&[]));
+    desk.author.git(&["switch", "-q", "topic"]);
+    desk.author
+        .git(&["pull", "-q", "--no-rebase", "--no-edit", "origin", "main"]);
+    desk.author.commit("more", "second");
+    desk.accept(&desk.pending(&[]));
+    let files = desk.on_server(&["ls-tree", "--name-only", "main"]);
+    assert_eq!(files, "code\nmore\nother\nreadme");
+}
+
+#[test]
 fn an_objection_a_fix_and_the_landing_take_one_command() {
     let desk = Desk::new();
     desk.author.commit("code", "bug");

@@ -203,7 +203,9 @@ fn add_marks_by_files(
     let Some(mut start) = next else {
         return Ok(());
     };
+    let mut merged = Vec::new();
     for commit in line.into_iter().rev().take(COMPARED) {
+        merged.extend(objects.parents(commit)?.into_iter().skip(1));
         // A commit without a digest counts as new. Proposing it reports the cause.
         let digest = objects.change_digest(Some(start), Some(commit)).ok();
         let mut same = digest
@@ -211,6 +213,8 @@ fn add_marks_by_files(
             .unwrap_or_default();
         // Whoever makes a change again after its revert means it.
         same.retain(|id| !tally.is_withdrawn(*id) && !is_decided_within(session, *id, start));
+        // A merge that brings a landed change is not that change. The commits before it have not landed.
+        same.retain(|id| !merged.iter().any(|it| is_decided_within(session, *id, *it)));
         if !same.is_empty() {
             marks.entry(commit).or_default().extend(same);
         }
