@@ -144,7 +144,7 @@ impl Answer {
     fn judgement(&self, id: &str) -> Option<(bool, String)> {
         let all = self.judgements.iter().flatten();
         let own = all
-            .filter(|it| it.id.trim() == id)
+            .filter(|it| it.id.contains(id))
             .max_by_key(|it| it.holds)?;
         Some((own.holds, one_line(own.why.as_deref().unwrap_or_default())))
     }
@@ -317,6 +317,8 @@ mod tests {
         let text = "refuted 0000000a: No. fixed 0000000b\n".to_owned();
         assert_eq!(judged(FINE, refuted), Some((false, text.clone())));
         assert_eq!(judged(FAULT, refuted), Some((true, text)));
+        let wordy = refuted.replace("0000000a", "id 0000000a of b");
+        assert_eq!(judged(FINE, &wordy), judged(FINE, refuted));
         let upheld = refuted.replace("false", "true");
         assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
         assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
