@@ -1,5 +1,7 @@
 //! Reads what a reviewer program printed. All of it is untrusted.
 
+use std::collections::BTreeSet;
+
 use serde::Deserialize;
 
 use super::no_result::NoResult;
@@ -65,8 +67,8 @@ struct Judgement {
 }
 
 impl Answer {
-    /// Finds the answer in a program's output: the JSON object that begins a line and repeats all
-    /// `words`. Log lines and a code fence may stand around it.
+    /// Finds the answer in a program's output: the JSON object that repeats all `words`. Log lines,
+    /// a code fence and an introduction that ends with a colon may stand before it.
     ///
     /// Why the words choose: a program may echo the patch, and the patch may contain an answer.
     pub fn find(output: &[u8], words: &[String]) -> Result<Self, NoResult> {
@@ -80,32 +82,29 @@ impl Answer {
             _ => "it printed no JSON object",
         });
         let mut found: Option<Self> = None;
-        let mut rest = text.trim_start();
-        while !rest.is_empty() {
-            let end = object_end(rest);
-            if let Some(object) = end.and_then(|end| rest.get(..end)) {
-                match serde_json::from_str::<Self>(object) {
-                    Ok(answer) if !answer.repeats(words) => {
-                        failure = NoResult::retry("its answer lacks a check word");
-                    }
-                    Ok(answer) if found.as_ref().is_some_and(|first| *first != answer) => {
-                        return Err(NoResult::retry("it gave two different answers"));
-                    }
-                    Ok(answer) => found = Some(answer),
-                    Err(error) => {
-                        failure = NoResult::retry("its answer does not have the agreed form")
-                            .with_detail(error.to_string());
-                    }
+        let mut after_answer = "";
+        for (object, after) in objects(&text) {
+            match serde_json::from_str::<Self>(&object) {
+                Ok(answer) if !answer.repeats(words) => {
+                    failure = NoResult::retry("its answer lacks a check word");
+                }
+                Ok(answer) if found.as_ref().is_some_and(|first| *first != answer) => {
+                    return Err(NoResult::retry("it gave two different answers"));
+                }
+                Ok(answer) => (found, after_answer) = (Some(answer), after),
+                Err(error) => {
+                    failure = NoResult::retry("its answer does not have the agreed form")
+                        .with_detail(error.to_string());
                 }
             }
-            let after = rest.get(end.unwrap_or(0)..).unwrap_or_default();
-            rest = after.split_once('\n').unwrap_or_default().1.trim_start();
         }
         let answer = found.ok_or(failure)?;
         // Otherwise a draft that approves could outlive a broken answer that rejects.
         let own_lines = text.lines().filter(|line| !line.starts_with(['+', '-']));
         let compact: String = own_lines.flat_map(str::split_whitespace).collect();
-        if !answer.is_blocking() && compact.contains(r#""blocking":true"#) {
+        let is_contradicted =
+            compact.contains(r#""blocking":true"#) || begins_answer(after_answer, words);
+        if !answer.is_blocking() && is_contradicted {
             return Err(NoResult::retry("it gave two different answers"));
         }
         Ok(answer)
@@ -120,9 +119,9 @@ impl Answer {
         self.findings.iter().any(|finding| finding.blocking)
     }
 
-    /// Returns the findings, the blocking ones first. Each text is one printable line.
+    /// Returns the findings, the blocking ones first, and each once. Their paths may be unprintable.
     pub fn findings(&self) -> Vec<Finding> {
-        let mut findings = Vec::new();
+        let (mut findings, mut seen) = (Vec::new(), BTreeSet::new());
         for raw in &self.findings {
             let mut what = one_line(&raw.what);
             let when = one_line(raw.when.as_deref().unwrap_or_default());
@@ -131,11 +130,12 @@ impl Answer {
             }
             findings.push(Finding {
                 blocking: raw.blocking,
-                file: clipped(quote::line(&raw.file), PART_BYTES),
+                file: clipped(quote::unquoted_path(&raw.file), PART_BYTES),
                 line: raw.line.as_ref().and_then(line_number),
                 what,
             });
         }
+        findings.retain(|finding| seen.insert(finding.to_string()));
         findings.sort_by_key(|finding| !finding.blocking);
         findings
     }
@@ -184,14 +184,35 @@ fn line_number(value: &serde_json::Value) -> Option<u64> {
     digits.parse().ok().filter(|line| *line > 0)
 }
 
-/// Returns where the JSON object ends with which a text begins. `None` if it begins otherwise.
-fn object_end(text: &str) -> Option<usize> {
-    if !text.starts_with('{') {
-        return None;
+/// Returns each JSON object that begins a line or follows an introduction, and the text after it.
+fn objects(text: &str) -> Vec<(String, &str)> {
+    // Models break lines inside strings. A space is valid there, and keeps all positions.
+    let flat = text.replace(['\n', '\r', '\t'], " ");
+    let (mut found, mut next_line, mut end) = (Vec::new(), 0, 0);
+    for line in text.split_inclusive('\n') {
+        let start = next_line;
+        next_line += line.len();
+        let Some((lead, _)) = line.split_once('{').filter(|_| start >= end) else {
+            continue;
+        };
+        let rest = flat.get(start + lead.len()..).unwrap_or_default();
+        let is_introduced = lead.trim_end().ends_with(':') || lead.contains("```");
+        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<serde_json::Value>();
+        if (is_introduced || lead.trim().is_empty())
+            && let Some(Ok(_)) = values.next()
+            && let Some(object) = rest.get(..values.byte_offset())
+        {
+            end = start + lead.len() + object.len();
+            found.push((object.to_owned(), text.get(end..).unwrap_or_default()));
+        }
     }
-    let mut values = serde_json::Deserializer::from_str(text).into_iter::<serde_json::Value>();
-    values.next()?.ok()?;
-    Some(values.byte_offset())
+    found
+}
+
+/// Returns whether a text has a list of check words, as each attempt at an answer does.
+fn begins_answer(text: &str, words: &[String]) -> bool {
+    let compact = String::from_iter(text.split_whitespace()).replace('\'', "\"");
+    words.iter().any(|it| compact.contains(&format!("[\"{it}")))
 }
 
 /// Returns a text as one printable line of a limited length.
@@ -204,7 +225,14 @@ pub(super) fn one_line(text: &str) -> String {
 pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
-        let line = format!("{finding}\n");
+        let file = clipped(quote::line(&finding.file), PART_BYTES);
+        let line = format!(
+            "{}\n",
+            Finding {
+                file,
+                ..finding.clone()
+            }
+        );
         if text.len() + line.len() > FINDINGS_BYTES {
             text += &format!("and {} more findings\n", findings.len() - index);
             break;
@@ -250,6 +278,13 @@ mod tests {
     }
 
     #[test]
+    fn a_repeated_finding_is_signed_once_and_its_path_is_printable() {
+        let note = r#"{"blocking":false,"file":"\"a\\342\\200\\214\"","what":"Style."}"#;
+        let (_, text) = read(FINE.replace("[]", &format!("[{note},{note}]"))).unwrap();
+        assert_eq!(text, "note: a\\u{200c}: Style.\nchecked: All of it.");
+    }
+
+    #[test]
     fn log_lines_fences_and_encodings_around_an_answer_do_no_harm() {
         let utf16 = [0xfeff].into_iter().chain(FINE.encode_utf16());
         for output in [
@@ -257,6 +292,9 @@ mod tests {
             format!("Here it is:\r\n```json\r\n  {FINE}\r\n```\r\n").into_bytes(),
             format!("{}+{FAULT:?}\n{FINE}", include_str!("prompt.md")).into_bytes(),
             format!("\u{feff}{FINE}\n{FINE}").into_bytes(),
+            format!("Here is my review: {FINE}\nThe words were w1 and w2.").into_bytes(),
+            format!("```json {FINE}```").into_bytes(),
+            FINE.replace("All of", "All\nof").into_bytes(),
             [b"caf\xe9\n", FINE.as_bytes()].concat(),
             utf16.flat_map(u16::to_le_bytes).collect(),
         ] {
@@ -284,6 +322,17 @@ mod tests {
                 "two different",
             ),
             (format!("{FINE} {FAULT}"), "two different"),
+            (format!("{FINE}\n- Correction: {FAULT}"), "two different"),
+            (format!("{FINE}\n{}", &FAULT[..20]), "two different"),
+            (
+                format!("{FINE}\n{}", FAULT.replace('"', "'")),
+                "two different",
+            ),
+            (
+                format!("{FINE}\n{}", FAULT.replace("true", "\"true\"")),
+                "two different",
+            ),
+            (format!("Without the bug I would say {FINE}"), "no JSON"),
             (FINE.to_owned() + &" ".repeat(ANSWER_BYTES), "more than"),
         ] {
             let result = read(&output);
@@ -341,8 +390,13 @@ mod tests {
     #[test]
     fn the_text_of_a_huge_answer_fits_an_entry_and_keeps_the_blocking_finding() {
         let long = "é\u{202e}".repeat(400);
-        let note = serde_json::json!({"blocking": false, "file": long, "what": long, "when": long});
-        let notes = format!("[{}", format!("{note},").repeat(100));
+        let mut notes = "[".to_owned();
+        for line in 1..=100 {
+            let note = serde_json::json!({
+                "blocking": false, "file": long, "line": line, "what": long, "when": long
+            });
+            notes += &format!("{note},");
+        }
         let (is_blocking, text) = read(FAULT.replace("[\n", &notes)).unwrap();
         assert!(is_blocking && text.starts_with("blocking: a:7: "));
         assert!(text.len() <= crate::ledger::limits::TEXT_BYTES && text.contains("more findings"));
