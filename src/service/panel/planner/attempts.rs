@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::history::rejecters;
+use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{JobId, Planning, ReviewId};
 use super::situation::Situation;
 use crate::backoff::Backoff;
@@ -142,6 +142,7 @@ impl Attempts {
         let mut ids = Vec::from_iter(situation.changes.iter().map(|it| it.id));
         ids.extend(situation.sent_back.iter().map(|it| it.id));
         ids.extend(rejected.iter().map(|it| it.change));
+        ids.retain(|it| !is_rejected_by_owner(situation, *it));
         let mut wanted = BTreeSet::new();
         for id in ids {
             let versions = replaced_changes(tally, id).chain([id]);

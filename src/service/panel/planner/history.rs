@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::situation::Situation;
 use crate::client::changes::successor::{replaced_changes, successor};
 use crate::consensus::{Opinion, Tally};
 use crate::id::{Digest, EntryId};
@@ -17,6 +18,8 @@ pub(crate) struct History {
     pub(super) versions: Vec<EntryId>,
     /// Other recently rejected changes that share a file with it, and whose work has not landed.
     related: Vec<EntryId>,
+    /// How many of the versions were only rebased later. Each counts with its successor as one.
+    rebased: usize,
 }
 
 impl History {
@@ -48,11 +51,21 @@ impl History {
                 related.push(old.change);
             }
         }
-        Self { versions, related }
+        let all = std::iter::once(&change).chain(&versions);
+        let all = Vec::from_iter(all.filter_map(|it| tally.ref_change(*it)));
+        let pairs = all.iter().zip(all.iter().skip(1));
+        let rebased = pairs
+            .filter(|(new, old)| new.change == old.change && new.from != old.from)
+            .count();
+        Self {
+            versions,
+            related,
+            rebased,
+        }
     }
 
     pub(super) fn rejected_versions(&self) -> usize {
-        self.versions.len()
+        self.versions.len() - self.rebased
     }
 
     /// Returns the changes whose findings a reviewer gets.
@@ -86,4 +99,9 @@ fn has_landed(tally: &Tally, old: EntryId) -> bool {
 pub(super) fn rejecters(tally: &Tally, change: EntryId) -> impl Iterator<Item = Opinion> + use<> {
     let opinions = tally.opinions(change).into_iter();
     opinions.filter(|opinion| opinion.verdict == Verdict::Reject)
+}
+
+/// Returns whether an owner rejects this very change. No review can help it then.
+pub(super) fn is_rejected_by_owner(situation: &Situation<'_>, change: EntryId) -> bool {
+    rejecters(situation.tally, change).any(|it| situation.charter.is_owner(&it.member))
 }

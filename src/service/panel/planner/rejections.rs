@@ -2,7 +2,7 @@
 
 use super::attempts::Attempts;
 use super::disputes;
-use super::history::rejecters;
+use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{Planning, ReviewId};
 use super::situation::Situation;
 use crate::client::changes::notices::is_disputed;
@@ -16,9 +16,10 @@ pub(super) fn too_many_versions() -> String {
     format!("{VERSIONS} versions were rejected")
 }
 
-/// Returns the rejections whose changes are neither withdrawn nor approved after all.
+/// Returns the rejections whose changes are not withdrawn, approved after all, or rejected by the owner.
 pub(super) fn unsettled<'a>(situation: &Situation<'a>) -> Vec<&'a Rejection> {
     let (tally, all) = (situation.tally, situation.rejections.iter().copied());
+    let all = all.filter(|it| !is_rejected_by_owner(situation, it.change));
     Vec::from_iter(all.filter(|it| !tally.is_withdrawn(it.change) && !tally.is_reviewed(it.change)))
 }
 

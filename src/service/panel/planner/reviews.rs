@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::attempts::{Attempts, StandInRun};
 use super::checks::Tests;
 use super::conflicts::Waits;
-use super::history::History;
+use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use super::rejections::{VERSIONS, too_many_versions};
@@ -55,6 +55,9 @@ pub(super) fn advance<'a>(
     let Some(&first) = reviewers.first() else {
         return;
     };
+    if is_rejected_by_owner(planning.situation, change.id) {
+        return;
+    }
     if let Some(kind) = change.kind_for_person {
         if change.blocker == Some(Blocker::Reviews) {
             planning.leave_to_owner(first, change.id, &format!("programs never judge {kind}"));

@@ -101,6 +101,19 @@ fn a_reading_that_a_revision_overtakes_ends_first_and_a_withdrawal_ends_it() {
 }
 
 #[test]
+fn the_owners_rejection_ends_all_readings_of_the_change_and_starts_no_other() {
+    let mut world = panel_without_tests(2);
+    world.set_habit("r2", Habit::Slow);
+    let first = world.propose("ann", Quality::Good);
+    world.run_for(MOMENT);
+    let second = world.revise(first, Quality::Good);
+    world.run_for(MOMENT);
+    world.say(OWNER, vec![review(second, Verdict::Reject)]);
+    world.run_for(minutes(30));
+    assert_eq!(endings(&world.reviews_by("r2")), [Ending::Ended]);
+}
+
+#[test]
 fn a_dispute_reaches_the_owner_also_after_a_week() {
     let mut world = panel_without_tests(2);
     let id = world.propose("ann", Quality::Buggy);

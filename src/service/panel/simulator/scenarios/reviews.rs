@@ -60,6 +60,22 @@ fn after_three_rejected_versions_the_owner_decides_with_and_without_replaces() {
 }
 
 #[test]
+fn a_rejected_version_counts_once_however_often_it_is_rebased() {
+    let mut world = panel_without_tests(2);
+    let mut id = world.try_out("ann", ("Work", "f"), Quality::Buggy);
+    let content = world.tally().ref_change(id).unwrap().change;
+    for _ in 0..3 {
+        world.try_out("bob", ("Other work", "g"), Quality::Good);
+        let mut rebased = world.draft("Work", "f", Quality::Buggy);
+        rebased.change = content;
+        id = world.submit("ann", rebased, Some(id));
+        assert_eq!(world.settle(id), Fate::Rejected);
+    }
+    let fixed = world.revise(id, Quality::Good);
+    assert_eq!(world.settle(fixed), Fate::Landed);
+}
+
+#[test]
 fn only_rejected_versions_of_the_same_unfinished_work_count() {
     let mut world = panel_without_tests(3);
     let mut id = world.propose("ann", Quality::Good);
