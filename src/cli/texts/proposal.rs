@@ -103,7 +103,7 @@ pub fn objection_line(objection: &ObjectionView) -> String {
         format!("\n    {member} objects")
     } else {
         format!(
-            "\n    {member} objected to {}, and has not reviewed this",
+            "\n    {member} objected to {}, and has not approved this",
             objection.rejected.short()
         )
     };

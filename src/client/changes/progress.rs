@@ -247,8 +247,9 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
     let mut found = Vec::new();
     let mut reviews = session.latest_reviews(view.id);
     // An objection passes on to a replacement, which nobody reads if its files are the same.
+    let held = held_approvals(&session.loaded.tally, view.change_id);
     for objection in session.loaded.tally.objections(view.id) {
-        if reviews.iter().all(|it| it.0 != objection.member) {
+        if !held.contains(&objection.member) && reviews.iter().all(|it| it.0 != objection.member) {
             let earlier = session.latest_reviews(objection.rejected).into_iter();
             reviews.extend(earlier.filter(|it| it.0 == objection.member));
         }

@@ -217,25 +217,22 @@ impl Jobs {
     fn finish(&mut self, work: &Work, ended: Result<JobResult>, around: &mut Surroundings<'_>) {
         let result = ended.unwrap_or_else(|error| work.failed(error));
         match (work, &result) {
-            (Work::Review { change, .. }, JobResult::Review(id, Ok(reading))) => {
-                let today = date(around.clock);
-                if let Err(error) =
-                    around
-                        .memory
-                        .count_usage((&id.reviewer, *change), reading, today)
+            (Work::Review { change, .. }, JobResult::Review(id, result)) => {
+                let (kind, text, usage) = match result {
+                    Ok(it) => (
+                        EventKind::Reviewed,
+                        it.verdict.as_str().to_owned(),
+                        &it.usage,
+                    ),
+                    Err(why) => (EventKind::Unreviewed, why.to_string(), &why.usage),
+                };
+                let (run, today) = ((&id.reviewer, *change), date(around.clock));
+                if let Some(usage) = usage
+                    && let Err(error) = around.memory.count_usage(run, usage, today)
                 {
                     tracing::warn!(%error, "the usage was not saved");
                 }
-                let verdict = reading.verdict.as_str().to_owned();
-                around.report(EventKind::Reviewed, &id.reviewer, *change, verdict);
-            }
-            (Work::Review { change, .. }, JobResult::Review(id, Err(why))) => {
-                around.report(
-                    EventKind::Unreviewed,
-                    &id.reviewer,
-                    *change,
-                    why.to_string(),
-                );
+                around.report(kind, &id.reviewer, *change, text);
             }
             (_, JobResult::Check(id, Ok(outcome))) => {
                 let text = outcome_text(&self.testers.logs, &id.check, outcome);

@@ -52,13 +52,15 @@ pub(super) fn findings(intro: &str, findings: &[TrackedFinding]) -> String {
     section(intro, &String::from_iter(findings.iter().map(line)))
 }
 
-/// Returns what a reviewer said about the last version of a change.
-pub(super) fn last_verdict(reading: &Reading) -> String {
+/// Returns what a reviewer said about the last version of a change, without what is dismissed.
+pub(super) fn last_verdict(reading: &Reading, dismissed: &[TrackedFinding]) -> String {
     let intro = format!(
         "Your review of the last version\nYour verdict was: {}. Report each finding that still holds.",
         reading.verdict.as_str()
     );
-    section(&intro, &reading.text)
+    let mut lines = Vec::from_iter(reading.text.lines());
+    lines.retain(|line| dismissed.iter().all(|it| it.finding.to_string() != *line));
+    section(&intro, &lines.join("\n"))
 }
 
 /// Returns how the version `new` of a change differs from `old`.

@@ -26,6 +26,8 @@ pub(crate) struct NoResult {
     pub cause: String,
     /// What the program or the system said. Untrusted, and only for the operator.
     pub detail: String,
+    /// The tokens that the run has used, as the program reports them.
+    pub usage: Option<serde_json::Value>,
 }
 
 impl NoResult {
@@ -34,6 +36,7 @@ impl NoResult {
             reaction,
             cause: cause.into(),
             detail: String::new(),
+            usage: None,
         }
     }
 

@@ -178,8 +178,13 @@ impl Program {
             return Err(NoResult::retry(cause));
         }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
+        let usage = output.usage();
+        let paid = |failure| NoResult {
+            usage: usage.clone(),
+            ..failure
+        };
         if ran.ending != Ending::Status(0) {
-            return Err(self.with_hint(output.failure(ran.ending), &workspace));
+            return Err(paid(self.with_hint(output.failure(ran.ending), &workspace)));
         }
         let bytes = if workspace
             .installation
@@ -194,11 +199,11 @@ impl Program {
             ran.stdout
         };
         write(&kept.join("answer"), &bytes)?;
-        let answer = Answer::find(&bytes, &prompt.words)?;
+        let answer = Answer::find(&bytes, &prompt.words).map_err(paid)?;
         let (objects, text) = if assignment.is_dispute {
-            answer.on_dispute(&assignment.asked)?
+            answer.on_dispute(&assignment.asked).map_err(paid)?
         } else {
-            let findings = located_text(&answer, &material, &workspace.files)?;
+            let findings = located_text(&answer, &material, &workspace.files).map_err(paid)?;
             (
                 answer.is_blocking(),
                 answer.fixed(&assignment.asked) + &findings,
@@ -219,7 +224,7 @@ impl Program {
             prompt: Digest::of(prompt.text.as_bytes()),
             answer: Digest::of(&bytes),
             not_read: material.not_read,
-            usage: output.usage(),
+            usage,
             stands_in_for: None,
         })
     }

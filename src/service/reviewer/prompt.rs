@@ -108,7 +108,7 @@ impl Assignment {
             if let Some(change) = tally.ref_change(old)
                 && let Ok(Some(reading)) = remembered(verdict_key(change))
             {
-                text += &briefing::last_verdict(&reading);
+                text += &briefing::last_verdict(&reading, &dismissed);
                 text += &briefing::difference(session, old, first).unwrap_or_default();
                 break;
             }

@@ -138,17 +138,14 @@ impl Memory {
         self.update_usage(run, now, |usage| usage.runs += 1)
     }
 
-    /// Adds the tokens and the cost of a verdict.
+    /// Adds the tokens and the cost of a run.
     pub fn count_usage(
         &mut self,
         run: (&MemberName, EntryId),
-        reading: &Reading,
+        reported: &serde_json::Value,
         now: i64,
     ) -> Result<()> {
-        match &reading.usage {
-            Some(reported) => self.update_usage(run, now, |usage| usage.add(reported)),
-            None => Ok(()),
-        }
+        self.update_usage(run, now, |usage| usage.add(reported))
     }
 
     /// Returns the runs, and forgets the older ones when a new day has begun.

@@ -105,6 +105,37 @@ fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() 
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn neither_a_dismissed_finding_nor_a_fixed_one_comes_back_with_a_revision() {
+    let solo = Solo::with_one_objector();
+    let change = solo.dispute_a_bug();
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    let told = solo.app.run(&["next"]).out;
+    let finding = &told.split_once("(finding ").unwrap().1[..8];
+    solo.as_owner(&["comment", &change, "-m", &format!("dismiss {finding}")]);
+    solo.put("a", "lenient", "");
+    let new = r#"findings='{"blocking":true,"file":"other","line":1,"what":"New."}'"#;
+    solo.put("b", "before", new);
+    solo.works("echo more >other && git add other && git commit -qm More");
+    let objected = solo.sh("git quorum propose --wait").out;
+    assert_has(&objected, "b objects to");
+    assert!(!objected.contains("a objects to"), "{objected}");
+    let prompt = solo.prompt_of("a");
+    assert_has(&prompt, "# Your review of the last version");
+    assert_eq!(prompt.matches("It is a bug.").count(), 1, "{prompt}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_note_finds_a_file_whose_name_git_quotes() {
+    let solo = Solo::new();
+    let note = r#"findings='{"blocking":false,"file":"a\u200cb","line":1,"what":"A typo."}'"#;
+    solo.put("b", "before", note);
+    solo.write("a\u{200c}b", "good\n");
+    assert_has(&solo.works("git quorum propose --wait"), "A typo.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn an_answer_without_judgements_refutes_nothing() {
     let solo = Solo::with_one_objector();
     solo.dispute_a_bug();
@@ -222,4 +253,21 @@ fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
         "a stand-in read for a",
     );
     assert_has(&solo.works("git quorum audit"), "that was a stand-in for a");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_run_without_a_result_has_its_cost() {
+    let solo = Solo::new();
+    let file = solo.panel().join("panel.toml");
+    let table = "[reviewers.a]\nusage_at = \"/usage\"\ncost_at = \"/cost\"\n";
+    let settings = fs::read_to_string(&file).unwrap();
+    fs::write(&file, settings.replace("[reviewers.a]\n", table)).unwrap();
+    solo.start(&[]);
+    let once = r#"[ ! -e "$HOME/paid" ] || exit 75
+        touch "$HOME/paid"; echo '{"usage":{"input_tokens":9},"cost":1.5}'; exit"#;
+    solo.put("a", "before", once);
+    solo.write("code", "fine\n");
+    solo.sh("git quorum propose --wait --timeout 1");
+    solo.wait(|| solo.works("git quorum status").contains("$1.50"));
 }
