@@ -13,6 +13,7 @@ use super::testers::Testers;
 use crate::charter::MemberName;
 use crate::client::Result;
 use crate::client::session::Session;
+use crate::quote;
 use crate::service::mirror::{DryPush, dry_push};
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::reviewer::program::Program;
@@ -129,9 +130,12 @@ fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &Atomic
     let Err(failure) = program.review(assignment, kept, stop) else {
         return Trial::Passed;
     };
-    let words = failure.to_string();
+    let mut words = failure.to_string();
     if failure.needs_login() && program.has_login() {
         return Trial::NeedsLogin { words };
+    }
+    if kept.join("output").exists() {
+        words += &format!("\nIts prompt and output are in {}", quote::path(kept));
     }
     Trial::Failed { words }
 }

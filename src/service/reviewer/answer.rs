@@ -79,7 +79,7 @@ impl Answer {
         let text = to_text("", output).unwrap_or_else(|_| String::from_utf8_lossy(output).into());
         let mut failure = NoResult::retry(match text.trim() {
             "" => "it printed nothing",
-            _ => "it printed no JSON object",
+            _ => "it printed no JSON object with `words`, or cut it off",
         });
         let mut found: Option<Self> = None;
         let mut after_answer = "";
@@ -92,6 +92,8 @@ impl Answer {
                     return Err(NoResult::retry("it gave two different answers"));
                 }
                 Ok(answer) => (found, after_answer) = (Some(answer), after),
+                // A log line, or a finding inside an answer that is cut off.
+                Err(_) if !object.contains(r#""words""#) => {}
                 Err(error) => {
                     failure = NoResult::retry("its answer does not have the agreed form")
                         .with_detail(error.to_string());
@@ -310,6 +312,7 @@ mod tests {
             ("Looks good to me.".to_owned(), "no JSON"),
             (format!("+{FINE}"), "no JSON"),
             (FINE.replace('}', ""), "no JSON"),
+            (FAULT.replace("]}", ""), "cut it off"),
             (FINE.replace(",\"w2\"", ""), "check word"),
             (FINE.replace(",\"findings\":[]", ""), "form"),
             (FINE.replace("[]", "null"), "form"),
