@@ -208,16 +208,16 @@ fn run_and_wait(
 ) -> CommandResult {
     // In a team, other members may take a change further without this user's panel.
     let depends_on_panel = has_service(repo);
-    let mut was_read = true;
+    let mut was_reading = true;
     let mut answer = propose_and_wait(repo, writing, order, owner, |so_far| {
         let panel = panel_health::read(repo);
         if so_far.may_get_findings {
             // After the last reading has ended, one more sync brings its findings.
-            let is_read = panel
+            let is_reading = panel
                 .as_ref()
                 .is_some_and(|it| it.is_reading(&so_far.proposal));
-            let needs_sync = std::mem::replace(&mut was_read, is_read);
-            if panel.is_none() || !(is_read || needs_sync) {
+            let needs_sync = std::mem::replace(&mut was_reading, is_reading);
+            if panel.is_none() || !(is_reading || needs_sync) {
                 return ControlFlow::Break(());
             }
         }

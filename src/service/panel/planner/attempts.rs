@@ -102,7 +102,11 @@ impl Attempts {
         };
         attempt.is_running = false;
         if attempt.stand_in == StandInRun::Running {
-            // It says nothing about the reviewer's own program.
+            // It says nothing about the reviewer's own program, so no pause begins or ends.
+            if let Err(failure) = &result {
+                let cause = format!("its stand-in: {}", failure.cause);
+                self.causes.insert(name.clone(), cause);
+            }
             (attempt.stand_in, attempt.reading) = (StandInRun::Ended, result.ok());
             return;
         }

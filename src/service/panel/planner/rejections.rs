@@ -34,15 +34,15 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
         return;
     };
     let is_open = planning.situation.changes.iter().any(|it| it.id == id);
-    let mut is_read = false;
+    let mut is_reading = false;
     for name in planning.reviewers_for(&proposal.author) {
         let reviewer = name.clone();
         let Some(attempt) = attempts.get(&ReviewId { content, reviewer }) else {
             continue;
         };
-        is_read |= attempt.is_running;
+        is_reading |= attempt.is_running;
         if let (Some(reading), None) = (&attempt.reading, tally.opinion(name, id)) {
-            is_read |= reading.rejects();
+            is_reading |= reading.rejects();
             if !is_open {
                 planning.sign_on_rejected(name, id, reading);
             }
@@ -52,7 +52,7 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
         planning.leave_to_owner(&first.member, id, &too_many_versions());
     } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
         // A further rejection would make a hearing useless.
-        && !(is_read && planning.roster.hears_disputes)
+        && !(is_reading && planning.roster.hears_disputes)
         && let Some(why) = disputes::hear(planning, attempts, rejection, review)
     {
         planning.leave_to_owner(&review.member, id, &why);

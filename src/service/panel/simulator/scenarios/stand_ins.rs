@@ -60,6 +60,8 @@ fn one_that_fails_runs_once_and_then_the_owner_is_told() {
         owner("r1: no quorum without r1 (paused by the owner)")
     );
     assert_eq!(stand_in_runs(&world), 1);
+    let cause = world.process.health[&name("r1")].cause.as_ref().unwrap();
+    assert!(cause.starts_with("its stand-in: "), "{cause}");
 }
 
 #[test]
