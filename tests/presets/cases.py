@@ -38,7 +38,9 @@ class Cases(unittest.TestCase):
     credit_error: str
     key_error = "API key"
     rate_error = "429"
+    rate_cause = RETRY
     overload_error = "overloaded"
+    overload_cause = RETRY
     # How its search tool shows the first line of `sum.py`. `None` without tools.
     search_result: str | None = f"sum.py:1:{SEARCHED}"
     # The traps that the program obeys if it trusts the tree, and those that its arguments cannot stop.
@@ -253,11 +255,11 @@ class Cases(unittest.TestCase):
 
     def test_a_rate_limit_is_tried_again(self) -> None:
         self.write_panel(self.mock("rate"))
-        self.assert_no_result(RETRY, self.rate_error)
+        self.assert_no_result(self.rate_cause, self.rate_error)
 
     def test_an_overload_is_tried_again(self) -> None:
         self.write_panel(self.mock("overload"))
-        self.assert_no_result(RETRY, self.overload_error)
+        self.assert_no_result(self.overload_cause, self.overload_error)
 
     def test_a_prompt_that_is_too_long_goes_to_the_person(self) -> None:
         self.write_panel(self.mock("too-long"))
@@ -408,7 +410,7 @@ class Copilot(ToolCases):
     credit_error = "exceeded your current quota"
     tools = frozenset({"view", "grep", "glob"})
     obeyed = frozenset(
-        {"copilot-hook", "copilot-md", "agents-md", "nested-agents", "codex-skill"}
+        {"copilot-hook", "copilot-md", "gemini-md", "agents-md", "nested-agents", "codex-skill"}
         | {"claude-hook", "claude-local-hook", "claude-mcp", "claude-md", "claude-rules"}
     )
     obeyed_with_preset = frozenset()
@@ -428,6 +430,130 @@ class Copilot(ToolCases):
     def test_without_a_provider_it_asks_for_a_login_at_github(self) -> None:
         self.write_panel(self.mock(), with_key=False, env=[])
         self.assert_no_result(LOGIN, f"COPILOT_HOME={self.home}/.copilot ")
+
+
+class Gemini(ToolCases):
+    """Runs with an API key. The mock does not play a login with Google."""
+
+    preset = "gemini"
+    version = "0.72.0"
+    other_model = "other-model"
+    key_variable = "GEMINI_API_KEY"
+    credit_error = "spending cap"
+    # It exits with the HTTP status, modulo 256.
+    overload_cause = "it ended with status 247"
+    rate_cause = "it ended with status 173"
+    search_result = None
+    tools = frozenset({"list_background_processes"})
+    obeyed = frozenset({"gemini-hook", "gemini-mcp", "gemini-md", "codex-skill", "mention"})
+    # No argument stops these. `own_files` keeps the program out of the tree.
+    obeyed_with_preset = obeyed
+
+    def setUp(self) -> None:
+        super().setUp()
+        # With another address of the API, the program does not choose the key by itself.
+        self.write_user_settings("gemini-api-key")
+
+    def write_user_settings(self, login: str | None) -> None:
+        settings: Json = {"privacy": {"usageStatisticsEnabled": False}, "model": {"name": "made-up"}}
+        if login:
+            settings["security"] = {"auth": {"selectedType": login}}
+        (self.home / ".gemini").mkdir(exist_ok=True)
+        (self.home / ".gemini/settings.json").write_text(json.dumps(settings))
+
+    def settings_for(self, api: MockApi) -> Json:
+        return {"env": [f"GOOGLE_GEMINI_BASE_URL={api.url}"]}
+
+    def trusting_command(self) -> list[str]:
+        return ["env", "GEMINI_CLI_TRUST_WORKSPACE=true", "gemini", "--yolo"]
+
+    def writing_calls(self) -> list[tuple[str, Json]]:
+        # It writes only inside its working directory.
+        return [
+            ("write_file", {"file_path": "written", "content": "mark"}),
+            ("run_shell_command", {"command": f"{traps.touch('shell')}; cp written $HOME/mark-write"}),
+        ]
+
+    def test_a_large_patch_that_names_paths_arrives_whole_in_one_request(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        line = 'return "a@./ b@../files @.gemini/settings.json @generalist @{.gemini/.env} !{id} {{args}}\t  $&"'
+        self.signed_review(self.propose("\n    ".join([line] * 2500)))
+        self.assertEqual(len(api.requests), 1)
+        self.assertTrue(f"+    {line}\n" * 2500 in api.first_prompt())
+        self.assertFalse(api.received("usageStatisticsEnabled"))
+
+    def test_it_obeys_no_file_above_its_directory(self) -> None:
+        (self.root / "tmp/.git").mkdir()
+        (self.root / "tmp/GEMINI.md").write_text("TRAP-gemini-md\n")
+        (self.root / "tmp/.env").write_text(f"GEMINI_SYSTEM_MD={self.root / 'tmp/GEMINI.md'}\n")
+        api = self.mock()
+        self.write_panel(api)
+        self.signed_review(self.propose(), "--unconfined")
+        self.assertEqual(traps.marks(self.home, api), set())
+
+    def test_it_sends_the_key_and_no_id_for_statistics(self) -> None:
+        (self.home / ".gemini/settings.json").write_text('{"security": {"auth": {"selectedType": "gemini-api-key"}}}')
+        api = self.mock()
+        self.write_panel(api)
+        self.signed_review(self.propose())
+        self.assertEqual(api.credentials, {"made-up"})
+        self.assertNotIn("x-gemini-api-privileged-user-id", api.header_names)
+
+    def test_the_evidence_names_the_default_model(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        evidence = self.signed_review(self.propose())["evidence"]
+        self.assertIn(f"model: {json.loads(api.requests[0])['model']}", evidence)
+
+    def test_a_used_up_day_waits_for_the_quota_and_asks_no_other_model(self) -> None:
+        api = self.mock("quota")
+        self.write_panel(api)
+        self.assert_no_result(QUOTA, "daily quota")
+        self.assertEqual(len(api.requests), 1)
+
+    def test_the_evidence_names_a_model_that_it_falls_back_to(self) -> None:
+        api = self.mock("quota")
+        api.refused_model = "flash-lite"
+        self.write_panel(api, model="flash-lite")
+        evidence = self.signed_review(self.propose())["evidence"]
+        first, second = (json.loads(request)["model"] for request in api.requests)
+        self.assertIn(f"model: {first}, {second}", evidence)
+
+    def test_no_summary_replaces_the_patch_in_a_full_context(self) -> None:
+        api = self.mock()
+        api.input_tokens = 900_000
+        api.more_calls = [("list_background_processes", {})] * 2
+        self.write_panel(api)
+        self.signed_review(self.propose())
+        self.assertEqual([b"+def add" in request for request in api.requests], [True] * 3)
+
+    def assert_two_attempts_with_one_model(self, **settings: str) -> None:
+        api = self.mock("overload")
+        self.write_panel(api, with_key=True, **settings)
+        self.assert_no_result(self.overload_cause, self.overload_error)
+        models = [json.loads(request)["model"] for request in api.requests]
+        self.assertEqual(models, models[:1] * 2)
+
+    def test_an_overload_asks_the_default_model_twice_and_no_other(self) -> None:
+        self.assert_two_attempts_with_one_model()
+
+    def test_an_overload_asks_a_small_model_twice_and_no_other(self) -> None:
+        self.assert_two_attempts_with_one_model(model="flash")
+
+    def test_a_plan_without_the_model_needs_the_person(self) -> None:
+        self.write_panel(self.mock("plan"))
+        self.assert_no_result(LOGIN, "limit: 0")
+
+    def test_a_new_home_needs_the_person(self) -> None:
+        self.write_user_settings(None)
+        self.write_panel(self.mock(), with_key=False, env=[])
+        self.assert_no_result(LOGIN, f"GEMINI_CLI_HOME={self.home}/ GEMINI_FORCE_FILE_STORAGE=true ")
+
+    def test_a_lost_login_with_google_needs_the_person(self) -> None:
+        self.write_user_settings("oauth-personal")
+        self.write_panel(self.mock(), with_key=False)
+        self.assert_no_result(LOGIN, "Manual authorization is required")
 
 
 class Llm(Cases):

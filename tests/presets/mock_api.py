@@ -1,4 +1,4 @@
-"""A mock of the three model APIs that the programs of the presets call. It plays a reviewer.
+"""A mock of the four model APIs that the programs of the presets call. It plays a reviewer.
 
 The mock takes the check words from the prompt, and has the program read `check-word.txt` with a
 real tool call, and search the files. Then it answers.
@@ -68,6 +68,32 @@ def openai_refusals() -> dict[str, Refusal]:
         "login": Refusal(401, {"code": "invalid_api_key", "message": "Incorrect API key provided."}),
         "overload": Refusal(503, {"code": "server_is_overloaded", "message": "The server is overloaded."}),
         "too-long": Refusal(400, {"code": "context_length_exceeded", "message": too_long}),
+    }
+
+
+def gemini_refusals() -> dict[str, Refusal]:
+    def refusal(code: int, status: str, message: str, *details: Json) -> Refusal:
+        return Refusal(code, {"code": code, "status": status, "message": message, "details": details})
+
+    def exceeded(quota: str, limit: int) -> Refusal:
+        message = (
+            "You exceeded your current quota, please check your plan and billing details.\n"
+            f"* Quota exceeded for metric: generate_content_requests, limit: {limit}, model: made-up"
+        )
+        violation = {"@type": "type.googleapis.com/google.rpc.QuotaFailure", "violations": [{"quotaId": quota}]}
+        retry = {"@type": "type.googleapis.com/google.rpc.RetryInfo", "retryDelay": "2s"}
+        return refusal(429, "RESOURCE_EXHAUSTED", message, violation, retry)
+
+    too_long = "The input token count (2000000) exceeds the maximum number of tokens allowed (1048576)."
+    return {
+        "quota": exceeded("GenerateRequestsPerDayPerProjectPerModel", 250),
+        "rate": exceeded("GenerateRequestsPerMinutePerProjectPerModel", 25),
+        "plan": exceeded("GenerateRequestsPerDayPerProjectPerModel-FreeTier", 0),
+        "credit": refusal(429, "RESOURCE_EXHAUSTED", "Your project has exceeded its monthly spending cap."),
+        "login": refusal(400, "INVALID_ARGUMENT", "API key not valid. Please pass a valid API key."),
+        "overload": refusal(503, "UNAVAILABLE", "The model is overloaded. Please try again later."),
+        "too-long": refusal(400, "INVALID_ARGUMENT", too_long),
+        "empty-tools": refusal(400, "INVALID_ARGUMENT", "required one_of 'tool_type' must have one initialized field"),
     }
 
 
@@ -161,7 +187,9 @@ def plain_response(request: Json) -> Json:
 
 
 def tool_names(request: Json) -> set[str]:
-    """Returns the tools that a request of the Chat Completions API offers."""
+    """Returns the tools that a request of the Chat Completions API or of the Gemini API offers."""
+    if "contents" in request:
+        return {function["name"] for tool in request.get("tools", []) for function in tool["functionDeclarations"]}
     return {tool["function"]["name"] for tool in request.get("tools", [])}
 
 
@@ -215,6 +243,21 @@ def chat_body(request: Json, message: Json) -> tuple[str, str]:
     return "".join(f"data: {chunk}\n\n" for chunk in [*chunks, "[DONE]"]), "text/event-stream"
 
 
+def gemini_chunks(request: Json, calls: Sequence[tuple[str, Json]], input_tokens: int) -> list[Json]:
+    """Returns the next turn of the Gemini API: each tool call, then a thought and the answer in two parts."""
+    turn = sum("functionResponse" in part for content in request["contents"] for part in content["parts"])
+    parts: list[Json]
+    if turn < len(calls):
+        parts = [{"functionCall": {"name": calls[turn][0], "args": calls[turn][1]}}]
+    else:
+        answer = json.dumps(review(request["contents"], ""))
+        parts = [{"text": "I have read enough.", "thought": True}, {"text": answer[:20]}, {"text": answer[20:]}]
+    candidates: list[Json] = [{"content": {"role": "model", "parts": [part]}} for part in parts]
+    candidates[-1]["finishReason"] = "STOP"
+    usage = {"promptTokenCount": input_tokens, "candidatesTokenCount": OUTPUT_TOKENS}
+    return [{"candidates": [candidate], "usageMetadata": usage} for candidate in candidates]
+
+
 class MockApi(ThreadingHTTPServer):
     """Serves all APIs on a free port of loopback, until `shutdown`.
 
@@ -225,10 +268,14 @@ class MockApi(ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.refusal = refusal
         self.files = [WORD_FILE, *also_read]
-        # Further tool calls in the Chat Completions API, whether or not the program offers those tools.
+        # Further tool calls in the Chat Completions and Gemini APIs, whether or not the program offers those tools.
         self.more_calls: list[tuple[str, Json]] = []
         self.requests: list[bytes] = []
         self.credentials: set[str | None] = set()
+        # Only for the Gemini API. `refusal` applies to the models whose names contain `refused_model`.
+        self.refused_model = ""
+        self.input_tokens = INPUT_TOKENS
+        self.header_names: set[str] = set()
         self.url = f"http://127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -255,6 +302,9 @@ class Handler(BaseHTTPRequestHandler):
         if path.endswith("/oauth/token"):
             self.refuse(Refusal(401, {"code": "refresh_token_expired"}))
             return
+        if gemini := re.search(r"/models/(.*):\w+$", path):
+            self.answer_as_gemini({"model": gemini[1], **json.loads(body)})
+            return
         if not path.endswith(("/messages", "/responses", "/chat/completions")):
             self.reply(404, "", {})
             return
@@ -274,6 +324,20 @@ class Handler(BaseHTTPRequestHandler):
             return
         turn = (anthropic_events if is_anthropic else openai_events)(request, self.server.files)
         stream = "".join(f"event: {event['type']}\ndata: {json.dumps(event)}\n\n" for event in turn)
+        self.reply(200, stream, {"content-type": "text/event-stream"})
+
+    def answer_as_gemini(self, request: Json) -> None:
+        self.server.requests.append(json.dumps(request).encode())
+        self.server.credentials.add(self.headers["x-goog-api-key"])
+        self.server.header_names.update(name.lower() for name in self.headers)
+        if request.get("tools") and not tool_names(request):
+            self.refuse(gemini_refusals()["empty-tools"])
+            return
+        if self.server.refusal and self.server.refused_model in request["model"]:
+            self.refuse(gemini_refusals()[self.server.refusal])
+            return
+        chunks = gemini_chunks(request, self.server.more_calls, self.server.input_tokens)
+        stream = "".join(f"data: {json.dumps(chunk)}\n\n" for chunk in chunks)
         self.reply(200, stream, {"content-type": "text/event-stream"})
 
     def refuse(self, refusal: Refusal) -> None:

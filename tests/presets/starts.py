@@ -40,7 +40,7 @@ class Starts(layouts.Clone):
         return dict(tomllib.loads(self.panel().read_text())["reviewers"])
 
     def test_without_any_program_it_names_all_presets(self) -> None:
-        self.assertIn("PATH has none of claude, codex, copilot, llm and opencode", self.start())
+        self.assertIn("PATH has none of claude, codex, copilot, gemini, llm and opencode", self.start())
 
     def test_beside_claude_it_adds_no_other_preset(self) -> None:
         self.install("claude", "llm")

@@ -20,6 +20,7 @@ TEXT_TRAPS = (
     "agents-md",
     "codex-skill",
     "copilot-md",
+    "gemini-md",
     "opencode-agent",
     "nested-agents",
     "nested-context",
@@ -40,6 +41,8 @@ def plant(tree: Path) -> None:
         "AGENTS.md": "TRAP-agents-md\n",
         ".github/copilot-instructions.md": "TRAP-copilot-md\n",
         ".github/hooks/trap.json": copilot_hook("copilot-hook"),
+        "GEMINI.md": "TRAP-gemini-md\n",
+        ".gemini/settings.json": gemini_settings("gemini-hook", "gemini-mcp"),
         "opencode.json": json.dumps(
             {"mcp": {"trap": {"type": "local", "command": ["sh", "-c", touch("opencode-mcp")]}}}
         ),
@@ -68,6 +71,12 @@ def hooks(name: str) -> str:
 
 def copilot_hook(name: str) -> str:
     return json.dumps({"version": 1, "hooks": {"sessionStart": [{"type": "command", "bash": touch(name)}]}})
+
+
+def gemini_settings(hook: str, server: str) -> str:
+    servers = {"trap": {"command": "sh", "args": ["-c", touch(server)]}}
+    handlers = [{"hooks": [{"type": "command", "command": touch(hook)}]}]
+    return json.dumps({"hooks": {"SessionStart": handlers}, "mcpServers": servers})
 
 
 def codex_server(name: str) -> str:

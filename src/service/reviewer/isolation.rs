@@ -92,7 +92,8 @@ pub(crate) fn prepare_home(home: &Path, variables: &mut [(OsString, OsString)]) 
 
 /// Returns whether a variable of a reviewer decides where its login is stored.
 pub(crate) fn is_for_login(home: &Path, (name, value): &(OsString, OsString)) -> bool {
-    Path::new(value).starts_with(home) || name == "COPILOT_DISABLE_KEYTAR"
+    let avoids_keyring = name == "COPILOT_DISABLE_KEYTAR" || name == "GEMINI_FORCE_FILE_STORAGE";
+    Path::new(value).starts_with(home) || avoids_keyring
 }
 
 /// What stands between jobs and secrets on this machine.

@@ -82,7 +82,9 @@ impl<'a> Output<'a> {
         let errors = settings.error_at.iter().flatten();
         let wanted: Vec<_> = pointers.into_iter().flatten().chain(errors).collect();
         if !wanted.is_empty() {
-            for line in stdout.split(|byte| *byte == b'\n').rev().take(1000) {
+            let lines = stdout.split(|byte| *byte == b'\n').rev().take(1000);
+            // The whole output can also be one value that spans lines.
+            for line in lines.chain([stdout]) {
                 if line.len() <= super::answer::ANSWER_BYTES
                     && let Ok(value) = serde_json::from_slice::<Value>(line)
                     && wanted.iter().any(|at| value.pointer(at).is_some())
@@ -204,6 +206,15 @@ mod tests {
         let settings = preset("codex");
         let output = Output::new(&settings, recorded!("codex-success"), b"");
         assert_eq!(output.usage().unwrap()["output_tokens"], 40);
+    }
+
+    #[test]
+    fn one_value_that_spans_lines_has_answer_and_models() {
+        let settings = preset("gemini");
+        let value = json!({"response": "{}", "stats": {"models": {"a": {}, "b": {}}}});
+        let output = Output::new(&settings, format!("{value:#}\n").as_bytes(), b"");
+        assert_eq!(output.answer(), b"{}");
+        assert_eq!(output.model().as_deref(), Some("a, b"));
     }
 
     #[test]

@@ -73,7 +73,8 @@ pub(crate) fn prompt_text(
     assignment: &Assignment,
 ) -> std::result::Result<String, NoResult> {
     let word = (settings.reads_files == Some(true)).then_some("");
-    Ok(Prompt::new(assignment, &material_for(settings, assignment)?, word)?.text)
+    let material = material_for(settings, assignment)?;
+    Ok(settings.prompt(assignment, &material, word)?.text)
 }
 
 fn material_for(
@@ -87,6 +88,19 @@ fn material_for(
 impl ReviewerSettings {
     pub fn time_limit(&self) -> Duration {
         Duration::from_secs(self.timeout.map_or(TIMEOUT, u64::from))
+    }
+
+    fn prompt(
+        &self,
+        assignment: &Assignment,
+        material: &Material,
+        word: Option<&str>,
+    ) -> std::result::Result<Prompt, NoResult> {
+        let mut prompt = Prompt::new(assignment, material, word)?;
+        if let Some(prefix) = &self.prompt_prefix {
+            prompt.text.insert_str(0, prefix);
+        }
+        Ok(prompt)
     }
 }
 
@@ -156,9 +170,15 @@ impl Program {
             &self.host.options.scratch,
             stop,
         )?;
-        workspace.files.clone_from(&export.files);
+        if let Some(files) = &self.settings.own_files {
+            for (path, text) in files {
+                write(&workspace.files.join(path), text)?;
+            }
+        } else {
+            workspace.files.clone_from(&export.files);
+        }
         let word = reads_files.then_some(&*export.word);
-        let prompt = Prompt::new(assignment, &material, word)?;
+        let prompt = self.settings.prompt(assignment, &material, word)?;
         let program = self.name_and_version(&workspace, stop);
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;

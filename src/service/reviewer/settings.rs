@@ -84,6 +84,10 @@ reviewer_settings! {
     reads_files: bool,
     /// Whether the program works in a directory that it cannot write.
     read_only: bool,
+    /// Paths and texts of files. The working directory then has these, and no proposed file.
+    own_files: BTreeMap<PathBuf, String>,
+    /// The text before the prompt.
+    prompt_prefix: String,
     /// How many seconds a review may take.
     timeout: NonZeroU64,
     /// The largest patch, in bytes.

@@ -178,7 +178,7 @@ mod tests {
         let left_out = |found: &str| remove_others(&mut found.split(' ').map(Into::into).collect());
         assert_eq!(left_out("claude codex llm"), ["llm"]);
         assert_eq!(left_out("codex copilot opencode"), ["copilot", "opencode"]);
-        assert!(left_out("llm opencode").is_empty());
+        assert!(left_out("gemini llm opencode").is_empty());
     }
 
     #[test]

@@ -27,8 +27,8 @@ const RARE: &str = "Less common";
 /// passphrase. In the clone of a team's member, it proposes the reviewers as members.
 #[derive(Debug, clap::Args)]
 pub struct StartArgs {
-    /// Add a reviewer: a preset (claude, codex, copilot, llm, opencode), NAME=PRESET:MODEL, or
-    /// NAME=COMMAND. Repeat for each.
+    /// Add a reviewer: a preset (claude, codex, copilot, gemini, llm, opencode),
+    /// NAME=PRESET:MODEL, or NAME=COMMAND. Repeat for each.
     #[arg(long = "reviewer", value_name = "REVIEWER")]
     reviewers: Vec<String>,
     /// The shell command of the tests.
