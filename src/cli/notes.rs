@@ -27,6 +27,11 @@ fn sentences(note: &Note) -> String {
             "{branch} is behind what has landed, because other commits, uncommitted work or \
              an unfinished command of Git are in the way. Finish that, and run: git quorum sync"
         ),
+        Note::NotMoved { branch, why } => format!(
+            "{branch} is behind what has landed, because Git refuses to move it: \"{}\". \
+             Remove the cause, and run: git quorum sync",
+            Vec::from_iter(why.split_whitespace()).join(" ")
+        ),
         Note::HeldByRemovedTree(branch) => format!(
             "{branch} is behind what has landed, because a worktree that was deleted still has it. \
              Run: git worktree prune && git quorum sync"

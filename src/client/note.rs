@@ -37,6 +37,13 @@ pub enum Note {
     Behind(String),
     /// Like [`Note::Behind`], because Git keeps the branch for a working tree that was deleted.
     HeldByRemovedTree(String),
+    /// Like [`Note::Behind`], because Git has refused to move the branch.
+    NotMoved {
+        /// Its short name.
+        branch: String,
+        /// Git's words.
+        why: String,
+    },
     /// A tag names a commit that has landed as another one.
     TagLeft {
         /// Its short name.

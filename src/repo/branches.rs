@@ -6,6 +6,9 @@ use super::process::git::parse_oid;
 use super::{RefEdit, Repo, RepoError};
 use crate::id::Oid;
 
+/// Whether a branch has moved. The error has Git's words, if Git has refused that.
+type Moved = Result<(), String>;
+
 impl Repo {
     /// Stores a commit that writes these files, with the user's name and signature. No ref moves.
     pub(crate) fn commit_files(
@@ -53,43 +56,46 @@ impl Repo {
         ))
     }
 
-    /// Moves a branch forward, with the files if it is checked out here. Returns `false` if that
+    /// Moves a branch forward, with the files if it is checked out here. It stays if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
-    pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {
+    pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
         let old = self.read(branch)?;
         if old == Some(to) {
-            return Ok(true);
+            return Ok(Ok(()));
         }
         if self.head()?.as_deref() == Some(branch) {
             // With `merge.autoStash`, Git would write conflict markers into edited files.
-            let careful = ["--no-overwrite-ignore", "--no-autostash"];
+            let careful = ["--no-overwrite-ignore", "--no-autostash", "--no-squash"];
             let merge = self
                 .git("merge")
                 .args(["--quiet", "--ff-only"])
                 .args(careful);
-            let has_moved = merge.arg(to.to_string()).shown().output()?.status.success();
-            if has_moved && self.is_on("submodule.recurse")? {
+            let output = merge.arg(to.to_string()).shown().output()?;
+            if !output.status.success() {
+                return Ok(Err(output.message()));
+            }
+            if self.is_on("submodule.recurse")? {
                 // As after `git pull`. If this fails, `git status` shows the submodule.
                 let update = ["update", "--quiet", "--recursive", "--checkout"];
                 self.git("submodule").args(update).output()?;
             }
-            return Ok(has_moved);
+            return Ok(Ok(()));
         }
         if let Some(old) = old
             && (self.checked_out()?.contains_key(branch)
                 || !self.objects()?.is_ancestor(old, to)?)
         {
-            return Ok(false);
+            return Ok(Err(String::new()));
         }
         let edit = RefEdit::change(branch.to_owned(), old, Some(to));
-        Ok(self.transaction(&[edit]).is_ok())
+        Ok(self.transaction(&[edit]).map_err(|error| error.to_string()))
     }
 
-    /// Moves a branch forward, in whichever working tree has it. Returns `false` if that tree has
+    /// Moves a branch forward, in whichever working tree has it. It stays if that tree has
     /// uncommitted changes, or is in the middle of a merge, a rebase or a bisection.
-    pub(crate) fn catch_up(&self, branch: &str, to: Oid) -> Result<bool, RepoError> {
+    pub(crate) fn catch_up(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
         if self.read(branch)? == Some(to) {
-            return Ok(true);
+            return Ok(Ok(()));
         }
         let Some(top) = self.checked_out()?.remove(branch) else {
             return self.fast_forward(branch, to);
@@ -98,7 +104,7 @@ impl Repo {
             Some(tree) if !tree.is_merging() && !tree.has_edits(to)? => {
                 tree.fast_forward(branch, to)
             }
-            _ => Ok(false),
+            _ => Ok(Err(String::new())),
         }
     }
 

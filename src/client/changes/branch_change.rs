@@ -14,7 +14,7 @@ use super::stack_files::{BranchRecord, StackFiles};
 use crate::charter::{MemberName, RefName};
 use crate::client::session::Session;
 use crate::client::session::ref_choice::choose_ref;
-use crate::client::{Code, Context, Error, Result, Writer};
+use crate::client::{Code, Context, Error, Result, Writer, has_service};
 use crate::id::{EntryId, Oid};
 use crate::repo::Repo;
 use crate::repo::objects::history::CommitText;
@@ -294,7 +294,23 @@ impl<'a> Search<'a> {
             .as_ref()
             .is_some_and(|record| (record.tip, record.change) == (self.head.tip, view.change_id));
         let commits = self.session.commits_of(view.change_id)?;
-        Ok(!is_outdated(view) && (is_recorded || commits.contains(&self.head.tip)))
+        let is_proposed = is_recorded || commits.contains(&self.head.tip);
+        Ok(is_proposed && !is_outdated(view) && !self.is_rejected_on_old_version(view)?)
+    }
+
+    /// Returns whether a rejected change is built on another one whose revision has landed. That may
+    /// have fixed the finding, so the author needs the rebase that proposing prints.
+    fn is_rejected_on_old_version(&self, view: &ProposalView) -> Result<bool> {
+        let (session, tip) = (self.session, self.head.tip);
+        if !view.rejections.is_empty()
+            && has_service(&session.repo)
+            && let Some(change) = session.loaded.tally.ref_change(view.id)
+            && let Some(from) = session.ref_value(change.name.as_str())?
+        {
+            let branch = Branch::read(session, &change.name, (from, tip), true)?;
+            return Ok(branch.repeated.iter().any(|it| it.commit != tip));
+        }
+        Ok(false)
     }
 
     fn has_files_of(&self, view: &ProposalView) -> Result<bool> {

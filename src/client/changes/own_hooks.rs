@@ -27,7 +27,12 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<
     };
     let branch = repo.head()?.filter(|it| it != protected.as_str());
     let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
-    match repo.refusal_of_push(&remote, &format!("{commit}:{branch}"))? {
+    // Hooks also look at the name of the local ref. A squash has none.
+    let source = match repo.read(branch)? {
+        Some(tip) if tip == commit => branch.to_owned(),
+        _ => commit.to_string(),
+    };
+    match repo.refusal_of_push(&remote, &format!("{source}:{branch}"))? {
         Some(words) => Err(refused("pre-push", &words)),
         None => Ok(()),
     }

@@ -47,14 +47,16 @@ impl Session {
             return Ok(notes);
         }
         for (branch, landed) in self.protected_branches()? {
-            // The landing has happened, whatever stops Git here. `git pull` names the cause.
-            if self.repo.catch_up(branch.as_str(), landed).unwrap_or(false) {
+            // The landing has happened, whatever stops Git here.
+            let moved = self.repo.catch_up(branch.as_str(), landed);
+            let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
                 continue;
-            }
+            };
             let short = RefName::shorten(branch.as_str()).to_owned();
             notes.push(match self.repo.checked_out()?.get(branch.as_str()) {
                 Some(top) if !top.exists() => Note::HeldByRemovedTree(short),
-                _ => Note::Behind(short),
+                _ if why.is_empty() => Note::Behind(short),
+                _ => Note::NotMoved { branch: short, why },
             });
         }
         Ok(notes)

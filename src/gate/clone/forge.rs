@@ -40,9 +40,20 @@ pub(super) fn for_owner(
     refusal: Refusal,
     moved: &PushedRef,
 ) -> Result<Refusal, Refusal> {
-    let drops_landings = refusal.code == RefusalCode::WentBack || moved.new.is_none();
-    if drops_landings && has_panel(repo)? {
-        return Ok(refusal.with_help("the branch holds only what has landed, so it needs no reset"));
+    const HELP: &str = "the branch holds only what has landed, so it needs no reset";
+    if !has_panel(repo)? {
+        return Ok(refusal);
+    }
+    if refusal.code == RefusalCode::WentBack || moved.new.is_none() {
+        return Ok(refusal.with_help(HELP));
+    }
+    // No decision names a commit from before `start`.
+    if let (Some(old), Some(new)) = (moved.old, moved.new)
+        && let Ok(objects) = repo.objects()
+        && objects.is_ancestor(new, old).unwrap_or(false)
+    {
+        let reason = format!("{} only moves forward", moved.name);
+        return Ok(Refusal::new(RefusalCode::WentBack, reason, HELP));
     }
     Ok(refusal)
 }

@@ -215,8 +215,7 @@ pub fn judge_merge(repo: &Repo) -> Result<(), Refusal> {
     state?;
     let reason =
         format!("{branch} is protected: a merge made here is a commit that nobody has decided on");
-    let help =
-        "undo it (git merge --abort), merge on a branch (git switch -c NAME), and propose that";
+    let help = "undo it (git merge --abort); get landed commits with git pull --ff-only, or merge on a branch (git switch -c NAME) and propose that";
     let refusal = Refusal::new(RefusalCode::NoProposal, reason, help);
     Err(refusal.then(format!(
         "git quorum propose --onto {} -m TITLE",

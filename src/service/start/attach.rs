@@ -159,8 +159,8 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     site.join(repo, link.ledger)?;
     let mut notes = Vec::new();
     if let Some(commit) = repo.read(&tracking)?
-        && !repo.fast_forward(link.branch, commit)?
-        && !repo.catch_up(link.branch, commit)?
+        && repo.fast_forward(link.branch, commit)?.is_err()
+        && repo.catch_up(link.branch, commit)?.is_err()
     {
         notes.push(Note::Behind(short.to_owned()));
     }

@@ -118,7 +118,8 @@ fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<Stri
     }
     detach(site.repo, &branch)?;
     if has_home && let Some(commit) = session.repo.read(&branch)? {
-        site.repo.fast_forward(&branch, commit)?;
+        // If her work is in the way, the branch stays where it is.
+        let _ = site.repo.fast_forward(&branch, commit)?;
     }
     instructions::remove(site.repo.work_dir())
 }

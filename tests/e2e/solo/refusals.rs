@@ -38,12 +38,12 @@ fn no_hint_after_a_reset_or_a_deletion_proposes_to_drop_what_has_landed() {
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn each_command_gives_the_same_recipe_for_a_conflict() {
-    let solo = started_after("true");
+    let solo = started_after("git config merge.ff only");
     solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");
     solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
     solo.lands("readme");
     solo.works("git switch -q mine && echo good >readme && git commit -qam Better");
-    let recipe = format!("git merge {}; resolve any conflicts", solo.main());
+    let recipe = format!("git merge --ff {}; resolve any conflicts", solo.main());
     for command in ["propose -m Mine", "propose --wait"] {
         let refusal = solo.sh(&format!("git quorum {command}")).err;
         assert_has(
@@ -52,6 +52,7 @@ fn each_command_gives_the_same_recipe_for_a_conflict() {
         );
         assert_has(&refusal, &recipe);
     }
+    assert_has(&solo.sh(recipe.split(';').next().unwrap()).out, "CONFLICT");
 }
 
 #[test]
@@ -81,7 +82,7 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
     solo.works("git switch -q mine");
     for command in ["status", "next"] {
         let shown = solo.works(&format!("git quorum {command}"));
-        assert_has(&shown, &format!("git merge {}", solo.main()));
+        assert_has(&shown, &format!("git merge --ff {}", solo.main()));
         assert!(!shown.contains("--detach"), "{shown}");
     }
 }
@@ -193,4 +194,51 @@ fn she_can_skip_her_own_hooks_once_and_the_reviewers_still_judge() {
     assert_eq!(rejected.code, 6, "{}{}", rejected.out, rejected.err);
     solo.app.commit("code", "fine\n");
     assert_has(&solo.works(skipping), "landed as");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn her_hook_sees_the_name_of_a_branch_that_needs_no_squash() {
+    let solo = started_after(
+        "printf '#!/bin/sh\\ngrep -q ^refs/heads/work-\\n' >.git/hooks/pre-push && \
+         chmod +x .git/hooks/pre-push",
+    );
+    solo.lands("one");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_rejected_branch_on_an_old_version_gets_its_rebase_without_a_new_commit() {
+    let solo = started_after("true");
+    solo.write("code", "bug\n");
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    solo.works("git worktree add -q ../up -b up && cd ../up && touch up && git add up");
+    let upper = "cd ../up && git quorum propose --wait";
+    solo.works("cd ../up && git commit -qm Up");
+    assert_eq!(solo.sh(upper).code, 6);
+    solo.works("echo good >code && git commit -qa --amend --no-edit && git quorum propose --wait");
+    assert_has(&solo.sh(upper).err, "git rebase --onto");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_main_that_git_refuses_to_move_is_named_with_the_cause() {
+    let solo = started_after("git config branch.main.mergeOptions --squash");
+    solo.lands("one");
+    solo.works(
+        "git worktree add -q ../other -b other quorum/main && git switch -q main && \
+         mkdir -p .git/info && echo two >>.git/info/exclude && echo mine >two && cd ../other && echo theirs >two && \
+         git add -f two && git commit -qm Two && git quorum propose --wait",
+    );
+    assert_has(&solo.sh("git quorum sync").err, "overwritten by merge: two");
+    solo.works("rm two && git quorum sync");
+    assert_eq!(solo.works("git status --short && cat two"), "theirs\n");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_reset_to_the_forge_before_a_fetch_does_not_blame_the_forge() {
+    let solo = started_after("true");
+    let refusal = solo.sh("git reset --hard origin/main").err;
+    assert_has(&refusal, "needs no reset");
 }
