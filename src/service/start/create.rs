@@ -193,7 +193,7 @@ impl Plan {
             detect::add_reviewers(site, &mut request)?;
         } else if request.check.is_some() || site.person.is_none() {
             let plan = Self::make(site, request, branch, None)?;
-            site.tell(&plan.lines()?.join("\n"));
+            plan.lines()?.iter().for_each(|line| site.tell(line));
             return Ok(plan);
         }
         detect::add_tests(site, (site.repo, commit), &mut request)?;

@@ -118,6 +118,7 @@ impl Document {
     fn set_reviewer(&mut self, site: &Site<'_>, text: &str, directory: &Path) -> Result<()> {
         let (name, line) = text.split_once('=').unzip();
         let name = parse_name(name.unwrap_or(text))?;
+        let old_key = self.api_key_variable(name.as_str())?;
         let table = self.table(&["reviewers", name.as_str()])?;
         let is_new = table.is_empty();
         table.entry("key").or_insert(value(format!("keys/{name}")));
@@ -132,10 +133,29 @@ impl Document {
             if table.insert("command", command).is_none() && table.remove("preset").is_some() {
                 table.remove("model");
             }
-            return Ok(());
         }
-        if is_new {
+        let has_other_key = self.api_key_variable(name.as_str())? != old_key;
+        if let Some(old_key) = old_key.filter(|_| has_other_key) {
+            self.remove_secret(name.as_str(), &old_key)?;
+        }
+        if (is_new || has_other_key) && (chosen.is_some() || line.is_none()) {
             self.offer_api_key(site, name.as_str())?;
+        }
+        Ok(())
+    }
+
+    /// Returns the variable in which a reviewer's preset expects an API key.
+    fn api_key_variable(&mut self, reviewer: &str) -> Result<Option<String>> {
+        let table = self.table(&["reviewers", reviewer])?;
+        let preset = table.get("preset").and_then(Item::as_str);
+        let row = presets()?.remove(preset.unwrap_or(reviewer));
+        Ok(row.and_then(|it| it.api_key_variable))
+    }
+
+    fn remove_secret(&mut self, reviewer: &str, name: &str) -> Result<()> {
+        let table = self.table(&["reviewers", reviewer])?;
+        if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
+            secrets.remove(name);
         }
         Ok(())
     }
@@ -143,16 +163,10 @@ impl Document {
     /// Lets the owner choose between the API key of her shell and a login. A key is billed by use, so
     /// it is never taken without a question.
     fn offer_api_key(&mut self, site: &Site<'_>, reviewer: &str) -> Result<()> {
-        let table = self.table(&["reviewers", reviewer])?;
-        let preset = table.get("preset").and_then(Item::as_str);
-        let row = presets()?.remove(preset.unwrap_or(reviewer));
-        let name = row.and_then(|it| it.api_key_variable);
-        let (Some(name), Some(person)) = (name, site.person) else {
+        let (Some(name), Some(person)) = (self.api_key_variable(reviewer)?, site.person) else {
             return Ok(());
         };
-        if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
-            secrets.remove(&name);
-        }
+        self.remove_secret(reviewer, &name)?;
         let Some(key) = site.host.variable(&name).filter(|it| !it.is_empty()) else {
             return Ok(());
         };

@@ -237,6 +237,37 @@ fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
 
 #[test]
 #[cfg_attr(
+    not(all(has_script, has_landlock, has_time)),
+    ignore = "takes long, and needs script and Landlock"
+)]
+fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
+    let solo = Solo::unstarted();
+    install_codex(&solo, REVIEWER);
+    let llm = format!("[ \"$OPENAI_API_KEY$CODEX_API_KEY\" = second ] || exit 77\n{REVIEWER}");
+    solo.world.script("bin/llm", &llm);
+    let codex = solo.world.path("bin/codex");
+    let text = fs::read_to_string(&codex).unwrap();
+    fs::write(&codex, text.replace("[ -e \"$HOME/login\" ]", "true")).unwrap();
+    let start = "env CODEX_API_KEY=first OPENAI_API_KEY=second git quorum start --reviewer";
+    let key = ("in place of a login? [y/N] ", "y");
+    let answers = [
+        key,
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let shown = converse(
+        &solo,
+        &format!("{start} r=codex:m --port 0 --check true"),
+        &answers,
+    );
+    assert!(!shown.contains("\\n"), "{shown}");
+    let answers = [key, ("[y/N] ", "y"), ("owner's key: ", "sesame")];
+    converse(&solo, &format!("{start} r=llm:m"), &answers);
+    solo.lands("one");
+}
+
+#[test]
+#[cfg_attr(
     not(all(has_script, has_time)),
     ignore = "needs script, and takes long: GIT_QUORUM_REQUIRE=long"
 )]
