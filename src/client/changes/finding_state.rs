@@ -147,6 +147,8 @@ impl TrackedFinding {
         let old = objects.expect(old, ObjectKind::Blob)?;
         let new = objects.expect(new, ObjectKind::Blob)?;
         let [old, new] = [&old, &new].map(|text| Vec::from_iter(text.split(|it| *it == b'\n')));
+        // A finding may cite a line that the change has removed from the end.
+        let line = line.min(old.len());
         let around = old.get(line.saturating_sub(2)..old.len().min(line.saturating_add(1)));
         Ok(around.is_some_and(|it| !it.is_empty() && new.windows(it.len()).any(|new| new == it)))
     }

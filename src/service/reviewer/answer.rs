@@ -27,7 +27,7 @@ const SCHEMA: &str = r#"{"type":"object","additionalProperties":false,"required"
 const JUDGEMENTS: &str = r#""judgements"],"properties":{"judgements":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["id","holds","why"],"properties":{"id":{"type":"string"},"holds":{"type":"boolean"},"why":{"type":"string"}}}},"#;
 
 /// How many findings a review calls fixed, and the longest reason in bytes.
-const FIXED: (usize, usize) = (10, 200);
+const FIXED: (usize, usize) = (25, 100);
 
 pub(super) fn schema(has_judgements: bool) -> String {
     if !has_judgements {
@@ -40,8 +40,7 @@ pub(super) fn schema(has_judgements: bool) -> String {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(super) struct Answer {
     words: Vec<String>,
-    #[serde(default)]
-    pub summary: String,
+    pub summary: Option<String>,
     findings: Vec<RawFinding>,
     judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
@@ -224,7 +223,7 @@ pub(super) fn one_line(text: &str) -> String {
 }
 
 /// Returns the text of a review: the findings that fit, and the summary.
-pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
+pub(super) fn signed_text(findings: &[Finding], summary: Option<&str>) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
         let file = clipped(quote::line(&finding.file), PART_BYTES);
@@ -241,7 +240,7 @@ pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
         }
         text += &line;
     }
-    format!("{text}checked: {}", one_line(summary))
+    format!("{text}checked: {}", one_line(summary.unwrap_or_default()))
 }
 
 /// Returns whether [`signed_text`] has left findings out.
@@ -254,7 +253,7 @@ pub(crate) fn is_cut(text: &str) -> bool {
 /// `None` if it is no result. For the fuzzer.
 pub fn signed_text_of(output: &[u8], words: &[String]) -> Option<(bool, String)> {
     let answer = Answer::find(output, words).ok()?;
-    let text = signed_text(&answer.findings(), &answer.summary);
+    let text = signed_text(&answer.findings(), answer.summary.as_deref());
     Some((answer.is_blocking(), text))
 }
 
@@ -351,6 +350,7 @@ mod tests {
         }
         let (_, text) = read(FAULT.replace(":7,", ":-1,")).unwrap();
         assert!(text.starts_with("blocking: a: "));
+        assert!(read(FAULT.replace("\"s\"", "null")).unwrap().0);
         assert!(
             !read(FINE.replace("\"summary\":\"All of it.\",", ""))
                 .unwrap()

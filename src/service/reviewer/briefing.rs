@@ -23,7 +23,8 @@ pub(super) const EARLIER: &str = "Earlier findings
 Reviewers found this in rejected changes of the same files. Report each one that still holds.";
 
 pub(super) const DISMISSED: &str = "Dismissed findings
-The owner of the project has dismissed these. Do not report them again.";
+The owner of the project has dismissed these. Do not report them again, even if another section has them in \
+other words.";
 
 pub(super) const DISPUTED: &str = "Findings to judge
 Do not review the change again, and leave `findings` empty. A reviewer has called these findings \

@@ -62,7 +62,9 @@ pub(crate) fn read_secrets<'a>(
     let mut variables = Vec::new();
     for (name, file) in files {
         let value = std::fs::read_to_string(file).map_err(|error| Error::file(file, error))?;
-        variables.push((name.into(), value.into()));
+        // Editors and `echo` end a file with a line break. Only a value of several lines needs that.
+        let line = value.lines().next().filter(|_| value.lines().count() == 1);
+        variables.push((name.into(), line.unwrap_or(&value).into()));
     }
     Ok(variables)
 }
@@ -185,6 +187,16 @@ impl Isolation {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_secret_of_one_line_loses_its_line_break() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for (saved, value) in [("key\r\n", "key"), ("a\nb\n", "a\nb\n"), ("", "")] {
+            std::fs::write(&file, saved).unwrap();
+            let read = read_secrets([(&"KEY".to_owned(), &file.path().to_owned())]).unwrap();
+            assert_eq!(read[0].1, value);
+        }
+    }
 
     impl Host {
         /// Returns the host of a user who has only these variables.

@@ -187,7 +187,17 @@ impl Material {
     pub fn locate(&self, finding: &mut Finding) -> Result<bool, NoResult> {
         let cited = finding.file.trim_start_matches("./");
         let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
-        let spellings = [cited, &original_path(cited), without_side.unwrap_or(cited)];
+        let bare = cited
+            .trim_matches(['`', '/'])
+            .split(':')
+            .next()
+            .unwrap_or(cited);
+        let spellings = [
+            cited,
+            &original_path(cited),
+            without_side.unwrap_or(cited),
+            bare,
+        ];
         for path in spellings.map(str::to_owned) {
             for commit in [Some(self.to), self.from] {
                 if let Some(file) = self.file_in(commit, &path)?

@@ -188,7 +188,7 @@ impl Program {
         let words = workspace
             .installation
             .words(self.args(&workspace, &schema)?);
-        let ran = self.run(&workspace, words, Some(input), limit, stop)?;
+        let mut ran = self.run(&workspace, words, Some(input), limit, stop)?;
         write(
             &kept.join("output"),
             [&ran.stdout[..], &ran.stderr].concat(),
@@ -196,6 +196,12 @@ impl Program {
         if ran.is_cut {
             let cause = format!("it printed more than {OUTPUT_BYTES} bytes");
             return Err(NoResult::retry(cause));
+        }
+        // Some programs print colours although they have no terminal.
+        if let Ok(text) = std::str::from_utf8(&ran.stdout)
+            && text.contains('\u{1b}')
+        {
+            ran.stdout = anstream::adapter::strip_str(text).to_string().into_bytes();
         }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
         let usage = output.usage();
@@ -426,7 +432,7 @@ fn located_text(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
-    Ok(signed_text(&findings, &answer.summary))
+    Ok(signed_text(&findings, answer.summary.as_deref()))
 }
 
 impl Workspace {

@@ -91,10 +91,17 @@ impl Assignment {
                 .flat_map(|it| findings_of(tally, charter, *it)),
         );
         open.retain(TrackedFinding::is_open_objection);
-        let dismissed = assignment.dismissed(session)?;
-        // A change that comes again has the same findings.
-        let mut named = BTreeSet::from_iter(dismissed.iter().map(|it| it.id.clone()));
-        open.retain(|it| named.insert(it.id.clone()));
+        let dismissed = assignment.dismissed(session, earlier)?;
+        // A change that comes again has the same findings, perhaps at other lines.
+        let gist = |it: &TrackedFinding| {
+            (
+                it.member.clone(),
+                it.finding.file.clone(),
+                it.finding.what.clone(),
+            )
+        };
+        let mut named = BTreeSet::from_iter(dismissed.iter().map(gist));
+        open.retain(|it| named.insert(gist(it)));
         let mut text = briefing::findings(briefing::EARLIER, &open);
         let first = session.change_id(id);
         let versions = Vec::from_iter(replaced_changes(tally, first));
@@ -131,8 +138,9 @@ impl Assignment {
         })
     }
 
-    /// Returns the dismissed findings in the files of the change, if their lines are as they were.
-    fn dismissed(&self, session: &Session) -> Result<Vec<TrackedFinding>> {
+    /// Returns the dismissed findings in the files of the change and in `earlier` changes, if their
+    /// lines are as they were.
+    fn dismissed(&self, session: &Session, earlier: &[EntryId]) -> Result<Vec<TrackedFinding>> {
         let paths = session
             .loaded
             .objects()
@@ -140,7 +148,7 @@ impl Assignment {
         let mut found = Vec::new();
         for it in dismissed_findings(&session.loaded.tally, session.charter()?.1) {
             let is_touched = paths.iter().any(|path| path == it.finding.file.as_bytes());
-            if is_touched && it.has_lines_in(session, self.to)? {
+            if (is_touched || earlier.contains(&it.change)) && it.has_lines_in(session, self.to)? {
                 found.push(it);
             }
         }

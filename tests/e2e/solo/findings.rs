@@ -126,6 +126,51 @@ fn neither_a_dismissed_finding_nor_a_fixed_one_comes_back_with_a_revision() {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
+    solo.app.ok(&["propose", "--wait"]);
+    let object = |line: u8, edit: &str| {
+        let findings =
+            [("code", line, "Lost."), ("readme", 1, "Stale.")].map(|(file, line, what)| {
+                format!(r#"{{"blocking":true,"file":"{file}","line":{line},"what":"{what}"}}"#)
+            });
+        solo.put(
+            "a",
+            "before",
+            &format!("findings='{}'\n{JUDGE}", findings.join(",")),
+        );
+        solo.works(&format!("sed -i {edit} code && git commit -qam Edit"));
+        solo.sh("git quorum propose --wait").out
+    };
+    object(7, "6,8d");
+    let objected = object(8, "s/1/one/");
+    let hint = command_in(&objected, "git quorum comment");
+    solo.works(hint);
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    for rest in solo.app.run(&["next"]).out.split("(finding ").skip(1) {
+        let change = hint.split(' ').nth(3).unwrap();
+        solo.as_owner(&["comment", change, "-m", &format!("dismiss {}", &rest[..8])]);
+    }
+    object(8, "s/2/two/");
+    let prompt = solo.prompt_of("b");
+    assert!(!prompt.contains("# Earlier findings"), "{prompt}");
+    assert_has(&prompt, "code:8: Lost.");
+    assert_has(&prompt, "readme:1: Stale.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn colours_and_a_decorated_path_void_no_approval() {
+    let solo = Solo::new();
+    let note = r#"findings='{"blocking":false,"file":"`code:1`","line":1,"what":"A typo."}'"#;
+    solo.put("b", "before", &format!("{note}; printf '\\033[0m'"));
+    solo.write("code", "good\n");
+    assert_has(&solo.works("git quorum propose --wait"), "code:1 A typo.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_note_finds_a_file_whose_name_git_quotes() {
     let solo = Solo::new();
     let note = r#"findings='{"blocking":false,"file":"a\u200cb","line":1,"what":"A typo."}'"#;
