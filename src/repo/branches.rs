@@ -225,11 +225,11 @@ mod tests {
             let branch = repo.head().unwrap().unwrap();
             let ignore = (".gitignore", "ignored\n");
             let old = sandbox.commit_text(&repo, &[], &[ignore, ("edited", "old\n")]);
-            assert!(repo.fast_forward(&branch, old).unwrap());
+            repo.fast_forward(&branch, old).unwrap().unwrap();
             let new = sandbox.commit_text(&repo, &[old], &[ignore, (name, "new\n")]);
             let file = repo.work_dir().join(name);
             fs::write(&file, "hers\n").unwrap();
-            assert!(!repo.fast_forward(&branch, new).unwrap(), "{name}");
+            assert!(repo.fast_forward(&branch, new).unwrap().is_err(), "{name}");
             assert_eq!(fs::read_to_string(&file).unwrap(), "hers\n");
         }
     }
