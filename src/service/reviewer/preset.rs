@@ -135,6 +135,11 @@ impl<'a> Output<'a> {
         Some(usage)
     }
 
+    /// Returns whether the program says that it has failed. Some do so with the status 0.
+    pub fn is_error(&self) -> bool {
+        self.values.iter().any(|it| it["is_error"] == true)
+    }
+
     /// Returns why a program failed.
     ///
     /// Looks only at its errors. Its other output may quote the patch, and then an author could
@@ -167,6 +172,14 @@ impl<'a> Output<'a> {
         let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
         failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
     }
+}
+
+/// Removes the sequences for colours and modes, which some programs print without a terminal.
+pub(super) fn without_colours(text: &str) -> String {
+    let mut parts = text.split("\u{1b}[");
+    let first = parts.next().unwrap_or_default().to_owned();
+    let rests = parts.filter_map(|it| it.split_once(|c| matches!(c, '@'..='~')));
+    rests.fold(first, |plain, (_, rest)| plain + rest)
 }
 
 #[cfg(test)]
@@ -206,6 +219,20 @@ mod tests {
         let settings = preset("codex");
         let output = Output::new(&settings, recorded!("codex-success"), b"");
         assert_eq!(output.usage().unwrap()["output_tokens"], 40);
+    }
+
+    #[test]
+    fn an_error_with_the_status_0_gets_its_reaction() {
+        let settings = preset("claude");
+        for is_error in [false, true] {
+            let value = json!({"is_error": is_error, "result": "You've hit your limit"});
+            let output = Output::new(&settings, value.to_string().as_bytes(), b"");
+            assert_eq!(output.is_error(), is_error);
+            assert_eq!(
+                output.failure(Ending::Status(0)).reaction,
+                Reaction::WaitForQuota
+            );
+        }
     }
 
     #[test]

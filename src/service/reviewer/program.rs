@@ -12,7 +12,7 @@ use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
 use super::no_result::NoResult;
-use super::preset::Output;
+use super::preset::{Output, without_colours};
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
@@ -197,20 +197,18 @@ impl Program {
             let cause = format!("it printed more than {OUTPUT_BYTES} bytes");
             return Err(NoResult::retry(cause));
         }
-        // Some programs print colours although they have no terminal.
-        if let Ok(text) = std::str::from_utf8(&ran.stdout)
-            && text.contains('\u{1b}')
-        {
-            ran.stdout = anstream::adapter::strip_str(text).to_string().into_bytes();
+        if let Ok(text) = std::str::from_utf8(&ran.stdout) {
+            ran.stdout = without_colours(text).into_bytes();
         }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
         let usage = output.usage();
-        let paid = |failure| NoResult {
+        let paid = |failure: NoResult| NoResult {
             usage: usage.clone(),
+            detail: self.without_secrets(failure.detail),
             ..failure
         };
-        if ran.ending != Ending::Status(0) {
-            return Err(paid(self.with_hint(output.failure(ran.ending), &workspace)));
+        if ran.ending != Ending::Status(0) || output.is_error() {
+            return Err(self.with_hint(paid(output.failure(ran.ending)), &workspace));
         }
         let bytes = if workspace
             .installation
@@ -230,10 +228,9 @@ impl Program {
             answer.on_dispute(&assignment.asked).map_err(paid)?
         } else {
             let findings = located_text(&answer, &material, &workspace.files).map_err(paid)?;
-            (
-                answer.is_blocking(),
-                answer.fixed(&assignment.asked) + &findings,
-            )
+            // The start of the text is shown as the reason of a rejection.
+            let text = format!("{findings}\n{}", answer.fixed(&assignment.asked));
+            (answer.is_blocking(), text.trim_end().to_owned())
         };
         Ok(Reading {
             verdict: if objects {
@@ -375,6 +372,10 @@ impl Program {
         for (path, short) in paths {
             text = text.replace(&*path.to_string_lossy(), short);
         }
+        self.without_secrets(text)
+    }
+
+    fn without_secrets(&self, mut text: String) -> String {
         for secret in secrets(&self.environment) {
             text = text.replace(&secret, "***");
         }

@@ -167,13 +167,21 @@ impl Document {
             return Ok(());
         };
         self.remove_secret(reviewer, &name)?;
-        let Some(key) = site.host.variable(&name).filter(|it| !it.is_empty()) else {
+        let key = site.host.variable(&name).unwrap_or_default();
+        let key = key.as_encoded_bytes().trim_ascii();
+        if key.is_empty() {
             return Ok(());
-        };
+        }
+        let names = site.host.environment.iter().filter_map(|it| it.0.to_str());
+        for address in names.filter(|it| it.ends_with("_BASE_URL")) {
+            person.tell(&format!(
+                "{reviewer} does not get your {address}. For a gateway, see `env` in the panel's settings."
+            ));
+        }
         let question =
             format!("Let {reviewer} use a copy of your {name}, in place of a login? [y/N] ");
         if require_yes(&person.ask(&[], &question)?).is_ok() {
-            let copy = copy_of_value(site, &name, key.as_encoded_bytes())?;
+            let copy = copy_of_value(site, &name, key)?;
             let secrets = self.table(&["reviewers", reviewer, "secrets"])?;
             secrets.insert(&name, value(copy));
         }

@@ -248,7 +248,8 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
     let codex = solo.world.path("bin/codex");
     let text = fs::read_to_string(&codex).unwrap();
     fs::write(&codex, text.replace("[ -e \"$HOME/login\" ]", "true")).unwrap();
-    let start = "env CODEX_API_KEY=first OPENAI_API_KEY=second git quorum start --reviewer";
+    let start = "env CODEX_API_KEY=first OPENAI_API_KEY='second ' OPENAI_BASE_URL=x \
+                 git quorum start --reviewer";
     let key = ("in place of a login? [y/N] ", "y");
     let answers = [
         key,
@@ -262,7 +263,11 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
     );
     assert!(!shown.contains("\\n"), "{shown}");
     let answers = [key, ("[y/N] ", "y"), ("owner's key: ", "sesame")];
-    converse(&solo, &format!("{start} r=llm:m"), &answers);
+    let shown = converse(&solo, &format!("{start} r=llm:m"), &answers);
+    assert!(
+        shown.contains("r does not get your OPENAI_BASE_URL"),
+        "{shown}"
+    );
     solo.lands("one");
 }
 
