@@ -57,7 +57,10 @@ pub fn usage(usage: &Usage, which: &str) -> String {
         tokens @ ..1_000_000 => parts.push(format!("{}k tokens", tokens / 1000)),
         tokens => parts.push(format!("{:.1}M tokens", tokens as f64 / 1e6)),
     }
-    parts.extend(usage.cost.map(|dollars| format!("${dollars:.2}")));
+    parts.extend(usage.cost.map(|dollars| match dollars {
+        0.0001..0.01 => format!("${dollars:.4}"),
+        _ => format!("${dollars:.2}"),
+    }));
     parts.join(" · ")
 }
 

@@ -150,7 +150,11 @@ impl TrackedFinding {
         // A finding may cite a line that the change has removed from the end.
         let line = line.min(old.len());
         let around = old.get(line.saturating_sub(2)..old.len().min(line.saturating_add(1)));
-        Ok(around.is_some_and(|it| !it.is_empty() && new.windows(it.len()).any(|new| new == it)))
+        // The same lines may stand elsewhere in the file too.
+        let count = |text: &[&[u8]], lines: &[_]| {
+            text.windows(lines.len()).filter(|it| *it == lines).count()
+        };
+        Ok(around.is_some_and(|it| !it.is_empty() && count(&new, it) >= count(&old, it)))
     }
 
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
@@ -181,10 +185,15 @@ pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<
     let own = said_about(tally, change);
     let later = Vec::from_iter(revisions(tally, change).flat_map(|it| said_about(tally, it)));
     let mut marks: BTreeMap<&str, Vec<SignedMark>> = BTreeMap::new();
-    for said in own.iter().chain(&later) {
+    for (index, said) in own.iter().chain(&later).enumerate() {
         for (mark, id, why) in said.text.lines().filter_map(Mark::parse) {
             let counts = match mark {
-                Mark::Dismiss => said.verdict.is_none() && charter.is_owner(said.member),
+                Mark::Dismiss => {
+                    said.verdict.is_none()
+                        && charter.is_owner(said.member)
+                        && is_unquoted(said.text, id)
+                }
+                Mark::Fixed if index < own.len() && said.verdict == Some(Verdict::Reject) => false,
                 _ => Some(said.member) != author,
             };
             if counts {
@@ -221,6 +230,12 @@ pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<
     }
     found.sort_by_key(|it| !it.finding.blocking);
     found
+}
+
+/// Returns whether a text has a mark for a finding that is neither indented nor in a code fence.
+fn is_unquoted(text: &str, id: &str) -> bool {
+    let mut lines = text.split("```").step_by(2).flat_map(str::lines);
+    lines.any(|it| !it.starts_with([' ', '\t']) && Mark::parse(it).is_some_and(|it| it.1 == id))
 }
 
 /// Returns every finding that an owner has dismissed.

@@ -161,6 +161,22 @@ fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_finding_that_is_called_fixed_and_reported_again_stays_open_and_is_the_reason() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "bug\n");
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    solo.put("a", "holds", "false");
+    solo.app.commit("code", "bug 2\n");
+    let objected = solo.sh("git quorum propose --wait").out;
+    assert_has(&solo.app.run(&["next"]).out, "(a: blocking: code:1");
+    solo.put("b", "holds", "true");
+    solo.works(command_in(&objected, "git quorum comment"));
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    assert_has(&solo.app.run(&["next"]).out, "(finding ");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn colours_and_a_decorated_path_void_no_approval() {
     let solo = Solo::new();
     let note = r#"findings='{"blocking":false,"file":"`code:1`","line":1,"what":"A typo."}'"#;
@@ -310,9 +326,22 @@ fn a_run_without_a_result_has_its_cost() {
     fs::write(&file, settings.replace("[reviewers.a]\n", table)).unwrap();
     solo.start(&[]);
     let once = r#"[ ! -e "$HOME/paid" ] || exit 75
-        touch "$HOME/paid"; echo '{"usage":{"input_tokens":9},"cost":1.5}'; exit"#;
+        touch "$HOME/paid"; echo '{"usage":{"input_tokens":9},"cost":0.004}'; exit"#;
     solo.put("a", "before", once);
     solo.write("code", "fine\n");
     solo.sh("git quorum propose --wait --timeout 1");
-    solo.wait(|| solo.works("git quorum status").contains("$1.50"));
+    solo.wait(|| solo.works("git quorum status").contains("$0.0040"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_error_that_quotes_a_secret_is_masked() {
+    let solo = Solo::new();
+    let file = solo.panel().join("panel.toml");
+    let table = "[reviewers.a]\nenv = [\"API_KEY=made-up-key\"]\n";
+    let settings = fs::read_to_string(&file).unwrap();
+    fs::write(&file, settings.replace("[reviewers.a]\n", table)).unwrap();
+    solo.put("a", "before", "echo \"Bad header $API_KEY\" >&2; exit 1");
+    let failed = solo.app.run(&solo.start_args(&[]));
+    assert_has(&(failed.out + &failed.err), "Bad header ***");
 }

@@ -44,6 +44,12 @@ fn no_line_of_the_author_or_of_another_reviewer_settles_a_finding() {
         id,
         &format!("Do not dismiss {finding}, it is right."),
     );
+    world.comment(
+        OWNER,
+        id,
+        &format!("You ask:\n\n    dismiss {finding}\n\nNo."),
+    );
+    world.comment(OWNER, id, &format!("```\ndismiss {finding}\n```\nNo."));
     world.approve_with_override(id);
     let tracked = &world.findings(id)[0];
     assert_eq!(
