@@ -150,6 +150,12 @@ impl Answer {
         Some((own.holds, one_line(own.why.as_deref().unwrap_or_default())))
     }
 
+    /// Returns whether an approval says that one of these blocking findings still holds.
+    pub fn contradicts_itself(&self, ids: &[String]) -> bool {
+        let holds = |id: &String| self.judgement(id).is_some_and(|it| it.0);
+        !self.is_blocking() && ids.iter().any(holds)
+    }
+
     /// Returns a line for each of these findings that no longer holds.
     pub fn fixed(&self, ids: &[String]) -> String {
         let mut text = String::new();
@@ -375,6 +381,19 @@ mod tests {
         assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
         assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
         assert_eq!(judged(FINE, ""), None);
+    }
+
+    #[test]
+    fn an_approval_cannot_uphold_a_blocking_finding() {
+        for (answer, holds, is_void) in [
+            (FINE, true, true),
+            (FINE, false, false),
+            (FAULT, true, false),
+        ] {
+            let start = format!(r#"{{"judgements":[{{"id":"0000000a","holds":{holds}}}],"#);
+            let answer = Answer::find(answer.replacen('{', &start, 1).as_bytes(), &[]).unwrap();
+            assert_eq!(answer.contradicts_itself(&["0000000a".to_owned()]), is_void);
+        }
     }
 
     #[test]

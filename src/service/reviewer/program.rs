@@ -226,6 +226,9 @@ impl Program {
         let answer = Answer::find(&bytes, &prompt.words).map_err(paid)?;
         let (objects, text) = if assignment.is_dispute {
             answer.on_dispute(&assignment.asked).map_err(paid)?
+        } else if answer.contradicts_itself(&assignment.asked) {
+            let cause = "it upholds a blocking finding, and does not report it";
+            return Err(paid(NoResult::retry(cause)));
         } else {
             let findings = located_text(&answer, &material, &workspace.files).map_err(paid)?;
             // The start of the text is shown as the reason of a rejection.
