@@ -152,8 +152,8 @@ impl Answer {
 
     /// Returns whether an approval says that one of these blocking findings still holds.
     pub fn contradicts_itself(&self, ids: &[String]) -> bool {
-        let holds = |id: &String| self.judgement(id).is_some_and(|it| it.0);
-        !self.is_blocking() && ids.iter().any(holds)
+        let mut judgements = ids.iter().filter_map(|id| self.judgement(id));
+        !self.is_blocking() && judgements.any(|(holds, _)| holds)
     }
 
     /// Returns a line for each of these findings that no longer holds.
@@ -199,8 +199,9 @@ fn objects(text: &str) -> Vec<(String, &str)> {
     for line in text.split_inclusive('\n') {
         let start = next_line;
         next_line += line.len();
-        let Some((lead, _)) = line.split_once('{').filter(|_| start >= end) else {
-            continue;
+        let lead = match line.split_once('{') {
+            Some((lead, _)) if start >= end => lead,
+            _ => continue,
         };
         let rest = flat.get(start + lead.len()..).unwrap_or_default();
         let is_introduced = lead.trim_end().ends_with(':') || lead.contains("```");
@@ -232,14 +233,9 @@ pub(super) fn one_line(text: &str) -> String {
 pub(super) fn signed_text(findings: &[Finding], summary: Option<&str>) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
-        let file = clipped(quote::line(&finding.file), PART_BYTES);
-        let line = format!(
-            "{}\n",
-            Finding {
-                file,
-                ..finding.clone()
-            }
-        );
+        let mut printable = finding.clone();
+        printable.file = clipped(quote::line(&finding.file), PART_BYTES);
+        let line = format!("{printable}\n");
         if text.len() + line.len() > FINDINGS_BYTES {
             text += &format!("and {} more findings\n", findings.len() - index);
             break;

@@ -63,8 +63,11 @@ pub(crate) fn read_secrets<'a>(
     for (name, file) in files {
         let value = std::fs::read_to_string(file).map_err(|error| Error::file(file, error))?;
         // Editors and `echo` end a file with a line break. Only a value of several lines needs that.
-        let line = value.lines().next().filter(|_| value.lines().count() == 1);
-        variables.push((name.into(), line.unwrap_or(&value).into()));
+        let value = match Vec::from_iter(value.lines()).as_slice() {
+            [line] => line.into(),
+            _ => value.as_str().into(),
+        };
+        variables.push((name.into(), value));
     }
     Ok(variables)
 }

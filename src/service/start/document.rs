@@ -135,7 +135,7 @@ impl Document {
             }
         }
         let has_other_key = self.api_key_variable(name.as_str())? != old_key;
-        if let Some(old_key) = old_key.filter(|_| has_other_key) {
+        if has_other_key && let Some(old_key) = old_key {
             self.remove_secret(name.as_str(), &old_key)?;
         }
         if (is_new || has_other_key) && (chosen.is_some() || line.is_none()) {
