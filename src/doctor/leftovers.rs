@@ -8,6 +8,7 @@ use std::time::Duration;
 use super::findings::{Findings, Weight, Wording};
 use crate::quote::shell_path;
 use crate::repo::{Repo, RepoError, list_directory};
+use crate::wording::duration;
 
 /// The most files that a finding names. The next examination names the rest.
 const MAX_NAMED: usize = 5;
@@ -127,7 +128,7 @@ fn report(
     left.truncate(MAX_NAMED);
     let mut named: Vec<_> = left
         .iter()
-        .map(|it| format!("{} ({} old)", it.path.display(), in_words(it.age)))
+        .map(|it| format!("{} ({} old)", it.path.display(), duration(it.age.as_secs())))
         .collect();
     if more > 0 {
         named.push(format!("{more} more"));
@@ -164,15 +165,6 @@ fn report(
 fn removal(paths: &[PathBuf]) -> String {
     let words: Vec<_> = paths.iter().map(|path| shell_path(path)).collect();
     format!("rm -r {}", words.join(" "))
-}
-
-fn in_words(age: Duration) -> String {
-    match age.as_secs() {
-        seconds @ 0..120 => format!("{seconds} s"),
-        seconds @ 120..7200 => format!("{} min", seconds / 60),
-        seconds @ 7200..172_800 => format!("{} h", seconds / 3600),
-        seconds => format!("{} days", seconds / 86_400),
-    }
 }
 
 fn locks_below(directory: &Path) -> Result<Vec<Leftover>, RepoError> {

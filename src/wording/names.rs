@@ -1,4 +1,4 @@
-//! Names of kinds and holders, and lists of names.
+//! Names of kinds and holders, lists of names, and amounts.
 
 use crate::charter::{Holders, MemberKind};
 
@@ -45,4 +45,14 @@ pub(crate) fn and_more(count: usize) -> String {
 /// Returns a number with its noun, such as "1 file" or "2 files".
 pub(crate) fn counted(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Writes a number of seconds in the largest unit that fits.
+pub(crate) fn duration(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds} s"),
+        120..7200 => format!("{} min", seconds / 60),
+        7200..172_800 => format!("{} h", seconds / 3600),
+        _ => format!("{} days", seconds / 86_400),
+    }
 }

@@ -13,7 +13,7 @@ use crate::client::changes::pending::{Owed, OwedKind, record_owed};
 use crate::client::overview::{Overview, ProposalStatus, SubjectView, change_status, overview};
 use crate::client::{Answer, Bounded, Note, SHOWN, Session, has_service};
 use crate::service::health::PanelHealth;
-use crate::wording::and_more;
+use crate::wording::{and_more, duration};
 
 /// Show protected refs and open proposals, or the progress of one proposal.
 ///
@@ -151,7 +151,7 @@ fn pending_line(owed: &Owed) -> Text {
     let time = match owed.seconds {
         0..60 => "under 1 min".to_owned(),
         60..120 => "1 min".to_owned(),
-        seconds => texts::health::duration(seconds),
+        seconds => duration(seconds),
     };
     let others = and_more(owed.others);
     let (member, id) = (&owed.member, owed.change_id.short());

@@ -5,9 +5,9 @@ use maud::{Markup, html};
 use crate::charter::RefName;
 use crate::cli::clean;
 use crate::cli::hints::Hint;
-use crate::cli::texts::health::duration;
 use crate::client::{parse_date, rfc3339};
 use crate::quote;
+use crate::wording::duration;
 
 /// How a state feels. A colour and a shape show it, and words always stand beside them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,7 +7,7 @@ use crate::client::changes::proposal::ProposalView;
 use crate::quote;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::state::{ReviewerHealth, ReviewerState, RunningJob, Usage};
-use crate::wording::counted;
+use crate::wording::{counted, duration};
 
 /// Returns a line for the panel, and one for each job, reviewer, check, mirror and failure.
 /// All times in this file are in seconds since 1970.
@@ -36,16 +36,6 @@ pub fn lines(health: &PanelHealth, now: u64) -> Text {
         .iter()
         .map(|it| format!("\n  {}", quote::continued(it)));
     Text::of(role, state(&health.state)).with(Role::Plain, String::from_iter(details))
-}
-
-/// Writes a number of seconds in the largest unit that fits.
-pub fn duration(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds} s"),
-        120..7200 => format!("{} min", seconds / 60),
-        7200..172_800 => format!("{} h", seconds / 3600),
-        _ => format!("{} days", seconds / 86_400),
-    }
 }
 
 /// Says what reviewers have used. `which` follows the number of runs.

@@ -301,10 +301,7 @@ pub fn delay_words(delays: &Delays) -> String {
 /// A number of seconds in the largest unit that fits.
 pub fn duration(seconds: i64) -> String {
     let sign = if seconds < 0 { "-" } else { "" };
-    format!(
-        "{sign}{}",
-        crate::cli::texts::health::duration(seconds.unsigned_abs())
-    )
+    format!("{sign}{}", crate::wording::duration(seconds.unsigned_abs()))
 }
 
 /// Returns how many decisions there are about each subject, and how many of them the report lists.

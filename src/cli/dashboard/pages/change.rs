@@ -10,7 +10,6 @@ use super::status::{label, step_words};
 use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{ago, branch, hint, line, notice, prose, seconds};
 use crate::cli::hints;
-use crate::cli::texts::health::duration;
 use crate::cli::texts::{self, decision_record};
 use crate::client::evidence::decision_record::DecisionFact;
 use crate::client::{NextStep, Result};
@@ -19,6 +18,7 @@ use crate::service::dashboard::Reader;
 use crate::service::dashboard::change::Change;
 use crate::service::dashboard::progress::StepKind;
 use crate::service::dashboard::transcript::Kind;
+use crate::wording::duration;
 
 pub fn change(reader: &Reader, place: &Place<'_>, id: &str) -> Result<Document> {
     let change = reader.change(id)?;

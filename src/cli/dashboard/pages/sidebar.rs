@@ -6,12 +6,11 @@ use crate::charter::MemberName;
 use crate::cli::dashboard::frame::Place;
 use crate::cli::dashboard::parts::{Tone, ago, branch, line, seconds};
 use crate::cli::texts::health as words;
-use crate::cli::texts::health::duration;
 use crate::service::dashboard::board::Board;
 use crate::service::health::{PanelHealth, PanelState};
 use crate::service::mirror::{MirrorCondition, MirrorState};
 use crate::service::state::{Health, ReviewerHealth, ReviewerState};
-use crate::wording::with_commas;
+use crate::wording::{duration, with_commas};
 
 pub fn sidebar(board: &Board, place: &Place<'_>) -> Markup {
     html! {
