@@ -199,12 +199,15 @@ impl PanelState {
         if is_disk_full(&home.0) {
             return Ok(failed("The disk that holds its files is full."));
         }
-        if runs {
-            return Ok(Self::Running);
-        }
-        let report = Report::read(&panel.0)?.filter(|it| it.is_current(&panel.0, process));
+        // A damaged report does not stop a panel that runs.
+        let report = match Report::read(&panel.0) {
+            Err(_) if runs => None,
+            read => read?.filter(|it| it.is_current(&panel.0, process)),
+        };
         Ok(match report.and_then(|report| report.failure) {
+            // Each attempt to open it again holds the lock for a while.
             Some(reason) => Self::Failed { reason },
+            None if runs => Self::Running,
             None => Self::Starting,
         })
     }

@@ -177,13 +177,12 @@ impl Keeper<'_> {
         }
         let panel = Panel::open(&settings, &self.context, self.serve, &self.link)?;
         report.failure = None;
-        let _ = self.save(report);
         let polling = if self.is_home() {
             Polling::OnPush
         } else {
             Polling::Every(self.serve.interval)
         };
-        panel.run(&self.link, polling)
+        panel.run(&self.link, polling, Some(&mut || self.save(report)))
     }
 
     /// Checks the signature. Completes the proof if the settings are new, or `start` has asked.

@@ -49,6 +49,8 @@ pub(crate) enum Polling {
     OnPush,
 }
 
+type Ready<'a> = Option<&'a mut dyn FnMut() -> Result<()>>;
+
 pub(crate) struct Panel<'a> {
     settings: Settings,
     context: &'a Context,
@@ -168,9 +170,10 @@ impl<'a> Panel<'a> {
         Ok(panel)
     }
 
-    /// Runs until the queue says stop, or until a sync fails for good.
-    pub fn run(mut self, link: &Link, polling: Polling) -> Result<()> {
-        let result = self.run_loop(link, polling);
+    /// Runs until the queue says stop, or until a sync fails for good. Calls `ready` after the first
+    /// round: until then, the recorded health is that of an earlier run.
+    pub fn run(mut self, link: &Link, polling: Polling, ready: Ready<'_>) -> Result<()> {
+        let result = self.run_loop(link, polling, ready);
         if let Err(error) = &result {
             let stopped = Event::of_remote(EventKind::Stopped, error.to_string());
             self.publisher.publish(link, [stopped]);
@@ -178,7 +181,7 @@ impl<'a> Panel<'a> {
         result
     }
 
-    fn run_loop(&mut self, link: &Link, polling: Polling) -> Result<()> {
+    fn run_loop(&mut self, link: &Link, polling: Polling, mut ready: Ready<'_>) -> Result<()> {
         let mut ticker = Ticker::new(match polling {
             Polling::Every(interval) => interval,
             Polling::OnPush => RARE_POLL,
@@ -222,6 +225,9 @@ impl<'a> Panel<'a> {
             self.directory
                 .record_failures(all.map(str::to_owned).collect());
             self.publisher.publish_failures(link, &errors);
+            if let Some(ready) = ready.take() {
+                ready()?;
+            }
             // While the members have work for each other, their own syncs are enough.
             let is_watching = !pause.is_zero() && ticker.outage.is_none();
             let watched = is_watching.then_some(&stamps);

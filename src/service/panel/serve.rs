@@ -34,7 +34,7 @@ pub(crate) fn serve(
             let link = runner.link();
             let waker = link.queue.waker.clone();
             runner.spawn(file, waker, move || {
-                panel.run(&link, Polling::Every(request.interval))
+                panel.run(&link, Polling::Every(request.interval), None)
             });
         }
         while request.files.iter().any(|file| runner.is_running(file))
