@@ -70,6 +70,28 @@ fn a_pending_change_names_its_running_tests_and_a_panel_that_fails_ends_the_wait
     // Far longer than a test may take.
     assert_wait_ends(&solo, "3600", 9, "the panel does not run");
     assert_shown(&solo, "failed", "panel does not run");
+
+    // The service holds this lock during a part of each new attempt.
+    let lock = fs::File::open(solo.panel().join("lock")).unwrap();
+    lock.lock().unwrap();
+    assert_shown(&solo, "failed", "panel does not run");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_service_answers_start_only_after_it_has_recorded_the_health() {
+    let solo = Solo::new();
+    solo.app.ok(&["stop"]);
+    let [health, report] = ["health.json", "report.json"].map(|it| solo.panel().join(it));
+    fs::remove_file(&health).unwrap();
+    fs::remove_file(&report).unwrap();
+    std::thread::scope(|scope| {
+        let start = scope.spawn(|| solo.start(&[]));
+        while !report.exists() && !start.is_finished() {
+            std::thread::sleep(std::time::Duration::from_millis(1));
+        }
+        assert!(health.exists());
+    });
 }
 
 #[test]
