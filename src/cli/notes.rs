@@ -28,7 +28,7 @@ fn sentences(note: &Note) -> String {
              an unfinished command of Git are in the way. Finish that, and run: git quorum sync"
         ),
         Note::NotMoved { branch, why } => format!(
-            "{branch} is behind what has landed, because Git refuses to move it: \"{}\". \
+            "{branch} is behind what has landed, and cannot be moved: \"{}\". \
              Remove the cause, and run: git quorum sync",
             Vec::from_iter(why.split_whitespace()).join(" ")
         ),
@@ -37,7 +37,7 @@ fn sentences(note: &Note) -> String {
              Run: git worktree prune && git quorum sync"
         ),
         Note::TagLeft { tag, kind, landed } => {
-            let (tag, option) = (shell_word(tag), if kind.is_empty() { "" } else { " --cleanup=whitespace" });
+            let (tag, option) = (shell_word(tag), if kind.is_empty() { " --no-sign" } else { " --cleanup=whitespace" });
             format!(
                 "The tag {tag} names a commit that has landed as another one. To move it, unless you have pushed it: \
                  git tag -f{kind}{option} {tag} {}",

@@ -37,11 +37,11 @@ pub enum Note {
     Behind(String),
     /// Like [`Note::Behind`], because Git keeps the branch for a working tree that was deleted.
     HeldByRemovedTree(String),
-    /// Like [`Note::Behind`], because Git has refused to move the branch.
+    /// Like [`Note::Behind`], with a known cause.
     NotMoved {
         /// Its short name.
         branch: String,
-        /// Git's words.
+        /// The cause, mostly in Git's words.
         why: String,
     },
     /// A tag names a commit that has landed as another one.

@@ -136,7 +136,10 @@ fn plan<'a>(
 ) -> Result<ClonePlan<'a>, InstallError> {
     let layout = InstallLayout::of(repo)?;
     let configured = repo.hooks_paths()?;
-    let last = configured.into_iter().rfind(|path| *path != layout.hooks());
+    // After a move of the clone, our setting still has the old path.
+    let last = configured
+        .into_iter()
+        .rfind(|path| !path.ends_with("quorum/hooks"));
     let earlier = last.filter(|path| !layout.is_own_hooks(path));
     let manner = if repo.has_config_hooks()? {
         Manner::Config

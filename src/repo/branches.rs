@@ -6,7 +6,7 @@ use super::process::git::parse_oid;
 use super::{RefEdit, Repo, RepoError};
 use crate::id::Oid;
 
-/// Whether a branch has moved. The error has Git's words, if Git has refused that.
+/// Whether a branch has moved. The error has the cause, such as Git's words, or is empty.
 type Moved = Result<(), String>;
 
 impl Repo {
@@ -63,6 +63,11 @@ impl Repo {
         if old == Some(to) {
             return Ok(Ok(()));
         }
+        let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
+        if trees > 1 {
+            // The others would be left with the reverse of the move staged.
+            return Ok(Err("several worktrees have it checked out".to_owned()));
+        }
         if self.head()?.as_deref() == Some(branch) {
             // With `merge.autoStash`, Git would write conflict markers into edited files.
             let careful = ["--no-overwrite-ignore", "--no-autostash", "--no-squash"];
@@ -82,8 +87,7 @@ impl Repo {
             return Ok(Ok(()));
         }
         if let Some(old) = old
-            && (self.checked_out()?.contains_key(branch)
-                || !self.objects()?.is_ancestor(old, to)?)
+            && (trees > 0 || !self.objects()?.is_ancestor(old, to)?)
         {
             return Ok(Err(String::new()));
         }

@@ -45,7 +45,7 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
         lines.push(format!("not committed, and so not in it: {paths}{more}").into());
     }
     if let Some(why) = &awaited.not_moved {
-        lines.push(format!("your branch has not moved: {}", quote::line(why)).into());
+        lines.push(format!("your branch has not moved: {}", quote::continued(why)).into());
     }
     Text::lines(lines)
 }

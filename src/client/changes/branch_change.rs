@@ -124,7 +124,7 @@ pub(crate) fn propose_branch(
     }
     let title = request.title.clone();
     let id = match own {
-        Some(view) if search.is_up_to_date(&view)? => {
+        Some(view) if search.is_up_to_date(&view)? && !search.corrects_title(&view) => {
             if options.overrides && view.status.stack.is_none() {
                 override_own(writer, view.id, &view.title)?;
             }
@@ -272,6 +272,12 @@ impl<'a> Search<'a> {
             .as_ref()
             .filter(|it| it.change == view.change_id);
         record?.title.as_ref()
+    }
+
+    /// Returns whether the request corrects the title of a squash that nobody has rejected.
+    fn corrects_title(&self, view: &ProposalView) -> bool {
+        let is_open_squash = view.state.is_open() && self.commits.len() > 1;
+        is_open_squash && view.rejections.is_empty() && self.has_new_title(view)
     }
 
     fn shares_a_file(&self, view: &ProposalView) -> Result<bool> {

@@ -12,8 +12,8 @@ use crate::store::commit_message;
 /// The setting that does for `propose` what `--no-verify` does for Git.
 const SKIP_KEY: &str = "quorum.skipHooks";
 
-/// Fails if her `pre-push` hooks refuse a commit as the push of a branch.
-pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<()> {
+/// Fails if her `pre-push` hooks refuse a commit as the push of the branch whose commit is `tip`.
+pub(super) fn try_push(repo: &Repo, commit: Oid, tip: Oid, protected: &RefName) -> Result<()> {
     let Some(remote) = repo.config(REMOTE_KEY)? else {
         return Ok(());
     };
@@ -25,7 +25,12 @@ pub(super) fn try_push(repo: &Repo, commit: Oid, protected: &RefName) -> Result<
         Some(forge) if repo.config(&format!("remote.{forge}.pushurl"))?.is_none() => forge,
         _ => remote,
     };
-    let branch = repo.head()?.filter(|it| it != protected.as_str());
+    let mut branch = repo.head()?;
+    if repo.resolve("HEAD")? != Some(tip) {
+        let mut branches = repo.list(&["refs/heads/"])?.into_iter();
+        branch = branches.find(|it| it.1 == tip).map(|it| it.0).or(branch);
+    }
+    let branch = branch.filter(|it| it != protected.as_str());
     let branch = branch.as_deref().unwrap_or("refs/heads/proposed-change");
     // Hooks also look at the name of the local ref. A squash has none.
     let source = match repo.read(branch)? {

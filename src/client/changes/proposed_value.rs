@@ -412,7 +412,7 @@ impl Ready {
     pub fn sign(self, writer: &mut Writer, withdraws: Option<EntryId>) -> Result<(EntryId, bool)> {
         // The record comes first. Without it, the author's next proposal could repeat this one.
         if let Some(made) = self.wanted.to {
-            for source in self.sources {
+            for &source in &self.sources {
                 StackFiles::of(writer.session()).add_source(made, source)?;
             }
         }
@@ -421,7 +421,8 @@ impl Ready {
             return Ok((id, true));
         }
         if let Some(commit) = self.wanted.to {
-            own_hooks::try_push(&writer.session().repo, commit, &self.wanted.name)?;
+            let tip = self.sources.first().copied().unwrap_or(commit);
+            own_hooks::try_push(&writer.session().repo, commit, tip, &self.wanted.name)?;
         }
         let proposal = bind(writer.session(), self.wanted)?;
         let withdrawal = withdraws.map(|proposal| Statement::Withdraw(Withdraw { proposal }));

@@ -123,15 +123,16 @@ pub(crate) fn is_address(text: &str) -> bool {
 
 /// Refuses a clone whose history is cut off or has holes.
 pub fn check_whole(repo: &Repo) -> Result<()> {
-    let (kind, next) = if repo.is_partial()? {
-        ("partial", NextStep::CloneAgain)
+    let (kind, more, next) = if repo.is_partial()? {
+        ("partial", "", NextStep::CloneAgain)
     } else if repo.is_shallow() {
-        ("shallow", NextStep::Unshallow)
+        let more = " If you fetched another repository with --depth, fetch the rest from there.";
+        ("shallow", more, NextStep::Unshallow)
     } else {
         return Ok(());
     };
     let message = format!("This clone is {kind}, so git-quorum cannot check everything it needs.");
-    Err(Error::new(Code::IncompleteClone, message).next(next))
+    Err(Error::new(Code::IncompleteClone, message + more).next(next))
 }
 
 /// Returns the one id among `ids` that begins with the digits in `typed`. `what` names the kind

@@ -4,6 +4,7 @@ use super::{REMOTE_KEY, Session};
 use crate::charter::RefName;
 use crate::client::{Code, Error, NextStep, Note, Result};
 pub(crate) use crate::gate::clone::PANEL_KEY;
+use crate::id::Oid;
 use crate::repo::Repo;
 
 /// The member that proposes the merges of commits from the forge.
@@ -39,6 +40,21 @@ pub(crate) fn with_limits_for(repo: &Repo, remote: &str) -> Repo {
     repo.clone()
 }
 
+/// Moves a branch to what has landed, or says why it stays behind.
+pub(crate) fn follow_landing(repo: &Repo, branch: &str, landed: Oid) -> Result<Option<Note>> {
+    // The landing has happened, whatever stops Git here.
+    let moved = repo.catch_up(branch, landed);
+    let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
+        return Ok(None);
+    };
+    let short = RefName::shorten(branch).to_owned();
+    Ok(Some(match repo.checked_out()?.get(branch) {
+        Some(top) if !top.exists() => Note::HeldByRemovedTree(short),
+        _ if why.is_empty() => Note::Behind(short),
+        _ => Note::NotMoved { branch: short, why },
+    }))
+}
+
 impl Session {
     /// Brings the protected branches of a clone of `start` to what has landed. Names those that stay behind.
     pub(crate) fn follow_landings(&self) -> Result<Vec<Note>> {
@@ -47,17 +63,7 @@ impl Session {
             return Ok(notes);
         }
         for (branch, landed) in self.protected_branches()? {
-            // The landing has happened, whatever stops Git here.
-            let moved = self.repo.catch_up(branch.as_str(), landed);
-            let Err(why) = moved.unwrap_or_else(|error| Err(error.to_string())) else {
-                continue;
-            };
-            let short = RefName::shorten(branch.as_str()).to_owned();
-            notes.push(match self.repo.checked_out()?.get(branch.as_str()) {
-                Some(top) if !top.exists() => Note::HeldByRemovedTree(short),
-                _ if why.is_empty() => Note::Behind(short),
-                _ => Note::NotMoved { branch: short, why },
-            });
+            notes.extend(follow_landing(&self.repo, branch.as_str(), landed)?);
         }
         Ok(notes)
     }

@@ -17,7 +17,13 @@ impl Repo {
     /// Returns the branches that any working tree of the repository has checked out. A branch counts
     /// too if a rebase or a bisection will return to it.
     pub fn checked_out(&self) -> Result<CheckedOut, RepoError> {
-        let mut found = CheckedOut::new();
+        // The first working tree wins.
+        Ok(self.checkouts()?.into_iter().rev().collect())
+    }
+
+    /// The same, with each working tree of a branch that several have.
+    pub(in crate::repo) fn checkouts(&self) -> Result<Vec<(String, PathBuf)>, RepoError> {
+        let mut found = Vec::new();
         for git_dir in self.worktrees()? {
             let is_main = git_dir == self.common_dir;
             if is_main && self.is_main_bare()? {
@@ -26,9 +32,10 @@ impl Repo {
             let top = self.top_of(&git_dir);
             let head = self.head_of(&git_dir)?;
             for branch in head.into_iter().chain(branches_to_return_to(&git_dir)) {
-                found.entry(branch).or_insert_with(|| top.clone());
+                found.push((branch, top.clone()));
             }
         }
+        found.dedup();
         Ok(found)
     }
 

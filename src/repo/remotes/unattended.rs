@@ -57,20 +57,21 @@ impl Repo {
             ("core.hooksPath".to_owned(), "/dev/null".to_owned()),
             ("credential.interactive".to_owned(), "false".to_owned()),
             ("push.gpgSign".to_owned(), "false".to_owned()),
-            ("credential.helper".to_owned(), String::new()),
         ];
         if let Login::SshKey(file) = login {
             let only = "-o IdentitiesOnly=yes -o IdentityAgent=none";
             ssh = format!("{ssh} {only} -i {}", shell_path(file));
         }
-        if let Login::Token(file) = login {
+        let helper = if let Login::Token(file) = login {
             // The user's helpers would store the token. A host that `url` redirects to gets none.
             let helper = format!("{TOKEN_HELPER} {}", shell_path(file));
-            settings.push((format!("credential.{}.helper", site_of(url)), helper));
+            (format!("credential.{}.helper", site_of(url)), helper)
         } else {
             // Beside a key, Git LFS may need them for an address of its own.
-            settings.push(("credential.helper".to_owned(), HER_HELPERS.to_owned()));
-        }
+            ("credential.helper".to_owned(), HER_HELPERS.to_owned())
+        };
+        // These two come last, because `HER_HELPERS` leaves them out.
+        settings.extend([("credential.helper".to_owned(), String::new()), helper]);
         let mut env = self.env.clone();
         for (name, value) in NO_PROMPTS {
             env.set(name, value);

@@ -12,7 +12,7 @@ use super::request::{Site, usage};
 use crate::charter::{Charter, MemberName, PublicKey, RefName};
 use crate::client::error::path_setting;
 use crate::client::session::identity::{OWNER_KEY_SETTING, OWNER_SETTING, SIGN_STATE_KEY};
-use crate::client::session::service::{AUTHORS, PANEL_KEY};
+use crate::client::session::service::{AUTHORS, PANEL_KEY, follow_landing};
 use crate::client::session::{MEMBER_KEY, REMOTE_KEY, pinned_ledger};
 use crate::client::setup::install::{Install, Uninstall, install, uninstall};
 use crate::client::setup::switch_ledger::{Succeed, succeed};
@@ -160,9 +160,8 @@ pub(super) fn attach(site: &Site<'_>, link: &Link<'_>) -> Result<Vec<Note>> {
     let mut notes = Vec::new();
     if let Some(commit) = repo.read(&tracking)?
         && repo.fast_forward(link.branch, commit)?.is_err()
-        && repo.catch_up(link.branch, commit)?.is_err()
     {
-        notes.push(Note::Behind(short.to_owned()));
+        notes.extend(follow_landing(repo, link.branch, commit)?);
     }
     choose_upstream(repo, link)?;
     let hooks = Install::Clone {

@@ -242,3 +242,77 @@ fn a_reset_to_the_forge_before_a_fetch_does_not_blame_the_forge() {
     let refusal = solo.sh("git reset --hard origin/main").err;
     assert_has(&refusal, "needs no reset");
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_main_that_two_worktrees_have_stays_behind() {
+    let solo = started_after("true");
+    solo.works(
+        "for it in a b; do git worktree add -q -f ../$it main; done && git switch -qc topic && \
+         touch new && git add new && git commit -qm New",
+    );
+    let landed = solo.sh("git quorum propose --wait");
+    assert_has(&landed.err, "several worktrees have it");
+    assert_eq!(
+        solo.works("git -C ../a status -s; git -C ../b status -s"),
+        ""
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_new_title_replaces_that_of_an_open_squash_and_harms_no_other_change() {
+    let solo = started_after("true");
+    let before = solo.panel().join("homes/a/before");
+    std::fs::write(&before, "until [ -e \"$HOME/go\" ]; do sleep 0.1; done").unwrap();
+    let commit = |name| format!("touch {name} && git add {name} && git commit -qm {name}");
+    solo.works(&format!(
+        "git switch -qc low && {} && {}",
+        commit("one"),
+        commit("two")
+    ));
+    for title in ["Tpyo", "Right"] {
+        solo.sh(&format!("git quorum propose --wait --timeout 1 -m {title}"));
+    }
+    solo.works(&format!("git switch -qc up && {}", commit("three")));
+    for title in ["Unused", "Ignored"] {
+        solo.sh(&format!("git quorum propose --wait --timeout 1 -m {title}"));
+    }
+    std::fs::write(before.with_file_name("go"), "").unwrap();
+    solo.works("git quorum propose --wait");
+    assert_eq!(
+        solo.works("git log -2 --format=%s quorum/main"),
+        "three\nRight\n"
+    );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
+    let solo = started_after(
+        "printf '#!/bin/sh\\necho Mine >&2; exit 1\\n' >.git/mine && chmod +x .git/mine && \
+         ln -sf ../mine .git/hooks/pre-push",
+    );
+    let refusal = solo.sh(
+        "cp -a . ../moved && rm .git/mine && cd ../moved && git quorum install && \
+         git push origin HEAD:refs/heads/topic",
+    );
+    assert_has(&refusal.err, "Mine");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
+    let solo = started_after(
+        "printf '#!/bin/sh\\n! grep refs/heads/private >&2\\n' >.git/mine && chmod +x .git/mine && \
+         ln -sf ../mine .git/hooks/pre-push",
+    );
+    for name in ["public", "private"] {
+        solo.works(&format!(
+            "git switch -qc {name} main && touch {name} && git add {name} && git commit -qm {name}"
+        ));
+    }
+    solo.works("git quorum propose public -m Public && git switch -q public");
+    let refusal = solo.sh("git quorum propose private -m Private").err;
+    assert_has(&refusal, "Your pre-push hook refuses");
+}
