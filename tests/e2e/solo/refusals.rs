@@ -294,8 +294,8 @@ fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
          ln -sf ../mine .git/hooks/pre-push",
     );
     let refusal = solo.sh(
-        "cp -a . ../moved && rm .git/mine && cd ../moved && git quorum install && \
-         git push origin HEAD:refs/heads/topic",
+        "cp -a . ../moved && rm -r .git/mine .git/quorum/hooks && cd ../moved && \
+         git quorum install && git push origin HEAD:refs/heads/topic",
     );
     assert_has(&refusal.err, "Mine");
 }
