@@ -315,11 +315,7 @@ mod tests {
             .unwrap()
             .set_len(1 << 30)
             .unwrap();
-        let mut endless = vec![path.as_path()];
-        if cfg!(unix) {
-            endless.push(Path::new("/dev/zero"));
-        }
-        for path in endless {
+        for path in [path.as_path(), Path::new("/dev/zero")] {
             let error = read_bytes(path, 5).unwrap_err();
             assert!(
                 matches!(error, ReadError::TooLarge { most: 5, .. }),

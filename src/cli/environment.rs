@@ -97,5 +97,5 @@ fn ask(key: &Path) -> io::Result<Option<Secret>> {
 /// Whether somebody can be asked. Both conditions are needed: a process whose input is a pipe may
 /// still have a controlling terminal, and must not wait there for an answer.
 pub fn has_terminal() -> bool {
-    io::stdin().is_terminal() && (cfg!(windows) || File::open("/dev/tty").is_ok())
+    io::stdin().is_terminal() && File::open("/dev/tty").is_ok()
 }

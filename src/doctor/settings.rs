@@ -1,9 +1,8 @@
 //! Examines settings and the state of the repository. Only reads, and makes no attempts.
 
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
 
-#[cfg(not(unix))]
-use super::findings::Status;
 use super::findings::{Findings, Weight, Wording};
 use super::leftovers::examine_stray_files;
 use crate::repo::{Repo, RepoError};
@@ -176,9 +175,7 @@ fn hides_ledger(value: &str) -> bool {
 }
 
 /// Examines whether everybody on this machine could change the files that the gate needs.
-#[cfg(unix)]
 pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
-    use std::os::unix::fs::PermissionsExt as _;
     let mut found = Vec::new();
     for path in paths {
         if let Ok(metadata) = path.metadata()
@@ -194,18 +191,6 @@ pub(super) fn examine_permissions(paths: &[&Path], findings: &mut Findings) {
     };
     let mend = format!("chmod o-w {}", found.join(" "));
     findings.need("file-permissions", found.is_empty(), wording, &mend);
-}
-
-#[cfg(not(unix))]
-pub(super) fn examine_permissions(_: &[&Path], findings: &mut Findings) {
-    let found = "this system does not show who can write the gate's files".to_owned();
-    findings.add(
-        "file-permissions",
-        Weight::Advised,
-        Status::NotTestable,
-        found,
-        "",
-    );
 }
 
 #[cfg(test)]

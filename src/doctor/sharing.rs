@@ -2,6 +2,7 @@
 //!
 //! Reads permissions instead of trying, because only root can act as another user.
 
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use super::findings::{Findings, Wording};
@@ -125,11 +126,9 @@ fn letters(mode: u32) -> &'static str {
     }
 }
 
-#[cfg(unix)]
 impl NeededPath {
     /// Whether others cannot use this path although the setting says so.
     fn is_closed(&self, sharing: Sharing, group: Option<u32>) -> bool {
-        use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
         let Ok(metadata) = self.path.metadata() else {
             return false;
         };
@@ -150,20 +149,6 @@ impl NeededPath {
     }
 }
 
-#[cfg(unix)]
 fn group_of(path: &Path) -> Option<u32> {
-    use std::os::unix::fs::MetadataExt as _;
     path.metadata().ok().map(|metadata| metadata.gid())
-}
-
-#[cfg(not(unix))]
-impl NeededPath {
-    fn is_closed(&self, _: Sharing, _: Option<u32>) -> bool {
-        false
-    }
-}
-
-#[cfg(not(unix))]
-fn group_of(_: &Path) -> Option<u32> {
-    None
 }

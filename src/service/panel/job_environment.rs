@@ -54,7 +54,6 @@ impl TesterSettings {
 }
 
 #[cfg(test)]
-#[cfg(unix)]
 mod tests {
     use std::fs;
     use std::process::Command;

@@ -38,8 +38,5 @@ pub(super) fn choose(directory: &Path, git: &mut Environment) -> Result<()> {
 
 /// A killed agent leaves its file behind, so only a connection shows that it lives.
 fn is_listening(socket: &OsStr) -> bool {
-    #[cfg(unix)]
-    return std::os::unix::net::UnixStream::connect(socket).is_ok();
-    #[cfg(not(unix))]
-    return Path::new(socket).exists();
+    std::os::unix::net::UnixStream::connect(socket).is_ok()
 }

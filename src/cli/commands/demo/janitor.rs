@@ -28,7 +28,6 @@ impl Janitor {
             .stdout(Stdio::null())
             .stderr(Stdio::null());
         // In its own process group, the process survives an interrupt from the terminal.
-        #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         command.spawn().map(Janitor)
     }

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 use std::io::{BufReader, BufWriter, Read as _};
+use std::os::unix::process::parent_id;
 use std::path::PathBuf;
 
 use crate::cli::{CommandResult, Failure, Reply, clean, shell};
@@ -33,7 +34,7 @@ const PUSHER: [&str; 5] = [
 pub fn pre_receive(args: &[OsString]) -> CommandResult {
     let push = Push::read(std::io::stdin().lock()).map_err(unavailable)?;
     let named = args.first().and_then(|arg| arg.to_str()?.parse().ok());
-    let server = server(named.or_else(parent_pid));
+    let server = server(Some(named.unwrap_or_else(parent_id)));
     answer(despite_damage(|| judge_early(&server, &push)))
 }
 
@@ -86,7 +87,8 @@ fn answer(judged: Result<(), Vec<String>>) -> CommandResult {
 
 /// Holds the conversation with receive-pack on standard output. People read standard error.
 pub fn proc_receive() -> CommandResult {
-    let server = server(parent_pid());
+    // Git starts all hooks of a push from one process.
+    let server = server(Some(parent_id()));
     let mut input = BufReader::new(std::io::stdin().lock());
     let mut output = BufWriter::new(std::io::stdout().lock());
     let (mut landed, mut options) = (Vec::new(), None);
@@ -114,15 +116,6 @@ fn server(receiver: Option<u32>) -> ServerRepository {
         git_dir: git_dir.map_or_else(|| PathBuf::from("."), PathBuf::from),
         namespace: namespace.map(|name| name.to_string_lossy().into_owned()),
     }
-}
-
-/// Returns the process that has started this one. Git starts all hooks of a push from one process.
-fn parent_pid() -> Option<u32> {
-    #[cfg(unix)]
-    let parent = Some(std::os::unix::process::parent_id());
-    #[cfg(not(unix))]
-    let parent = None;
-    parent
 }
 
 fn unavailable(error: impl ToString) -> Failure {

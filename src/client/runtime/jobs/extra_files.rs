@@ -130,7 +130,6 @@ mod tests {
         assert_eq!(files.values().unwrap(), ["sesame", "a7f3", "alone"]);
     }
 
-    #[cfg(unix)]
     #[test]
     fn a_link_in_the_proposed_files_leads_no_copy_outside() {
         let (top, outside) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
