@@ -15,7 +15,7 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, RefProposal};
 use crate::quote::shell_word;
 use crate::repo::CheckedOut;
-use crate::store::LaneProblem;
+use crate::store::{LaneProblem, charter_in_force};
 use crate::wording::{and_more, approval_count, override_clause, with_commas};
 
 /// Everything that a push is judged by.
@@ -77,7 +77,7 @@ impl Scene<'_> {
 
     /// Returns the charter in force once the push's entries count.
     pub(super) fn charter_in_force(&self) -> Option<&Charter> {
-        in_force(self.tally)
+        charter_in_force(self.tally)
     }
 
     /// Returns the command that proposes a move of a protected ref. `what` is the commit with its
@@ -230,11 +230,6 @@ impl Scene<'_> {
         let missing = list(&report.missing);
         format!("{has}\nit needs {}, possible from {missing}", report.needs)
     }
-}
-
-/// Returns the charter in force.
-pub(super) fn in_force(tally: &Tally) -> Option<&Charter> {
-    Some(&tally.dag().charter(tally.charter_in_force())?.charter)
 }
 
 /// Returns the slots with more than one decision.

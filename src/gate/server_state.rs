@@ -16,7 +16,7 @@ use super::names::{MAKE_OWN, counterparts, delete_link};
 use super::ordinary::held_branches;
 use super::ref_values::RefValues;
 use super::refusal::{Refusal, RefusalCode, unreadable};
-use super::scene::{Scene, broken_slots, in_force};
+use super::scene::{Scene, broken_slots};
 use super::settings::{FOUNDED_KEY, LEDGER_KEY, MAX_PUSH_KEY};
 use crate::charter::{Charter, RefPattern};
 use crate::consensus::{Admission, Slot, Tally};
@@ -25,8 +25,8 @@ use crate::id::EntryId;
 use crate::ledger::{EntryIndex, LaneRef, LedgerRefs, RefProposal};
 use crate::repo::{CheckedOut, ObjectKind, Objects, Repo, RepoError, Target};
 use crate::store::{
-    Budget, KeptChain, LaneProblem, LoadError, Loaded, Refreshed, Trust, check_binding_within,
-    keeper_of, load_from_genesis, load_from_tips,
+    Budget, KeptChain, LaneProblem, LoadError, Loaded, Refreshed, Trust, charter_in_force,
+    check_binding_within, keeper_of, load_from_genesis, load_from_tips,
 };
 
 /// The most bytes of new entries in one push if no setting says otherwise: more than a hundred
@@ -155,7 +155,7 @@ impl<'a> ServerState<'a> {
         }
         let has_genesis = loaded.tips.contains_key(&loaded.refs.genesis());
         let charter_before = if has_genesis {
-            in_force(server).cloned()
+            charter_in_force(server).cloned()
         } else {
             None
         };
@@ -163,7 +163,7 @@ impl<'a> ServerState<'a> {
         let proposed = loaded.tally.subjects().map(ToString::to_string);
         let names = proposed.chain(names_of(push));
         refs.add(repo, names).map_err(unreadable)?;
-        let charters = [charter_before.as_ref(), in_force(&loaded.tally)];
+        let charters = [charter_before.as_ref(), charter_in_force(&loaded.tally)];
         let patterns = charters.into_iter().flatten().flat_map(Charter::protected);
         let protected = Vec::from_iter(BTreeSet::from_iter(patterns.cloned()));
         let links = with_guarded_links(repo, &loaded.refs, &protected, links.clone())?;

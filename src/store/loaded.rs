@@ -12,6 +12,12 @@ use crate::id::{EntryId, Oid};
 use crate::ledger::{EntryIndex, LedgerRefs, Reject};
 use crate::repo::{Objects, RefEdit, RefError, Repo};
 
+/// Returns the charter in force.
+pub(crate) fn charter_in_force(tally: &Tally) -> Option<&Charter> {
+    let node = tally.dag().charter(tally.charter_in_force())?;
+    Some(&node.charter)
+}
+
 /// A lane ref that does not lead to a well-formed entry of its owner.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LaneProblem {
@@ -111,8 +117,7 @@ impl Loaded {
 
     /// Returns the charter in force.
     pub(crate) fn charter(&self) -> Option<&Charter> {
-        let node = self.tally.dag().charter(self.tally.charter_in_force())?;
-        Some(&node.charter)
+        charter_in_force(&self.tally)
     }
 
     /// Moves refs of the ledger in one transaction, and notes their new values.

@@ -70,6 +70,7 @@ pub(crate) use layer_access::reading_lazily;
 pub use layer_file::SnapshotDamaged;
 pub use lineage::NamedCommit;
 pub use load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load_from_tips};
+pub(crate) use loaded::charter_in_force;
 pub use loaded::{BadEntry, LaneProblem, Loaded};
 pub(crate) use merge_cache::Claim;
 pub use other_copy::{OtherCopy, read_other_copy};

@@ -16,6 +16,7 @@ use crate::client::{Answer, Code, Error, NextStep, Result};
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
+use crate::store::charter_in_force;
 
 /// The reviewers whose programs do not run.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -79,7 +80,7 @@ impl Session {
 /// Returns the voters that a holder of `override` has paused, and that none has resumed since.
 pub(crate) fn paused_reviewers(tally: &Tally) -> BTreeSet<MemberName> {
     let dag = tally.dag();
-    let Some(charter) = dag.charter(tally.charter_in_force()).map(|it| &it.charter) else {
+    let Some(charter) = charter_in_force(tally) else {
         return BTreeSet::new();
     };
     // An entry has a higher index than its ancestors, so the last word comes last.

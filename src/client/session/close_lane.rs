@@ -7,7 +7,7 @@ use crate::client::{Code, NextStep};
 use crate::consensus::{Tally, own_tips};
 use crate::id::EntryId;
 use crate::ledger::EntryIndex;
-use crate::store::{HomeLane, Upgrade};
+use crate::store::{HomeLane, Upgrade, charter_in_force};
 
 /// The next step that closes a member's lane in one format version.
 pub(crate) enum Closing {
@@ -37,9 +37,7 @@ pub(crate) fn closing(
         .iter()
         .any(|tip| dag.version(dag.entry(*tip).charter) > version);
     let was_member = upgrade.old_charter.member(member).is_some();
-    let is_member = dag
-        .charter(tally.charter_in_force())
-        .is_some_and(|node| node.charter.member(member).is_some());
+    let is_member = charter_in_force(tally).is_some_and(|it| it.member(member).is_some());
     if has_upgraded_entry || !was_member || !is_member {
         return Closing::Done;
     }

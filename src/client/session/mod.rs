@@ -24,11 +24,14 @@ use crate::client::error::{Error, Result};
 use crate::client::input::parse_name;
 use crate::client::note::Note;
 use crate::client::{Code, NextStep};
+use crate::consensus::Tally;
 use crate::consensus::landing::furthest;
 use crate::id::{EntryId, IdError, Oid};
 use crate::ledger::{Succession, parse_again};
 use crate::repo::{ObjectKind, Repo, remedy_of_failed_write};
-use crate::store::{KeptRemotes, LoadError, Loaded, Trust, find_ledgers, load, resettle};
+use crate::store::{
+    KeptRemotes, LoadError, Loaded, Trust, charter_in_force, find_ledgers, load, resettle,
+};
 use crate::wording::with_commas;
 
 /// The setting that names the remote to sync with.
@@ -111,6 +114,14 @@ pub fn usual_remote(repo: &Repo) -> Result<Option<String>> {
         Some(_) => Ok(None),
         None => Ok(repo.default_remote()?),
     }
+}
+
+/// Returns the id of the charter in force, and the charter. Fails if the charter is not known.
+fn required_charter(tally: &Tally) -> Result<(EntryId, &Charter)> {
+    let Some(charter) = charter_in_force(tally) else {
+        return Err(Error::internal("The charter in force is not known."));
+    };
+    Ok((tally.charter_in_force(), charter))
 }
 
 /// Whether a text can only be the address of a remote, not its name.
@@ -277,10 +288,7 @@ impl Session {
 
     /// The id of the charter in force, and the charter.
     pub fn charter(&self) -> Result<(EntryId, &Charter)> {
-        let id = self.loaded.tally.charter_in_force();
-        let node = self.loaded.tally.dag().charter(id);
-        node.map(|n| (id, &n.charter))
-            .ok_or_else(|| Error::internal("The charter in force is not known."))
+        required_charter(&self.loaded.tally)
     }
 
     /// The value of a ref as the remote showed it last, or its value here where there is no remote.

@@ -19,7 +19,7 @@ use crate::client::clock::Clock;
 use crate::client::context::{Context, WriteOptions};
 use crate::client::error::{Error, Result};
 use crate::client::note::Note;
-use crate::client::session::Session;
+use crate::client::session::{Session, required_charter};
 use crate::client::{Code, NextStep};
 use crate::consensus::Timers;
 use crate::consensus::{
@@ -641,12 +641,7 @@ impl<W: Workspace, R: Remote<W>> Writer<W, R> {
     }
 
     fn charter_in_force(&self) -> Result<(EntryId, &Charter)> {
-        let tally = self.workspace.tally();
-        let id = tally.charter_in_force();
-        let Some(node) = tally.dag().charter(id) else {
-            return Err(Error::internal("The charter in force is not known."));
-        };
-        Ok((id, &node.charter))
+        required_charter(self.workspace.tally())
     }
 
     /// Starts a timer of the queue if it is not running. Returns how long it takes until the timer

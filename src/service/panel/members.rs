@@ -13,6 +13,7 @@ use crate::client::{Error, Remote, Result, Retry, Workspace as _, Writer};
 use crate::consensus::{State, Tally};
 use crate::id::Digest;
 use crate::ledger::Statement;
+use crate::store::charter_in_force;
 
 /// After how long a voter looks at news even if no vote seems due. Rare duties rely on that, such as
 /// relaying entries.
@@ -124,8 +125,7 @@ impl MemberState {
         if self.timer.is_some_and(|timer| timer <= uptime) {
             return true;
         }
-        let charter = tally.dag().charter(tally.charter_in_force());
-        let is_voter = charter.is_some_and(|it| it.charter.votes(name));
+        let is_voter = charter_in_force(tally).is_some_and(|it| it.votes(name));
         let has_news = is_voter && entries != tally.dag().entries().len();
         !self.has_failed
             && (has_statements
