@@ -27,6 +27,7 @@ use crate::id::EntryId;
 use crate::ledger::LedgerRefs;
 use crate::repo::{RefEdit, RefError, Repo};
 use crate::store::Trust;
+use crate::wording::with_commas;
 
 /// The repository that Git runs a server hook in.
 #[derive(Debug, Clone)]
@@ -349,12 +350,8 @@ fn carry_out(
     }
     // A landing that fails must not hold up the entries that decided it.
     transact(repo, &plan_updates(scene, rulings, false).edits)?;
-    let names: Vec<_> = plan.landings.iter().map(|it| it.name.as_str()).collect();
-    let message = format!(
-        "decided, but could not move {}: {}",
-        names.join(", "),
-        failed.reason
-    );
+    let names = with_commas(plan.landings.iter().map(|it| it.name.as_str()));
+    let message = format!("decided, but could not move {names}: {}", failed.reason);
     Ok(report(push, rulings, vec![messages::fitted(&message)]))
 }
 

@@ -137,10 +137,9 @@ impl Scene<'_> {
         if members.is_empty() {
             return "more members broke the rules than the charter tolerates".to_owned();
         }
-        let members: Vec<_> = members.into_iter().collect();
         format!(
             "members convicted by their own votes: {}",
-            members.join(", ")
+            with_commas(members)
         )
     }
 

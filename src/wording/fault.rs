@@ -6,6 +6,7 @@ use crate::id::EntryId;
 use crate::ledger::Phase;
 
 use super::discount::discount_reason;
+use super::names::with_commas;
 
 /// Returns the kind of a fault in one or two words.
 pub fn fault_kind(kind: FaultKind) -> String {
@@ -56,17 +57,15 @@ fn cast_vote(vote: &VoteRef) -> String {
 
 /// Returns a line that says that a slot has several decisions, and who is convicted of it.
 pub fn broken_slot(slot: &BrokenSlot) -> String {
-    let decisions: Vec<_> = slot.decisions.iter().map(EntryId::short).collect();
-    let convicted: Vec<_> = slot.convicted.iter().map(ToString::to_string).collect();
     format!(
         "{}: {} decisions for one slot ({}): agreement is broken; n = {}, q = {}, so at least {} members voted against \
          the rules; convicted of it: {}",
         slot.subject,
-        decisions.len(),
-        decisions.join(", "),
+        slot.decisions.len(),
+        with_commas(slot.decisions.iter().map(EntryId::short)),
         slot.n,
         slot.quorum,
         slot.least,
-        convicted.join(", ")
+        with_commas(&slot.convicted)
     )
 }

@@ -15,6 +15,7 @@ use crate::store::{
     Detour, GateProbe, Loaded, MemberPush, PushOutcome, RefUpdate, RefusedProposal, probe_gate,
     push_kept, push_others, push_own,
 };
+use crate::wording::with_commas;
 
 /// How often a push is tried again because something moved on the remote.
 pub(crate) const PUSH_TRIES: usize = 8;
@@ -262,11 +263,10 @@ pub(super) fn lane_blocked(
 ) -> Error {
     let mut error = proposal_refused(remote, first, false);
     if !others.is_empty() {
-        let ids: Vec<_> = others.iter().map(|other| other.id.short()).collect();
+        let ids = with_commas(others.iter().map(|other| other.id.short()));
         let advice = format!(
-            "the push also had the commits of {}; withdraw each proposal that has what the remote \
-             refuses: git quorum withdraw ID",
-            ids.join(", ")
+            "the push also had the commits of {ids}; withdraw each proposal that has what the \
+             remote refuses: git quorum withdraw ID"
         );
         error = error.next(NextStep::Do(advice));
     }

@@ -6,6 +6,7 @@ use crate::cli::clean::clean;
 use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{DecisionRow, Report};
+use crate::wording::with_commas;
 
 /// The characters that have a meaning in Markdown or HTML.
 const SPECIAL: [char; 14] = [
@@ -69,12 +70,11 @@ pub fn page(report: &Report) -> String {
     }
     page.heading("Charters");
     let charters = report.charters.iter().map(|period| {
-        let members: Vec<_> = period.members.iter().map(|m| m.name.to_string()).collect();
         [
             period.charter.short(),
             period.since.clone(),
             format!("{} of {}", period.quorum, period.voters),
-            members.join(", "),
+            with_commas(period.members.iter().map(|member| &member.name)),
             period.news().join("; "),
         ]
     });

@@ -14,6 +14,7 @@ use crate::client::evidence::decision_record::{CheckFact, DecisionFact, Dossier,
 use crate::consensus::{ConditionKind, ConditionReport, Subject};
 use crate::ledger::Verdict;
 use crate::quote;
+use crate::wording::{counted, with_commas};
 
 /// How many bytes the certificates of a report may have together. They are about half of a small
 /// report, and would make a large one too large for a browser.
@@ -100,8 +101,8 @@ fn decision(row: &DecisionRow, index: &Index<'_>, with_certificate: bool) -> Mar
                     @if dossier.subject.ref_name().is_some() {
                         dt { "Change" }
                         dd {
-                            (value(dossier.from)) " to " (value(dossier.to)) ", " (row.commits)
-                            @if row.commits == 1 { " commit" } @else { " commits" }
+                            (value(dossier.from)) " to " (value(dossier.to)) ", "
+                            (counted(row.commits, "commit"))
                             @if dossier.rewrite { ", " strong class="bad" { "replaces history" } }
                             @if row.landed == Some(false) { ", not landed yet" }
                         }
@@ -239,13 +240,12 @@ fn condition(report: &ConditionReport) -> Markup {
         ConditionKind::Requirement => "Requirement",
         ConditionKind::Check => "Check",
     };
-    let by: Vec<_> = report.by.iter().map(ToString::to_string).collect();
     html! {
         dt { (kind) }
         dd {
             @if let Some(name) = &report.name { (name) ": " }
             @if report.satisfied { "satisfied by " } @else { "not satisfied, only by " }
-            (by.join(", "))
+            (with_commas(&report.by))
         }
     }
 }

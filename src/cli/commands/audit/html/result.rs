@@ -9,6 +9,7 @@ use crate::cli::commands::verify;
 use crate::cli::texts;
 use crate::client::evidence::audit::report::{Population, Report};
 use crate::client::evidence::unexplained::MoveContent;
+use crate::wording::counted;
 
 /// A property of the ledger or its refs, which the page shows as OK or FINDING.
 struct Aspect {
@@ -28,8 +29,7 @@ pub fn result(report: &Report, index: &Index<'_>) -> Markup {
                 "Result: "
                 @match findings {
                     0 => span class="good" { "no findings" },
-                    1 => span class="bad" { "1 finding" },
-                    _ => span class="bad" { (findings) " findings" },
+                    _ => span class="bad" { (counted(findings, "finding")) },
                 }
             }
             (sum(&report.population))
