@@ -14,7 +14,7 @@ use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
 use crate::client::NextStep;
 use crate::client::session::Session;
-use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject};
+use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
@@ -472,6 +472,14 @@ impl Session {
             _ => ProposalState::Stale,
         }
     }
+}
+
+/// Returns the proposals that members still work on.
+pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
+    tally.unsettled().filter(|proposal| {
+        let state = tally.state(proposal.id);
+        matches!(state, Some(State::Open | State::Approved | State::Queued))
+    })
 }
 
 /// Returns the members whose latest review rejects a proposal.

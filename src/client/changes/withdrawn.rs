@@ -2,11 +2,12 @@
 
 use serde_json::json;
 
+use super::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Proposal, State};
+use crate::consensus::Proposal;
 use crate::id::EntryId;
 use crate::wording::with_commas;
 
@@ -73,17 +74,12 @@ fn refusal(session: &Session, asked: EntryId, withdrawn: &Proposal) -> Error {
 /// ones first. The ledger does not say whether one of them is meant to replace the withdrawn one.
 fn open_proposals(session: &Session, withdrawn: &Proposal) -> Vec<EntryId> {
     let tally = &session.loaded.tally;
-    let mut open: Vec<_> = tally
-        .unsettled()
+    let mut open: Vec<_> = open_changes(tally)
         .filter(|other| {
             other.author == withdrawn.author
                 && other.slot.subject == withdrawn.slot.subject
                 && !tally.is_withdrawn(other.id)
                 && tally.current_version(other.id) == other.id
-                && matches!(
-                    tally.state(other.id),
-                    Some(State::Open | State::Approved | State::Queued)
-                )
         })
         .collect();
     open.sort_by_key(|proposal| std::cmp::Reverse(tally.dag().entry(proposal.place.entry).seq));

@@ -9,6 +9,7 @@ use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
 use crate::client::changes::response::ProposalAnswer;
+use crate::client::changes::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
@@ -91,10 +92,9 @@ pub fn plan_answer(session: &Session, request: &ProposeAnswer) -> Result<Answer<
         Some(proposal.base)
     };
     let mut outdated = Vec::new();
-    for other in tally.unsettled() {
+    for other in open_changes(tally) {
         if let Some(change) = tally.ref_change(other.id)
             && change.because.contains(&proposal.base)
-            && let Some(State::Open | State::Approved | State::Queued) = tally.state(other.id)
         {
             outdated.push(other.id);
         }

@@ -10,11 +10,12 @@ use super::events::{Event, EventKind};
 use crate::backoff::{Backoff, time_between};
 pub use crate::client::changes::renew::Merges;
 use crate::client::changes::renew::vote_and_renew;
+use crate::client::changes::status::open_changes;
 use crate::client::error::{Error, Result};
 use crate::client::session::remote::Remote;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, Retry};
-use crate::consensus::{Proposal, Slot, State, Tally};
+use crate::consensus::{Slot, Tally};
 
 /// The pause after news, because members answer each other.
 const SOON: Duration = Duration::from_millis(250);
@@ -193,14 +194,6 @@ impl Ticker {
         };
         SOON.saturating_add(share).min(self.interval)
     }
-}
-
-/// Returns the proposals that members still work on.
-pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
-    tally.unsettled().filter(|proposal| {
-        let state = tally.state(proposal.id);
-        matches!(state, Some(State::Open | State::Approved | State::Queued))
-    })
 }
 
 /// Returns when the first timer ends that something waits for.
