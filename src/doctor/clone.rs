@@ -128,21 +128,19 @@ fn examine_ledger(
     examine_clone_names(repo, charter, remote, findings)?;
     match remote {
         Some(remote) => {
-            tests.try_push(remote, findings)?;
+            tests.try_push(remote, findings);
             report_unbacked(&loaded, remote, findings);
-            examine_refspec(repo, &loaded, remote, findings)
+            examine_refspec(repo, &loaded, remote, findings)?;
         }
         // In a clone without remotes, the hooks assume that `origin` holds the ledger.
         None if repo.remotes()?.is_empty() => tests.try_push("origin", findings),
-        None => {
-            findings.not_tested(
-                "pre-push",
-                "there are several remotes, and no setting says which one holds the ledger",
-                "git config quorum.remote NAME",
-            );
-            Ok(())
-        }
+        None => findings.not_tested(
+            "pre-push",
+            "there are several remotes, and no setting says which one holds the ledger",
+            "git config quorum.remote NAME",
+        ),
     }
+    Ok(())
 }
 
 impl CloneTests<'_> {
@@ -196,10 +194,10 @@ impl CloneTests<'_> {
     }
 
     /// Makes a dry run of a push, to an empty repository under the remote's name.
-    fn try_push(&self, remote: &str, findings: &mut Findings) -> Result<(), RepoError> {
+    fn try_push(&self, remote: &str, findings: &mut Findings) {
         let check = "pre-push";
         let target = self.charter.protected().first().map(covered);
-        let Some(target) = target else { return Ok(()) };
+        let Some(target) = target else { return };
         let outcome = match self
             .repo
             .dry_push(remote, &format!("{}:{target}", self.stray))
@@ -210,7 +208,6 @@ impl CloneTests<'_> {
         };
         let what = format!("to push an undecided commit to {target} past this clone's hook");
         findings.should_be_refused(&Attempt::in_clone(check, &what), &outcome);
-        Ok(())
     }
 }
 

@@ -164,7 +164,7 @@ fn try_receive(server: &ServerRepository, push: &Push) -> Result<ReceiveReport, 
         let Some(mut state) = under_lock else {
             continue;
         };
-        let Some(report) = judge_and_move(repo, push, &state, &checked)? else {
+        let Some(report) = judge_and_move(repo, push, &state, &checked) else {
             continue;
         };
         drop(lock);
@@ -258,7 +258,7 @@ fn judge_and_move(
     push: &Push,
     state: &ServerState<'_>,
     checked: &CheckedProposals,
-) -> Result<Option<ReceiveReport>, Refusal> {
+) -> Option<ReceiveReport> {
     let scene = &state.scene(checked);
     let Judgement {
         mut rulings,
@@ -271,7 +271,7 @@ fn judge_and_move(
         refuse_all_if_any(&push.refs, &mut rulings);
     }
     if !rulings.contains(&Ruling::Allow) {
-        return Ok(Some(report(push, &rulings, Vec::new())));
+        return Some(report(push, &rulings, Vec::new()));
     }
     let auto_land = lands_automatically(repo);
     let plan = match &auto_land {
@@ -279,13 +279,13 @@ fn judge_and_move(
         Err(_) => UpdatePlan::default(),
     };
     if !unchecked.is_empty() || !plan.unchecked.is_empty() {
-        return Ok(None);
+        return None;
     }
     let moved = auto_land.and_then(|_| carry_out(repo, push, scene, &rulings, &plan));
-    Ok(Some(moved.unwrap_or_else(|refusal| {
+    Some(moved.unwrap_or_else(|refusal| {
         refuse_allowed(&mut rulings, &refusal);
         report(push, &rulings, Vec::new())
-    })))
+    }))
 }
 
 /// Lets the gate move the ordinary refs of an atomic push too, where Git itself would move them.

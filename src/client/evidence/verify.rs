@@ -267,7 +267,7 @@ pub fn verify(repo: Repo, context: &Context, request: &Verify) -> Result<Answer<
         [] => old_branch(&found, policy)
             .map(|(name, value)| follow(&session, &name, value))
             .transpose()?,
-        _ => Some(next_after(&session, &found)?),
+        _ => Some(next_after(&session, &found)),
     };
     let code = match found.violations.as_slice() {
         [] => None,
@@ -636,26 +636,24 @@ fn old_branch(found: &Verification, policy: Strictness) -> Option<(RefName, Opti
 }
 
 /// What to do about the violations.
-fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
+fn next_after(session: &Session, found: &Verification) -> NextStep {
     let may_be_old = found.refs.iter().any(|audit| {
         matches!(audit.place, Location::Tracking(_)) && audit.backing == Backing::NotBacked
     });
     if may_be_old {
-        return Ok(NextStep::FetchAndVerify);
+        return NextStep::FetchAndVerify;
     }
     if let Some(audit) = found.refs.iter().find(|it| it.set_back_from.is_some()) {
         // No decision starts at a value from before a ratified move.
         let progress = session.loaded.tally.ref_progress(&audit.name, audit.value);
-        return Ok(
-            match progress.and_then(|it| furthest(&it.moves, audit.value)) {
-                Some(_) => NextStep::Land(None),
-                None => NextStep::FindWhoMovedIt,
-            },
-        );
+        return match progress.and_then(|it| furthest(&it.moves, audit.value)) {
+            Some(_) => NextStep::Land(None),
+            None => NextStep::FindWhoMovedIt,
+        };
     }
     let convicted = crate::client::evidence::fault::convicted(&found.faults);
     if !convicted.is_empty() {
-        return Ok(NextStep::Convicted(convicted.into_iter().collect()));
+        return NextStep::Convicted(convicted.into_iter().collect());
     }
     let Some(Violation::NotBacked {
         name,
@@ -664,14 +662,14 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
         ..
     }) = found.violations.first()
     else {
-        return Ok(NextStep::FindWhoMovedIt);
+        return NextStep::FindWhoMovedIt;
     };
     let elsewhere = found
         .refs
         .iter()
         .find(|audit| audit.name == *name && audit.place != Location::Here);
     let is_here = *place == Location::Here;
-    Ok(match (backing, elsewhere) {
+    match (backing, elsewhere) {
         (Backing::NothingDecided, _) => NextStep::Sync,
         (Backing::NothingLanded, _) => NextStep::Land(None),
         // No gate guards a branch of a clone, so the commits on it are work of this clone.
@@ -685,7 +683,7 @@ fn next_after(session: &Session, found: &Verification) -> Result<NextStep> {
             None => NextStep::FindWhoMovedIt,
         },
         _ => NextStep::FindWhoMovedIt,
-    })
+    }
 }
 
 /// Returns the value of a ref that was decided last. `None` after a deletion, and without decisions.
