@@ -94,7 +94,6 @@ async fn serve(program: Program) -> Result<(), Box<dyn Error>> {
 }
 
 /// Waits for a signal that asks this process to end.
-#[cfg(unix)]
 async fn end_signal() -> io::Result<()> {
     use tokio::signal::unix::{SignalKind, signal};
 
@@ -106,6 +105,3 @@ async fn end_signal() -> io::Result<()> {
         interrupted = tokio::signal::ctrl_c() => interrupted,
     }
 }
-
-#[cfg(not(unix))]
-use tokio::signal::ctrl_c as end_signal;

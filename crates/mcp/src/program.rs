@@ -96,7 +96,6 @@ struct Running(Child);
 impl Drop for Running {
     /// Sends SIGTERM. After SIGKILL the program could not end its own children. Fails only if
     /// the program has ended.
-    #[cfg(unix)]
     fn drop(&mut self) {
         use rustix::process::{Pid, Signal, kill_process};
 
@@ -106,11 +105,6 @@ impl Drop for Running {
         {
             let _ = kill_process(pid, Signal::TERM);
         }
-    }
-
-    #[cfg(not(unix))]
-    fn drop(&mut self) {
-        let _ = self.0.start_kill();
     }
 }
 

@@ -182,7 +182,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
     fn a_model_follows_the_first_colon_and_a_command_stays_a_command() {
         let (directory, host) = (tempfile::tempdir().unwrap(), Host::with_variables(&[]));
         std::os::unix::fs::symlink("/bin", directory.path().join("llm:bin")).unwrap();

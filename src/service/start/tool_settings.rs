@@ -61,7 +61,7 @@ impl ToolSettings {
         }
         for Files { paths, keys } in &table.files {
             for path in paths {
-                found.add_file(host, path, keys, secrets)?;
+                found.add_file(host, path, keys, secrets);
             }
         }
         Ok(found)
@@ -83,17 +83,17 @@ impl ToolSettings {
         }
     }
 
-    fn add_file(&mut self, host: &Host, path: &str, keys: &str, secrets: &[String]) -> Result<()> {
+    fn add_file(&mut self, host: &Host, path: &str, keys: &str, secrets: &[String]) {
         let Some(file) = in_home(host, path) else {
-            return Ok(());
+            return;
         };
         let source = quote::path(&file);
         let text = match std::fs::read(&file) {
             Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
+            Err(error) if error.kind() == ErrorKind::NotFound => return,
             Err(_) => {
                 self.left_out.insert(source);
-                return Ok(());
+                return;
             }
         };
         let kept = if path.ends_with(".xml") {
@@ -104,7 +104,6 @@ impl ToolSettings {
         if kept.lines().any(|line| !line.starts_with('[')) {
             self.home.insert(path.to_owned(), kept);
         }
-        Ok(())
     }
 
     /// Returns the headings, and the settings with these keys.
