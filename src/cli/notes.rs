@@ -39,8 +39,8 @@ fn sentences(note: &Note) -> String {
         Note::TagLeft { tag, kind, landed } => {
             let (tag, option) = (shell_word(tag), if kind.is_empty() { " --no-sign" } else { " --cleanup=whitespace" });
             format!(
-                "The tag {tag} names a commit that has landed as another one. To move it, unless you have pushed it: \
-                 git tag -f{kind}{option} {tag} {}",
+                "The tag {tag} names a commit that has landed as another one. If you have pushed it, release \
+                 a new version. Otherwise move it: git tag -f{kind}{option} {tag} {}",
                 landed.short()
             )
         }

@@ -60,7 +60,7 @@ pub struct ProposeArgs {
     #[arg(long, value_name = "ID")]
     replaces: Option<String>,
     /// A title for reviewers: one line, at most 200 bytes [default with --replaces: the old title;
-    /// with --wait: that, or the subject of a commit].
+    /// with --wait: that, or the subject of a commit]. After `start`, a single commit keeps its own.
     #[arg(
         short = 'm',
         long,

@@ -56,7 +56,7 @@ pub fn step(next: &NextStep) -> Hint {
             "git quorum start --again",
         ),
         NextStep::AskOwner(id) => Hint::words(format!(
-            "ask the owner to judge it: git quorum show {}",
+            "ask the owner to judge it; `git quorum next` has her commands. To read it: git quorum show {}",
             id.short()
         )),
         NextStep::Fetch => Hint::command("git fetch"),

@@ -207,17 +207,17 @@ fn stage_of(session: &Session, view: &ProposalView) -> Stage {
 
 /// Returns why no program takes a change further. `None` if one does, or if it is the author's turn.
 fn why_person(session: &Session, view: &ProposalView) -> Result<Option<String>> {
-    if let Some(why) = &view.status.needs_person {
-        return Ok(Some(why.clone()));
-    }
+    let notice = view.status.needs_person.clone();
     let is_proposed = session.loaded.tally.proposal(view.id).is_some();
     let (Some(owner), true) = (owner_of(session.charter()?.1), is_proposed) else {
-        return Ok(None);
+        return Ok(notice);
     };
     // Her other needs can arise while reviewers still read. A panel says when only she is missing.
-    let need = need_of_change(session, owner, view)?;
-    let waiver = need.filter(|it| it.kind == NeedKind::Waive);
-    Ok(waiver.map(|it| it.reason))
+    Ok(match (need_of_change(session, owner, view)?, notice) {
+        (Some(need), None) if need.kind == NeedKind::Waive => Some(need.reason),
+        (Some(need), Some(_)) if need.kind == NeedKind::Approve => Some(need.reason),
+        (_, notice) => notice,
+    })
 }
 
 fn has_silent_voter(session: &Session, view: &ProposalView) -> Result<bool> {

@@ -110,6 +110,9 @@ pub(super) fn with_undo_hint(
         // Her edits are in no list, and the next pull would overwrite them.
         undo += " && git merge --quit && git stash pop";
     }
+    if refusal.next.is_some() {
+        undo += "\nor, to go on with that commit:";
+    }
     let help = if refusal.help.is_empty() {
         undo
     } else {

@@ -16,10 +16,10 @@ use crate::charter::RefName;
 use crate::client::runtime::events::EventKind;
 use crate::client::session::Session;
 use crate::client::session::service::PANEL_KEY;
-use crate::client::{Answer, Result};
+use crate::client::{Answer, Note, Result};
 use crate::service::daemon::Service;
-use crate::service::state::SignedSettings;
-use crate::service::state::checks_directory;
+use crate::service::mirror::MirrorState;
+use crate::service::state::{SignedSettings, checks_directory};
 use crate::store::find_ledgers;
 
 /// What has ended.
@@ -54,7 +54,7 @@ fn names(service: &Service<'_>) -> Result<Vec<String>> {
 
 /// Undoes `start` in a clone. The ledger stays, in the clone and in the panel's directory.
 pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
-    let mut view = Stopped::default();
+    let (mut view, mut note) = (Stopped::default(), None);
     let ledger = match Situation::of(site)? {
         Situation::Own(ledger) if site.home.panel(ledger).is_untried() => {
             site.require_owner("remove the panel")?;
@@ -62,7 +62,8 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
             ledger
         }
         Situation::Own(ledger) | Situation::Lost(ledger) => {
-            view.edited = release_clone(site, ledger)?;
+            note = release_clone(site, ledger)?;
+            view.edited = instructions::remove(site.repo.work_dir())?;
             ledger
         }
         Situation::Team(ledger) if SignedSettings::exists(&site.home.panel(ledger).settings()) => {
@@ -89,11 +90,11 @@ pub(crate) fn remove(site: &Site<'_>) -> Result<Answer<Stopped>> {
         tracing::warn!(%error, "the directory of the checks stays");
     }
     view.kept = Some(panel.0).filter(|directory| directory.exists());
-    Ok(Answer::yes(view))
+    Ok(Answer::yes(view).notes(note))
 }
 
-/// Returns the files from which the line for agents was removed.
-fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<String>> {
+/// Ends the protection of a clone. Warns if the mirror has not pushed the last landing.
+fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Option<Note>> {
     let panel = site.home.panel(ledger);
     let has_home = panel.repository().exists();
     let source = if has_home {
@@ -117,9 +118,13 @@ fn release_clone(site: &Site<'_>, ledger: crate::id::EntryId) -> Result<Vec<Stri
         site.repo.fetch(&path, std::slice::from_ref(&branch))?;
     }
     detach(site.repo, &branch)?;
-    if has_home && let Some(commit) = session.repo.read(&branch)? {
+    let landed = session.repo.read(&branch)?;
+    if has_home && let Some(commit) = landed {
         // If her work is in the way, the branch stays where it is.
         let _ = site.repo.fast_forward(&branch, commit)?;
     }
-    instructions::remove(site.repo.work_dir())
+    // A file that cannot be read must not stop the removal.
+    let is_behind = matches!(MirrorState::read(&panel.0), Ok(Some(it)) if it.mirrored != landed);
+    let warning = format!("The forge may lack the last landing. Push {short} there yourself.");
+    Ok(is_behind.then_some(Note::Install(warning)))
 }

@@ -316,3 +316,22 @@ fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
     let refusal = solo.sh("git quorum propose private -m Private").err;
     assert_has(&refusal, "Your pre-push hook refuses");
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_refused_fast_forward_offers_two_ways_and_a_removal_names_a_forge_that_is_behind() {
+    let solo = started_after("true");
+    solo.wait_for_forge();
+    solo.works("git switch -qc topic && touch new && git add new && git commit -qm New");
+    let refusal = solo.sh("git switch -q main && git merge topic").err;
+    assert_has(
+        &refusal,
+        "HEAD\nhint: or, to go on with that commit:\nhint: git switch",
+    );
+    solo.works("mv ../app.git ../away.git");
+    solo.works(&command_in(&refusal, "git switch").replace("NAME", "kept"));
+    let removal = solo
+        .app
+        .run(&["stop", "--remove", "--owner-key", &solo.owner_key]);
+    assert_has(&removal.err, "The forge may lack the last landing");
+}

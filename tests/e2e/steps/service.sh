@@ -153,7 +153,9 @@ AskOwner() {
     work AGENTS.md 'Do as you like.'
     reach propose --wait
     id=$(field data.id | cut -c1-12)
-    says "ask the owner to judge it: git quorum show $id"
+    says "has her commands. To read it: git quorum show $id"
+    says 'it changes files that only the owner may approve'
+    git quorum next | grep -F "git quorum approve $id"
     NEXT="git quorum show $id"
     shows AGENTS.md
     NEXT="git quorum approve $id --as owner --key $W/keys/owner"
