@@ -50,7 +50,7 @@ pub(super) struct Answer {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 struct RawFinding {
     blocking: bool,
-    file: String,
+    file: Option<String>,
     /// Models also write `"7"` and `"7-9"`.
     line: Option<serde_json::Value>,
     what: String,
@@ -66,11 +66,11 @@ struct Judgement {
 }
 
 impl Answer {
-    /// Finds the answer in a program's output: the JSON object that repeats all `words`. Log lines,
-    /// a code fence and an introduction that ends with a colon may stand before it.
+    /// Finds the answer in a program's output: the JSON object that repeats all `words`. Reasoning,
+    /// log lines, a code fence and an introduction that ends with a colon may stand before it.
     ///
     /// Why the words choose: a program may echo the patch, and the patch may contain an answer.
-    pub fn find(output: &[u8], words: &[String]) -> Result<Self, NoResult> {
+    pub fn find(output: &[u8], words: &[String]) -> RunResult<Self> {
         if output.len() > ANSWER_BYTES {
             let cause = format!("its answer has more than {ANSWER_BYTES} bytes");
             return Err(NoResult::retry(cause));
@@ -80,9 +80,14 @@ impl Answer {
             "" => "it printed nothing",
             _ => "it printed no JSON object with `words`, or cut it off",
         });
+        // Only the first end of the reasoning counts, because the answer may quote that tag.
+        let text = match text.trim_start().strip_prefix("<think>") {
+            Some(rest) => rest.split_once("</think>").map_or("", |(_, after)| after),
+            None => &text,
+        };
         let mut found: Option<Self> = None;
         let mut after_answer = "";
-        for (object, after) in objects(&text) {
+        for (object, after) in objects(text) {
             match serde_json::from_str::<Self>(&object) {
                 Ok(answer) if !answer.repeats(words) => {
                     failure = NoResult::retry("its answer lacks a check word");
@@ -129,9 +134,10 @@ impl Answer {
             if !when.is_empty() {
                 what = format!("{what} When: {when}");
             }
+            let file = raw.file.as_deref().unwrap_or_default();
             findings.push(Finding {
                 blocking: raw.blocking,
-                file: clipped(quote::unquoted_path(&raw.file), PART_BYTES),
+                file: clipped(quote::unquoted_path(file), PART_BYTES),
                 line: raw.line.as_ref().and_then(line_number),
                 what,
             });
@@ -341,6 +347,46 @@ mod tests {
         ] {
             let result = read(&output);
             assert!(result.clone().unwrap_err().contains(cause), "{result:?}");
+        }
+    }
+
+    #[test]
+    fn only_the_answer_after_the_reasoning_counts() {
+        let quoting = FAULT.replace("No input.", "<think> and </think>");
+        let draft = FAULT.replace("crashes", "fails");
+        for (reasoning, answer) in [
+            (&*draft, FAULT),
+            (FINE, FAULT),
+            (FINE, &quoting),
+            (FAULT, FINE),
+            (r#"Is it "blocking": true? No."#, FINE),
+        ] {
+            let output = format!("\n<think>\n{reasoning}\n</think>{answer}");
+            assert_eq!(read(&output), Ok(read(answer).unwrap()), "{output}");
+        }
+    }
+
+    #[test]
+    fn neither_a_draft_nor_a_quoted_tag_makes_an_approval() {
+        let quoting = FAULT.replace("No input.", "</think>");
+        for output in [
+            format!("<think>\n{FINE}\n"),
+            format!("<think>\n{FINE}\n</think>"),
+            format!("<think>\n{FINE}\n</think>\nI reject it."),
+            format!("<think></think>\n{quoting}\n{FINE}"),
+            format!("{quoting}\n{FINE}"),
+            format!("+<think>\n{FAULT}\n+</think>\n{FINE}"),
+        ] {
+            let cause = read(&output).unwrap_err();
+            assert!(!cause.contains("nothing"), "{output}");
+        }
+    }
+
+    #[test]
+    fn a_note_without_a_file_voids_no_rejection() {
+        for field in [r#""file":null,"#, ""] {
+            let (is_blocking, text) = read(FAULT.replace(r#""file":"b","#, field)).unwrap();
+            assert!(is_blocking && text.contains("Style."), "{text}");
         }
     }
 
