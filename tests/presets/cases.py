@@ -24,6 +24,7 @@ SECONDS = 240
 
 QUOTA = "its quota is used up"
 LOGIN = "it needs a login or credit"
+NO_MODEL = "its model is unknown or retired"
 RETRY = "it ended with status 1"
 TOO_LARGE = "the change is too large for a program"
 
@@ -252,6 +253,10 @@ class Cases(unittest.TestCase):
     def test_an_account_without_credit_needs_the_person(self) -> None:
         self.write_panel(self.mock("credit"))
         self.assert_no_result(LOGIN, self.credit_error)
+
+    def test_a_retired_model_needs_the_person(self) -> None:
+        self.write_panel(self.mock("model"))
+        self.assert_no_result(NO_MODEL, "")
 
     def test_a_rate_limit_is_tried_again(self) -> None:
         self.write_panel(self.mock("rate"))
@@ -571,6 +576,10 @@ class Llm(Cases):
 
     def trusting_command(self) -> list[str]:
         return ["llm", "--no-stream"]
+
+    def test_a_model_that_it_does_not_know_needs_the_person(self) -> None:
+        self.write_panel(self.mock(), model="made-up")
+        self.assert_no_result(NO_MODEL, "made-up")
 
     def test_the_hinted_login_stays_in_the_home(self) -> None:
         api = self.mock()

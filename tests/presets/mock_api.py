@@ -52,6 +52,7 @@ def anthropic_refusals() -> dict[str, Refusal]:
         "rate": Refusal(429, limit),
         "credit": Refusal(400, {"type": "invalid_request_error", "message": credit}),
         "login": Refusal(401, {"type": "authentication_error", "message": "invalid x-api-key"}),
+        "model": Refusal(404, {"type": "not_found_error", "message": "model: made-up"}),
         "overload": Refusal(529, {"type": "overloaded_error", "message": "Overloaded"}),
         "too-long": Refusal(400, {"type": "invalid_request_error", "message": too_long}),
     }
@@ -61,11 +62,13 @@ def openai_refusals() -> dict[str, Refusal]:
     window = {"type": "usage_limit_reached", "plan_type": "plus", "resets_at": int(time.time()) + 3600}
     credit = "You exceeded your current quota, please check your plan and billing details."
     too_long = "Your input exceeds the context window of this model."
+    no_model = "The model `made-up` does not exist or you do not have access to it."
     return {
         "quota": Refusal(429, window),
         "rate": Refusal(429, {"type": "tokens", "code": "rate_limit_exceeded", "message": "Rate limit reached."}),
         "credit": Refusal(429, {"type": "insufficient_quota", "code": "insufficient_quota", "message": credit}),
         "login": Refusal(401, {"code": "invalid_api_key", "message": "Incorrect API key provided."}),
+        "model": Refusal(404, {"type": "invalid_request_error", "code": "model_not_found", "message": no_model}),
         "overload": Refusal(503, {"code": "server_is_overloaded", "message": "The server is overloaded."}),
         "too-long": Refusal(400, {"code": "context_length_exceeded", "message": too_long}),
     }
@@ -91,6 +94,7 @@ def gemini_refusals() -> dict[str, Refusal]:
         "plan": exceeded("GenerateRequestsPerDayPerProjectPerModel-FreeTier", 0),
         "credit": refusal(429, "RESOURCE_EXHAUSTED", "Your project has exceeded its monthly spending cap."),
         "login": refusal(400, "INVALID_ARGUMENT", "API key not valid. Please pass a valid API key."),
+        "model": refusal(404, "NOT_FOUND", "models/made-up is not found for API version v1beta."),
         "overload": refusal(503, "UNAVAILABLE", "The model is overloaded. Please try again later."),
         "too-long": refusal(400, "INVALID_ARGUMENT", too_long),
         "empty-tools": refusal(400, "INVALID_ARGUMENT", "required one_of 'tool_type' must have one initialized field"),

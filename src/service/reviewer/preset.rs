@@ -162,6 +162,9 @@ impl<'a> Output<'a> {
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
                 NoResult::login()
             }
+            _ if says(&self.settings.model_errors) => {
+                NoResult::new(Reaction::TellPerson, "its model is unknown or retired")
+            }
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
             }
@@ -278,6 +281,24 @@ mod tests {
                 Reaction::RetrySoon,
                 "{text}"
             );
+        }
+    }
+
+    #[test]
+    fn an_unknown_model_is_not_tried_again_soon() {
+        let of_openai = "The model `x` does not exist or you do not have access to it.";
+        for (name, text) in [
+            ("claude", "There's an issue with the selected model (x)."),
+            ("codex", of_openai),
+            ("copilot", "Model 'x' not found on provider at y."),
+            ("gemini", "models/x is not found for API version v1beta."),
+            ("llm", "Error: 'Unknown model: x'"),
+            ("llm", of_openai),
+            ("opencode", of_openai),
+        ] {
+            let failure = failure(name, b"", text);
+            assert_eq!(failure.reaction, Reaction::TellPerson, "{name}");
+            assert!(failure.cause.contains("model"), "{name}: {failure}");
         }
     }
 

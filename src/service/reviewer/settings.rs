@@ -116,5 +116,6 @@ reviewer_settings! {
     /// Parts of error messages.
     quota_errors: Vec<String>,
     login_errors: Vec<String>,
+    model_errors: Vec<String>,
     size_errors: Vec<String>,
 }
