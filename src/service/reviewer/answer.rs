@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Deserialize;
 
-use super::no_result::NoResult;
+use super::no_result::{NoResult, RunResult};
 use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::Finding;
 use crate::client::excerpt::clipped;
@@ -174,7 +174,7 @@ impl Answer {
     }
 
     /// Returns whether the reviewer still objects, and a line for each disputed finding.
-    pub fn on_dispute(&self, ids: &[String]) -> Result<(bool, String), NoResult> {
+    pub fn on_dispute(&self, ids: &[String]) -> RunResult<(bool, String)> {
         let (mut objects, mut text) = (self.is_blocking(), String::new());
         for id in ids {
             let Some((holds, why)) = self.judgement(id) else {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
-use super::no_result::{NoResult, Reaction};
+use super::no_result::{NoResult, Reaction, RunResult};
 use crate::client::Error;
 use crate::id::Oid;
 use crate::repo::{Objects, Scratch, TreeFile, fold, remove_all};
@@ -71,7 +71,7 @@ impl Exports {
         (base, commit): (Option<Oid>, Oid),
         scratch: &Path,
         stop: &AtomicBool,
-    ) -> Result<Arc<Export>, NoResult> {
+    ) -> RunResult<Arc<Export>> {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         all.retain(|it| {
             it.created.elapsed().is_ok_and(|age| age < LIFETIME)
@@ -95,7 +95,7 @@ impl Exports {
 }
 
 /// Returns the size of a file. A submodule has none.
-pub(super) fn size_of(objects: &Objects, file: TreeFile) -> Result<u64, NoResult> {
+pub(super) fn size_of(objects: &Objects, file: TreeFile) -> RunResult<u64> {
     if file.is_submodule() {
         return Ok(0);
     }
@@ -123,7 +123,7 @@ impl Export {
         objects: &Objects,
         (base, commit): (Option<Oid>, Oid),
         stop: &AtomicBool,
-    ) -> Result<Self, NoResult> {
+    ) -> RunResult<Self> {
         let (mut written, mut bytes) = (Vec::new(), 0);
         for change in objects.changed_files(self.commit, Some(commit))? {
             if change.old.is_some_and(|old| !old.is_submodule()) {
@@ -170,7 +170,7 @@ pub(super) fn new_word() -> Result<String, Error> {
 }
 
 /// Creates a file with its directories.
-fn create(path: &Path) -> Result<File, NoResult> {
+fn create(path: &Path) -> RunResult<File> {
     let created = File::create_new(path).or_else(|_| {
         fs::create_dir_all(path.parent().unwrap_or(path))?;
         File::create_new(path)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::export::{original_path, size_of};
 use super::lock_files::{self, is_lock_file};
-use super::no_result::NoResult;
+use super::no_result::{NoResult, RunResult};
 use crate::client::changes::findings::Finding;
 use crate::id::Oid;
 use crate::repo::objects::patch::{FileChange, Patch, Pathspecs, visible};
@@ -34,13 +34,13 @@ pub(super) struct Material {
     pub not_read: Vec<String>,
     /// What the base commit tells reviewers.
     pub instructions: String,
-    from: Option<Oid>,
-    to: Oid,
+    pub from: Option<Oid>,
+    pub to: Oid,
 }
 
 impl Material {
     /// Builds the patch between two commits. Fails if it has more than `limit` bytes.
-    pub fn of(repo: &Repo, from: Option<Oid>, to: Oid, limit: usize) -> Result<Self, NoResult> {
+    pub fn of(repo: &Repo, from: Option<Oid>, to: Oid, limit: usize) -> RunResult<Self> {
         let objects = repo.objects()?;
         let count = objects.changed_paths(from, Some(to))?.len();
         if count > MOST_FILES {
@@ -78,7 +78,7 @@ impl Material {
         file: &FileChange,
         generated: &BTreeSet<Vec<u8>>,
         compared: &mut u64,
-    ) -> Result<String, NoResult> {
+    ) -> RunResult<String> {
         let mut largest = 0;
         for side in [file.old, file.new].into_iter().flatten() {
             largest = largest.max(size_of(&self.objects, side)?);
@@ -130,7 +130,7 @@ impl Material {
         Ok(file.as_lines(&self.objects)?)
     }
 
-    fn leave_out(&mut self, file: &FileChange, why: &str) -> Result<String, NoResult> {
+    fn leave_out(&mut self, file: &FileChange, why: &str) -> RunResult<String> {
         self.not_read.push(format!("{} ({why})", file.label()));
         Ok(format!(
             "{}Not shown: {why}\n",
@@ -139,7 +139,7 @@ impl Material {
     }
 
     /// Returns the changed paths that the base commit marks as generated.
-    fn generated(&self, patch: &Patch) -> Result<BTreeSet<Vec<u8>>, NoResult> {
+    fn generated(&self, patch: &Patch) -> RunResult<BTreeSet<Vec<u8>>> {
         let Some(base) = self.from else {
             return Ok(BTreeSet::new());
         };
@@ -151,7 +151,7 @@ impl Material {
         Ok(self.objects.generated_in(base, &paths)?)
     }
 
-    fn file_in(&self, commit: Option<Oid>, path: &str) -> Result<Option<TreeFile>, NoResult> {
+    fn file_in(&self, commit: Option<Oid>, path: &str) -> RunResult<Option<TreeFile>> {
         let Some(commit) = commit else {
             return Ok(None);
         };
@@ -159,7 +159,7 @@ impl Material {
         Ok(entry.filter(|it| it.is_regular() || it.is_link() || it.is_submodule()))
     }
 
-    fn read_instructions(&self) -> Result<String, NoResult> {
+    fn read_instructions(&self) -> RunResult<String> {
         let (path, limit) = INSTRUCTIONS;
         let Some(file) = self.file_in(self.from, path)? else {
             return Ok(String::new());
@@ -173,7 +173,7 @@ impl Material {
         Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()))
     }
 
-    fn content(&self, file: Option<TreeFile>) -> Result<Vec<u8>, NoResult> {
+    fn content(&self, file: Option<TreeFile>) -> RunResult<Vec<u8>> {
         match file {
             Some(file) if !file.is_submodule() => {
                 Ok(self.objects.expect(file.oid, ObjectKind::Blob)?)
@@ -184,7 +184,7 @@ impl Material {
 
     /// Gives a finding the path that its file has in the repository. Returns whether the file has
     /// the cited line, before or after the change.
-    pub fn locate(&self, finding: &mut Finding) -> Result<bool, NoResult> {
+    pub fn locate(&self, finding: &mut Finding) -> RunResult<bool> {
         let cited = finding.file.trim_start_matches("./");
         let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
         let bare = cited
@@ -211,7 +211,7 @@ impl Material {
         Ok(false)
     }
 
-    fn has_line(&self, file: TreeFile, line: u64) -> Result<bool, NoResult> {
+    fn has_line(&self, file: TreeFile, line: u64) -> RunResult<bool> {
         if line == 1 || size_of(&self.objects, file)? > MOST_BYTES.0 {
             return Ok(true);
         }

@@ -5,6 +5,9 @@ use crate::repo::RepoError;
 
 const NEEDS_LOGIN: &str = "it needs a login or credit";
 
+/// The result of a step of a review.
+pub(crate) type RunResult<T> = Result<T, NoResult>;
+
 /// What to do about a run without a verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reaction {

@@ -3,15 +3,16 @@
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use super::answer::{ANSWER_BYTES, Answer, one_line, schema, signed_text};
-use super::export::Exports;
+use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
-use super::no_result::NoResult;
+use super::no_result::{NoResult, RunResult};
 use super::preset::{Output, without_colours};
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
@@ -65,22 +66,21 @@ struct Workspace {
     root: Scratch,
     files: PathBuf,
     temporary: PathBuf,
+    /// Keeps the proposed files in place, if `files` names them.
+    export: Option<Arc<Export>>,
 }
 
 /// Returns the prompt that a reviewer with these settings would get.
 pub(crate) fn prompt_text(
     settings: &ReviewerSettings,
     assignment: &Assignment,
-) -> std::result::Result<String, NoResult> {
+) -> RunResult<String> {
     let word = (settings.reads_files == Some(true)).then_some("");
     let material = material_for(settings, assignment)?;
-    Ok(settings.prompt(assignment, &material, word)?.text)
+    Ok(Prompt::new(settings, assignment, &material, word)?.text)
 }
 
-fn material_for(
-    settings: &ReviewerSettings,
-    assignment: &Assignment,
-) -> std::result::Result<Material, NoResult> {
+fn material_for(settings: &ReviewerSettings, assignment: &Assignment) -> RunResult<Material> {
     let limit = settings.patch_bytes.unwrap_or(PATCH_BYTES);
     Material::of(&assignment.repo, assignment.from, assignment.to, limit)
 }
@@ -88,19 +88,6 @@ fn material_for(
 impl ReviewerSettings {
     pub fn time_limit(&self) -> Duration {
         Duration::from_secs(self.timeout.map_or(TIMEOUT, u64::from))
-    }
-
-    fn prompt(
-        &self,
-        assignment: &Assignment,
-        material: &Material,
-        word: Option<&str>,
-    ) -> std::result::Result<Prompt, NoResult> {
-        let mut prompt = Prompt::new(assignment, material, word)?;
-        if let Some(prefix) = &self.prompt_prefix {
-            prompt.text.insert_str(0, prefix);
-        }
-        Ok(prompt)
     }
 }
 
@@ -154,109 +141,101 @@ impl Program {
         assignment: &Assignment,
         kept: &Path,
         stop: &AtomicBool,
-    ) -> std::result::Result<Reading, NoResult> {
+    ) -> RunResult<Reading> {
         let material = material_for(&self.settings, assignment)?;
         let mut workspace = self.workspace()?;
-        let own = Exports::default();
-        let exports = if self.is_read_only() {
-            &self.exports
-        } else {
-            &own
-        };
-        let reads_files = self.settings.reads_files == Some(true);
-        let export = exports.of(
-            &material.objects,
-            (assignment.from.filter(|_| reads_files), assignment.to),
-            &self.host.options.scratch,
-            stop,
-        )?;
-        if let Some(files) = &self.settings.own_files {
-            for (path, text) in files {
-                write(&workspace.files.join(path), text)?;
-            }
-        } else {
-            workspace.files.clone_from(&export.files);
-        }
-        let word = reads_files.then_some(&*export.word);
-        let prompt = self.settings.prompt(assignment, &material, word)?;
+        let word = self.provide_files(&mut workspace, &material, stop)?;
+        let prompt = Prompt::new(&self.settings, assignment, &material, word)?;
         let program = self.name_and_version(&workspace, stop);
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
-        let limit = self.settings.time_limit();
         let schema = schema(!assignment.asked.is_empty());
         let words = workspace
             .installation
             .words(self.args(&workspace, &schema)?);
+        let limit = self.settings.time_limit();
         let mut ran = self.run(&workspace, words, Some(input), limit, stop)?;
-        write(
-            &kept.join("output"),
-            [&ran.stdout[..], &ran.stderr].concat(),
-        )?;
-        if ran.is_cut {
-            let cause = format!("it printed more than {OUTPUT_BYTES} bytes");
-            return Err(NoResult::retry(cause));
-        }
+        let printed = [&ran.stdout[..], &ran.stderr].concat();
+        write(&kept.join("output"), printed)?;
         if let Ok(text) = std::str::from_utf8(&ran.stdout) {
             ran.stdout = without_colours(text).into_bytes();
         }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
-        let usage = output.usage();
-        let paid = |failure: NoResult| NoResult {
-            usage: usage.clone(),
-            detail: self.without_secrets(failure.detail),
-            ..failure
-        };
-        if ran.ending != Ending::Status(0) || output.is_error() {
-            return Err(self.with_hint(paid(output.failure(ran.ending)), &workspace));
+        let reading = self.answer(&ran, &output, &workspace).and_then(|bytes| {
+            write(&kept.join("answer"), &bytes)?;
+            let answer = Answer::find(&bytes, &prompt.words)?;
+            let (objects, text) = conclusion(&answer, assignment, &material, &workspace.files)?;
+            let model = output.model().or(self.settings.model.clone());
+            Ok(Reading {
+                verdict: if objects {
+                    Verdict::Reject
+                } else {
+                    Verdict::Approve
+                },
+                text: self.masked(text, &workspace),
+                program,
+                model: model.or(answer.model),
+                prompt: Digest::of(prompt.text.as_bytes()),
+                answer: Digest::of(&bytes),
+                not_read: material.not_read,
+                usage: output.usage(),
+                stands_in_for: None,
+            })
+        });
+        reading.map_err(|failure| self.completed(failure, &output, &workspace))
+    }
+
+    /// Fills the working directory. Returns the word in it, if the answer must repeat one.
+    fn provide_files<'a>(
+        &self,
+        workspace: &'a mut Workspace,
+        material: &Material,
+        stop: &AtomicBool,
+    ) -> RunResult<Option<&'a str>> {
+        if let Some(files) = &self.settings.own_files {
+            for (path, text) in files {
+                write(&workspace.files.join(path), text)?;
+            }
+            return Ok(None);
         }
-        let bytes = if workspace
-            .installation
-            .args
-            .iter()
-            .any(|it| it == ANSWER_FILE)
-        {
+        let reads_files = self.settings.reads_files == Some(true);
+        let commits = (material.from.filter(|_| reads_files), material.to);
+        let exports = if self.is_read_only() {
+            &self.exports
+        } else {
+            &Exports::default()
+        };
+        let export = exports.of(&material.objects, commits, &self.host.options.scratch, stop)?;
+        workspace.files.clone_from(&export.files);
+        let word = &*workspace.export.insert(export).word;
+        Ok(reads_files.then_some(word))
+    }
+
+    /// Returns the answer of a run, from the place that the settings name.
+    fn answer(&self, ran: &Filtered, output: &Output, workspace: &Workspace) -> RunResult<Vec<u8>> {
+        if ran.is_cut {
+            let cause = format!("it printed more than {OUTPUT_BYTES} bytes");
+            return Err(NoResult::retry(cause));
+        }
+        if ran.ending != Ending::Status(0) || output.is_error() {
+            return Err(output.failure(ran.ending));
+        }
+        let bytes = if workspace.installation.args.contains(&ANSWER_FILE.into()) {
             workspace.answer()
         } else if self.settings.answer_at.is_some() {
             output.answer()
         } else {
-            ran.stdout
+            ran.stdout.clone()
         };
-        write(&kept.join("answer"), &bytes)?;
-        let answer = Answer::find(&bytes, &prompt.words).map_err(paid)?;
-        let (objects, text) = if assignment.is_dispute {
-            answer.on_dispute(&assignment.asked).map_err(paid)?
-        } else if answer.contradicts_itself(&assignment.asked) {
-            let cause = "it upholds a blocking finding, and does not report it";
-            return Err(paid(NoResult::retry(cause)));
-        } else {
-            let findings = located_text(&answer, &material, &workspace.files).map_err(paid)?;
-            // The start of the text is shown as the reason of a rejection.
-            let text = format!("{findings}\n{}", answer.fixed(&assignment.asked));
-            (answer.is_blocking(), text.trim_end().to_owned())
-        };
-        Ok(Reading {
-            verdict: if objects {
-                Verdict::Reject
-            } else {
-                Verdict::Approve
-            },
-            text: self.masked(text, &workspace),
-            program,
-            model: output
-                .model()
-                .or(self.settings.model.clone())
-                .or(answer.model),
-            prompt: Digest::of(prompt.text.as_bytes()),
-            answer: Digest::of(&bytes),
-            not_read: material.not_read,
-            usage,
-            stands_in_for: None,
-        })
+        if bytes.trim_ascii().is_empty() && !(ran.stdout.is_empty() && ran.stderr.is_empty()) {
+            return Err(NoResult::retry("its output has no answer"));
+        }
+        Ok(bytes)
     }
 
     /// Finds the program again for each run, because agent programs update themselves.
-    fn workspace(&self) -> std::result::Result<Workspace, NoResult> {
+    fn workspace(&self) -> RunResult<Workspace> {
         let found = Installation::find(&self.settings, &self.base, &self.host, &self.isolation);
         let installation = found.map_err(|it| NoResult::cannot_start().with_detail(it.message))?;
         Ok(Workspace::new(installation, &self.host.options.scratch)?)
@@ -322,7 +301,7 @@ impl Program {
         input: Option<File>,
         time_limit: Duration,
         stop: &AtomicBool,
-    ) -> std::result::Result<Filtered, NoResult> {
+    ) -> RunResult<Filtered> {
         let mut environment = self.environment.clone();
         environment.extend([
             ("HOME".into(), self.home.clone().into()),
@@ -385,8 +364,10 @@ impl Program {
         text
     }
 
-    /// Adds what the owner can do about a failure.
-    fn with_hint(&self, mut failure: NoResult, workspace: &Workspace) -> NoResult {
+    /// Masks the secrets in a failure. Adds the cost of the run, and what the owner can do.
+    fn completed(&self, mut failure: NoResult, output: &Output, workspace: &Workspace) -> NoResult {
+        failure.usage = output.usage();
+        failure.detail = self.without_secrets(failure.detail);
         if failure.needs_login()
             && let Some(args) = &self.settings.login_args
         {
@@ -412,15 +393,23 @@ fn may_be_denied(failure: &NoResult) -> bool {
         || DENIALS.iter().any(|it| failure.detail.contains(it))
 }
 
-/// Returns the text to sign, after comparing each finding's place with the files.
+/// Returns whether an answer objects, and the text to sign. Compares each finding with the files.
 ///
 /// A reviewer that cites what is not there may not have read the change, so it approves nothing.
 /// Its objection stays: a wrong line number does not make a fault go away.
-fn located_text(
+fn conclusion(
     answer: &Answer,
+    assignment: &Assignment,
     material: &Material,
     files: &Path,
-) -> std::result::Result<String, NoResult> {
+) -> RunResult<(bool, String)> {
+    if assignment.is_dispute {
+        return answer.on_dispute(&assignment.asked);
+    }
+    if answer.contradicts_itself(&assignment.asked) {
+        let cause = "it upholds a blocking finding, and does not report it";
+        return Err(NoResult::retry(cause));
+    }
     let mut findings = answer.findings();
     for finding in findings.iter_mut().take(LOCATED) {
         if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
@@ -436,7 +425,10 @@ fn located_text(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
-    Ok(signed_text(&findings, answer.summary.as_deref()))
+    // The start of the text is shown as the reason of a rejection.
+    let start = signed_text(&findings, answer.summary.as_deref());
+    let text = format!("{start}\n{}", answer.fixed(&assignment.asked));
+    Ok((answer.is_blocking(), text.trim_end().to_owned()))
 }
 
 impl Workspace {
@@ -451,6 +443,7 @@ impl Workspace {
             root: Scratch(root),
             files,
             temporary,
+            export: None,
         })
     }
 

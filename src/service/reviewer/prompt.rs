@@ -5,11 +5,14 @@ use std::collections::BTreeSet;
 use super::briefing;
 use super::export::{BASE_DIRECTORY, WORD_FILE, new_word};
 use super::material::Material;
-use super::no_result::NoResult;
+use super::no_result::RunResult;
 use super::reading::Reading;
+use super::settings::ReviewerSettings;
 use crate::charter::MemberName;
 use crate::client::changes::background::Background;
-use crate::client::changes::finding_state::{TrackedFinding, dismissed_findings, findings_of};
+use crate::client::changes::finding_state::{
+    FindingState, TrackedFinding, dismissed_findings, findings_of,
+};
 use crate::client::changes::successor::replaced_changes;
 use crate::client::session::Session;
 use crate::client::{Error, Result};
@@ -204,12 +207,13 @@ impl Prompt {
     /// Writes a prompt with new random words, which no author can know. `in_file` is the word in
     /// [`WORD_FILE`], if the answer must repeat it.
     pub fn new(
+        settings: &ReviewerSettings,
         assignment: &Assignment,
         material: &Material,
         in_file: Option<&str>,
-    ) -> std::result::Result<Self, NoResult> {
+    ) -> RunResult<Self> {
         let [before, after] = [new_word()?, new_word()?];
-        let mut text = INSTRUCTIONS.to_owned();
+        let mut text = settings.prompt_prefix.clone().unwrap_or_default() + INSTRUCTIONS;
         let mut words = vec![before.clone(), after.clone()];
         if let Some(word) = in_file {
             words.push(word.to_owned());

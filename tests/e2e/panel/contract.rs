@@ -154,6 +154,35 @@ fn a_reviewer_that_breaks_the_contract_signs_nothing() {
 }
 
 #[test]
+fn a_program_whose_output_lacks_the_answer_is_not_called_silent() {
+    let panel = Panel::new("");
+    let settings = read(panel.world.path("panel.toml"));
+    let change = panel.propose("code", "fine\n");
+    let text = settings.replace("reads_files", "answer_at = '/text'\nreads_files");
+    std::fs::write(panel.file(), text).unwrap();
+    for script in [r#"echo '{"reason":"length"}'"#, "echo Sorry. >&2"] {
+        panel.before("rev-a", &format!("{script}; exit 0"));
+        let run = review(&panel, &change, &["--unconfined"]);
+        assert!(run.err.contains("its output has no answer"), "{run:?}");
+    }
+}
+
+#[test]
+fn no_proposed_file_is_written_for_a_reviewer_with_own_files() {
+    let panel = Panel::new("");
+    let settings = read(panel.world.path("panel.toml"));
+    // With `renamed-` before it, this name is too long for the file system.
+    let name = format!(".{}", "a".repeat(250));
+    let change = panel.propose_with(&[(&name, "fine\n")], &["-m", "Add"]);
+    let text = settings.replace("reads_files = true", "own_files = { own = '' }");
+    std::fs::write(panel.file(), text).unwrap();
+    panel.before("rev-a", "ls >~/seen");
+    let run = review(&panel, &change, &["--unconfined"]);
+    assert_eq!(run.code, 0, "{run:?}");
+    assert_eq!(read(panel.home("rev-a").join("seen")), "own\n");
+}
+
+#[test]
 fn a_command_of_the_command_line_signs_as_the_member_of_the_clone() {
     let panel = Panel::new("");
     let change = panel.propose("code", "fine");
