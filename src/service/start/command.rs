@@ -212,6 +212,14 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
             .unwrap_or_default(),
     };
     let answer = if view.failure.is_some() || !view.tried.holds() {
+        if !view.created && !view.changes.is_empty() {
+            notes.push(Note::Install(format!(
+                "These changes are in force, although the trial has failed. To go back, run \
+                 `git quorum start` with the earlier values, or undo the changes in {} first.\n{}",
+                quote::path(&view.settings),
+                view.changes.join("\n")
+            )));
+        }
         Answer::no(Code::TrialFailed, view)
     } else {
         Answer::yes(view).next(proposal.map(NextStep::Status))

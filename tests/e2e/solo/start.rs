@@ -244,3 +244,17 @@ fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key(
     assert_eq!(app.ok(&["start"])["tried"]["mirror"]["push"], "possible");
     solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_reviewer_that_fails_its_trial_is_said_to_be_in_force() {
+    let solo = Solo::new();
+    let failed = solo.app.run(&solo.start_args(&["--reviewer=a=false"]));
+    for words in ["are in force", "| - reviewers.a.command", "To go back"] {
+        assert!(failed.err.contains(words), "{failed:?}");
+    }
+    let back = solo
+        .app
+        .run(&solo.start_args(&["--reviewer=a=../review.sh"]));
+    assert!(back.code == 0 && !back.err.contains("in force"), "{back:?}");
+}
