@@ -1,10 +1,11 @@
 //! Commenting on a proposal. Unlike a review, a comment has no verdict.
 
+use super::finding_state::dismissed_findings;
 use super::response::ProposalAnswer;
 use crate::client::answer::Answer;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
-use crate::client::{Code, NextStep};
+use crate::client::{Code, NextStep, Note};
 use crate::ledger::{Comment, Statement};
 
 /// Adds a comment and pushes. Repeating the last comment on a proposal adds nothing.
@@ -28,10 +29,24 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
         return Err(Error::new(Code::BadInput, "The comment is blank.").next(next));
     }
     if !repeats_last_comment(writer, &comment) {
-        writer.append(vec![Statement::Comment(comment)], None)?;
+        writer.append(vec![Statement::Comment(comment.clone())], None)?;
     }
     writer.finish(&[])?;
-    ProposalAnswer::of(writer, id)
+    let mut answer = ProposalAnswer::of(writer, id)?;
+    let session = writer.session();
+    for line in comment.text.lines() {
+        let words = line.split(':').next().unwrap_or_default();
+        if let Some(("dismiss" | "Dismiss", finding)) = words.trim_start().split_once(' ')
+            && let dismissed = dismissed_findings(&session.loaded.tally, session.charter()?.1)
+            && dismissed.iter().all(|it| it.id != finding.trim_end())
+        {
+            answer.notes.push(Note::Install(format!(
+                "{words:?} dismisses nothing. Only an owner dismisses a finding, with an unindented \
+                 line `dismiss ID: WHY` on its change. For the ids: git quorum next"
+            )));
+        }
+    }
+    Ok(answer)
 }
 
 /// Whether the last comment on the proposal is this one, by this member.

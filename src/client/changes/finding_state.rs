@@ -122,11 +122,8 @@ impl TrackedFinding {
         self.state == FindingState::Open && !self.finding.blocking
     }
 
-    pub fn is_open_objection(&self) -> bool {
-        self.state == FindingState::Open && self.finding.blocking
-    }
-
     /// Returns whether a commit still has the finding's line, with the one before and the one after.
+    /// A line past the end of the file is one that the change has removed. It must still be gone.
     pub fn has_lines_in(&self, session: &Session, commit: Oid) -> Result<bool> {
         let (objects, path) = (session.loaded.objects(), self.finding.file.as_bytes());
         let change = session.loaded.tally.ref_change(self.change);
@@ -138,23 +135,29 @@ impl TrackedFinding {
         {
             (old, new, _) if old == new => return Ok(true),
             (Some(old), Some(new), Some(line)) if old.is_regular() && new.is_regular() => (
-                old.oid,
-                new.oid,
+                objects.expect(old.oid, ObjectKind::Blob)?,
+                objects.expect(new.oid, ObjectKind::Blob)?,
                 usize::try_from(line).unwrap_or(usize::MAX),
             ),
             _ => return Ok(false),
         };
-        let old = objects.expect(old, ObjectKind::Blob)?;
-        let new = objects.expect(new, ObjectKind::Blob)?;
+        let is_removed = line > old.split_inclusive(|it| *it == b'\n').count();
         let [old, new] = [&old, &new].map(|text| Vec::from_iter(text.split(|it| *it == b'\n')));
-        // A finding may cite a line that the change has removed from the end.
-        let line = line.min(old.len());
-        let around = old.get(line.saturating_sub(2)..old.len().min(line.saturating_add(1)));
         // The same lines may stand elsewhere in the file too.
-        let count = |text: &[&[u8]], lines: &[_]| {
+        let count = |text: &[&[u8]], lines: &[&[u8]]| {
             text.windows(lines.len()).filter(|it| *it == lines).count()
         };
-        Ok(around.is_some_and(|it| !it.is_empty() && count(&new, it) >= count(&old, it)))
+        if is_removed
+            && let Some(from) = change.and_then(|it| it.from)
+            && objects.contains(from)?
+            && let Some(file) = objects.entry_at(from, path)?.filter(|it| it.is_regular())
+        {
+            let base = objects.expect(file.oid, ObjectKind::Blob)?;
+            let removed = base.split(|it| *it == b'\n').nth(line - 1);
+            return Ok(removed.is_none_or(|it| count(&new, &[it]) <= count(&old, &[it])));
+        }
+        let around = old.get(line.saturating_sub(2)..old.len().min(line.saturating_add(1)));
+        Ok(is_removed || around.is_some_and(|it| count(&new, it) >= count(&old, it)))
     }
 
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {

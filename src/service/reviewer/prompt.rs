@@ -93,7 +93,7 @@ impl Assignment {
                 .iter()
                 .flat_map(|it| findings_of(tally, charter, *it)),
         );
-        open.retain(TrackedFinding::is_open_objection);
+        open.retain(|it| it.state == FindingState::Open);
         let dismissed = assignment.dismissed(session, earlier)?;
         // A change that comes again has the same findings, perhaps at other lines.
         let gist = |it: &TrackedFinding| {
@@ -104,7 +104,8 @@ impl Assignment {
             )
         };
         let mut named = BTreeSet::from_iter(dismissed.iter().map(gist));
-        open.retain(|it| named.insert(gist(it)));
+        // The newest version comes first, so a note hides the blocking finding that it has lowered.
+        open.retain(|it| named.insert(gist(it)) && it.finding.blocking);
         let mut text = briefing::findings(briefing::EARLIER, &open);
         let first = session.change_id(id);
         let versions = Vec::from_iter(replaced_changes(tally, first));

@@ -19,6 +19,12 @@ case $prompt in *"Findings to judge"*) findings=; esac
 }
 "#;
 
+/// Returns the line that dismisses a finding of `a`.
+fn dismissal_of(finding: &str) -> String {
+    let digest = git_quorum::id::Digest::of(format!("a\n{finding}").as_bytes());
+    format!("dismiss {:.8}", digest.to_string())
+}
+
 impl Solo {
     /// Returns a panel in which only `a` objects to a bug.
     fn with_one_objector() -> Self {
@@ -45,6 +51,20 @@ impl Solo {
         let hint = command_in(&objected, "git quorum comment");
         self.works(&hint.replace("WHY", "'Trust me.'"));
         hint.split(' ').nth(3).unwrap().to_owned()
+    }
+
+    /// Lets `a` report one finding in `code`.
+    fn a_finds(&self, blocking: bool, line: u8, what: &str) {
+        let finding =
+            format!(r#"{{"blocking":{blocking},"file":"code","line":{line},"what":"{what}"}}"#);
+        self.put("a", "before", &format!("findings='{finding}'\n{JUDGE}"));
+    }
+
+    /// Edits `code` with `sed`, and proposes that. Returns the change, to which `a` objects.
+    fn objected_edit(&self, edit: &str) -> String {
+        self.works(&format!("sed -i '{edit}' code && git commit -qam Edit"));
+        let objected = self.sh("git quorum propose --wait").out;
+        objected.split_once("a objects to ").unwrap().1[..12].to_owned()
     }
 
     fn as_owner(&self, args: &[&str]) {
@@ -157,6 +177,61 @@ fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
     assert!(!prompt.contains("# Earlier findings"), "{prompt}");
     assert_has(&prompt, "code:8: Lost.");
     assert_has(&prompt, "readme:1: Stale.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_dismissal_of_a_removed_line_lasts_until_that_line_is_back() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
+    solo.app.ok(&["propose", "--wait"]);
+    solo.a_finds(true, 8, "Lost.");
+    let change = solo.objected_edit("6,8d");
+    let dismissal = dismissal_of("blocking: code:8: Lost.");
+    solo.as_owner(&["comment", &change, "-m", &dismissal]);
+    solo.a_finds(true, 1, "Other.");
+    for (edit, is_named) in [("s/5/five/", true), ("3a 8", false)] {
+        solo.objected_edit(edit);
+        assert_eq!(solo.prompt_of("b").contains("Lost."), is_named, "{edit}");
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_dismissal_without_effect_says_so() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "fine\n");
+    solo.a_finds(true, 1, "Wrong.");
+    let change = solo.objected_edit("1a more");
+    let right = dismissal_of("blocking: code:1: Wrong.");
+    let owner = format!("--as owner --key {}", solo.owner_key);
+    for (text, signer, has_effect) in [
+        ("dismiss deadbeef: Fine.", &*owner, false),
+        (&right[..12], &owner, false),
+        (&format!("  {right}"), &owner, false),
+        (&right, "", false),
+        (&right, &owner, true),
+    ] {
+        let told = solo.works(&format!("git quorum comment {change} -m '{text}' {signer}"));
+        assert_eq!(told.contains("dismisses nothing"), !has_effect, "{told}");
+    }
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_finding_that_its_reviewer_lowers_to_a_note_is_in_the_prompt_once() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "fine\n");
+    solo.a_finds(true, 1, "Slow.");
+    solo.objected_edit("1a more");
+    let both = r#"findings='{"blocking":false,"file":"code","line":2,"what":"Slow."},
+        {"blocking":true,"file":"code","line":1,"what":"New."}'"#;
+    solo.put("a", "before", &format!("{both}\n{JUDGE}"));
+    solo.objected_edit("1i first");
+    solo.objected_edit("1i second");
+    let prompt = solo.prompt_of("a");
+    assert_has(&prompt, "note: code:2: Slow.");
+    assert!(!prompt.contains("blocking: code:1: Slow."), "{prompt}");
 }
 
 #[test]
