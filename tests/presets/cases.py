@@ -578,8 +578,8 @@ class Llm(Cases):
         return ["llm", "--no-stream"]
 
     def test_a_model_that_it_does_not_know_needs_the_person(self) -> None:
-        self.write_panel(self.mock(), model="made-up")
-        self.assert_no_result(NO_MODEL, "made-up")
+        self.write_panel(self.mock(), model="other-model")
+        self.assert_no_result(NO_MODEL, "other-model")
 
     def test_the_hinted_login_stays_in_the_home(self) -> None:
         api = self.mock()
