@@ -43,8 +43,8 @@ impl Program {
     /// Prefers the program beside this one: it has the same version, and clients often pass on
     /// a short `PATH`.
     pub fn find(clone: &Path) -> Self {
-        let name = format!("git-quorum{}", env::consts::EXE_SUFFIX);
-        let path = match env::current_exe().map(|own| own.with_file_name(&name)) {
+        let name = "git-quorum";
+        let path = match env::current_exe().map(|own| own.with_file_name(name)) {
             Ok(beside) if beside.is_file() => beside,
             _ => name.into(),
         };

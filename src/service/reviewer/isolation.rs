@@ -87,7 +87,6 @@ pub(crate) fn prepare_home(home: &Path, variables: &mut [(OsString, OsString)]) 
         }
     }
     // A login without `CLAUDE_CONFIG_DIR` keeps its API key outside of that directory.
-    #[cfg(unix)]
     if home.join(".claude.json").is_file() {
         // This fails if the new file exists. After any other failure, the reviewer asks for a login.
         let _ = std::os::unix::fs::symlink("../.claude.json", home.join(".claude/.claude.json"));
@@ -244,7 +243,6 @@ mod tests {
     }
 
     #[test]
-    #[cfg(unix)]
     fn an_earlier_login_of_claude_is_found_and_replaces_no_later_one() {
         let home = tempfile::tempdir().unwrap();
         let [old, new] = [".claude.json", ".claude/.claude.json"].map(|it| home.path().join(it));

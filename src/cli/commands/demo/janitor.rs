@@ -2,6 +2,7 @@
 //! second process of this program waits until the first one has ended. Then it removes the directory.
 
 use std::io::{self, Read as _};
+use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -12,31 +13,18 @@ pub const PREFIX: &str = "git-quorum-demo-";
 /// A file that marks the directory as one of a demonstration.
 const MARK: &str = "gitconfig";
 
-/// The process that removes the directory.
-pub struct Janitor(Child);
-
-impl Janitor {
-    /// Starts the process for this directory.
-    pub fn start(program: &Path, directory: &Path) -> io::Result<Janitor> {
-        let mut command = Command::new(program);
-        command
-            .args(["demo", "--sweep"])
-            .arg(directory)
-            .current_dir(std::env::temp_dir());
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
+/// Starts the process for a directory. Waiting for it closes its input, so it then removes that.
+pub fn start(program: &Path, directory: &Path) -> io::Result<Child> {
+    Command::new(program)
+        .args(["demo", "--sweep"])
+        .arg(directory)
+        .current_dir(std::env::temp_dir())
+        .stdin(Stdio::piped())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null())
         // In its own process group, the process survives an interrupt from the terminal.
-        std::os::unix::process::CommandExt::process_group(&mut command, 0);
-        command.spawn().map(Janitor)
-    }
-
-    /// Lets the process remove the directory, and waits until it has ended.
-    pub fn finish(mut self) -> io::Result<()> {
-        drop(self.0.stdin.take());
-        self.0.wait().map(drop)
-    }
+        .process_group(0)
+        .spawn()
 }
 
 /// Waits for the end of standard input, and removes the directory. The input ends together with the

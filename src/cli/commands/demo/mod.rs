@@ -20,7 +20,6 @@ use serde_json::{Map, Value, json};
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, Reply, environment, shell};
 use crate::quote::shell_word;
-use janitor::Janitor;
 use play::Play;
 use stage::{Stage, failed};
 
@@ -102,17 +101,17 @@ fn on_stage<T>(keep: bool, story: impl FnOnce(&mut Play) -> T) -> Result<(Play, 
     directory.disable_cleanup(keep);
     // Git and the program show paths without symbolic links in them.
     let stage = Stage::set(directory.path().canonicalize().map_err(no_directory)?)?;
-    let janitor = (!keep).then(|| Janitor::start(&stage.program, &stage.directory));
+    let janitor = (!keep).then(|| janitor::start(&stage.program, &stage.directory));
     let janitor = janitor.transpose().map_err(no_directory)?;
     let mut play = Play {
         stage,
         steps: Vec::new(),
     };
     let played = story(&mut play);
-    if let Some(janitor) = janitor {
+    if let Some(mut janitor) = janitor {
         directory
             .close()
-            .and_then(|()| janitor.finish())
+            .and_then(|()| janitor.wait())
             .map_err(|e| failed(format!("the directory stays behind: {e}")))?;
     }
     Ok((play, played))

@@ -15,13 +15,7 @@ pub const SERVER: &str = "server.git";
 /// The only variables of the caller's environment that are passed on. Programs need them to run.
 const INHERITED_VARIABLES: &[&str] = &[
     "PATH",
-    "PATHEXT",
-    "SYSTEMROOT",
-    "WINDIR",
-    "COMSPEC",
     "TMPDIR",
-    "TEMP",
-    "TMP",
     "LD_LIBRARY_PATH",
     // The formats of new repositories. The story is the same in all of them.
     "GIT_DEFAULT_HASH",
