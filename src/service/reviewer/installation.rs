@@ -42,6 +42,9 @@ impl Installation {
             if (index == 0 || arg.contains(['.', '/'])) && file.is_file() {
                 args.push(file.clone().into());
                 files.push(file);
+            } else if is_script_name(arg) && arg.starts_with('~') {
+                let message = format!("No shell expands the ~ in {}.", quote::line(arg));
+                return Err(not_found(message));
             } else if is_script_name(arg) {
                 return Err(not_found(format!("{} does not exist.", quote::path(&file))));
             } else {
@@ -164,9 +167,20 @@ fn not_found(message: String) -> Error {
     Error::new(Code::BadConfig, message).remedied(Some(remedy.to_owned()))
 }
 
-#[cfg(all(test, unix))]
+#[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_tilde_in_an_argument_is_named_as_the_cause() {
+        let words = Words {
+            program: "/bin/sh".to_owned(),
+            args: vec!["~/review.sh".to_owned()],
+        };
+        let found = Installation::of(&words, Path::new("/"), &Host::with_variables(&[]));
+        let message = found.unwrap_err().message;
+        assert_eq!(message, "No shell expands the ~ in ~/review.sh.");
+    }
 
     #[test]
     fn a_program_of_a_virtual_environment_reads_its_packages_and_its_python() {
