@@ -192,7 +192,8 @@ fn a_required_check_that_cannot_run_is_a_finding_with_a_remedy() {
 
     // The program that the hooks call is gone, so the server refuses every push.
     let program = site.path("program");
-    std::fs::copy(env!("CARGO_BIN_EXE_git-quorum"), &program).unwrap();
+    let content = std::fs::read(env!("CARGO_BIN_EXE_git-quorum")).unwrap();
+    crate::world::write_program(&program, content);
     site.shell(&site.server(), "../program install --server");
     assert_eq!(examine(&site).code, 0);
     std::fs::remove_file(&program).unwrap();

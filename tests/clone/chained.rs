@@ -41,7 +41,8 @@ fn hooks_of_others_get_all_that_git_sends(git: &Git) {
             install(&seat, &hooks);
         } else {
             for (name, path) in &hooks {
-                std::fs::copy(path, seat.dir.join(".git/hooks").join(name)).unwrap();
+                let hook = seat.dir.join(".git/hooks").join(name);
+                crate::world::write_program(&hook, std::fs::read(path).unwrap());
             }
         }
         let seat = seat

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use crate::comfort::{PROGRAM, finished, install, with_path};
-use crate::world::{Seat, World};
+use crate::world::{Seat, World, write_program};
 
 fn seat(world: &std::sync::Arc<World>) -> Seat {
     world.git(&world.path(""), &["init", "-q", "seat"]);
@@ -103,7 +103,10 @@ fn git_quorum_help_opens_the_page_after_man_install() {
     let world = World::new();
     let (prefix, here) = (world.path("cargo"), world.path(""));
     std::fs::create_dir_all(prefix.join("bin")).unwrap();
-    std::fs::copy(PROGRAM, prefix.join("bin/git-quorum")).unwrap();
+    write_program(
+        &prefix.join("bin/git-quorum"),
+        std::fs::read(PROGRAM).unwrap(),
+    );
     let run = |with_it: bool| {
         let mut program = world.command(prefix.join("bin/git-quorum"), &here);
         if with_it {
@@ -145,7 +148,10 @@ fn who_has_no_pages_learns_how_to_read_the_help() {
     let world = World::new();
     let prefix = world.path("cargo");
     std::fs::create_dir_all(prefix.join("bin")).unwrap();
-    std::fs::copy(PROGRAM, prefix.join("bin/git-quorum")).unwrap();
+    write_program(
+        &prefix.join("bin/git-quorum"),
+        std::fs::read(PROGRAM).unwrap(),
+    );
     let shown = |line: &str| {
         let mut terminal = world.command("script", &world.path(""));
         with_path(&mut terminal, &prefix);

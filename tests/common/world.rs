@@ -120,10 +120,7 @@ impl World {
 
     /// Writes an executable shell script.
     pub fn script(&self, path: impl AsRef<Path>, body: &str) {
-        use std::os::unix::fs::PermissionsExt as _;
-        let path = self.dir.path().join(path);
-        std::fs::write(&path, format!("#!/bin/sh\n{body}\n")).unwrap();
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
+        write_program(&self.dir.path().join(path), format!("#!/bin/sh\n{body}\n"));
     }
 
     /// Returns the environment of all machines. It has nothing of the user's but the places of
@@ -864,4 +861,19 @@ impl Team {
             members,
         )
     }
+}
+
+/// Writes an executable file, and returns when it can run.
+///
+/// A child that another test starts meanwhile inherits the open file until it executes its program.
+/// So long, the system refuses to run this one: "Text file busy". The child inherits the lock too.
+pub fn write_program(path: &Path, content: impl AsRef<[u8]>) {
+    use std::io::Write as _;
+    use std::os::unix::fs::PermissionsExt as _;
+    let mut file = std::fs::File::create(path).unwrap();
+    file.lock().unwrap();
+    file.write_all(content.as_ref()).unwrap();
+    drop(file);
+    std::fs::File::open(path).unwrap().lock_shared().unwrap();
+    std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o755)).unwrap();
 }

@@ -179,7 +179,7 @@ impl Bench {
     pub fn put(&self, path: impl AsRef<Path>, text: &str, mode: u32) {
         let path = self.dir.join(path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(&path, text).unwrap();
+        crate::world::write_program(&path, text);
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode)).unwrap();
     }
 

@@ -97,7 +97,8 @@ fn links_programs_and_scripts_in_other_languages_run_where_they_are() {
         check(&bench, &["post-commit", "pre-push"]);
 
         std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();
-        std::fs::copy("/bin/true", bench.git_dir().join("hooks/pre-push")).unwrap();
+        let binary = std::fs::read("/bin/true").unwrap();
+        crate::world::write_program(&bench.git_dir().join("hooks/pre-push"), binary);
         check(&bench, &["post-commit"]);
 
         std::fs::remove_file(bench.git_dir().join("hooks/pre-push")).unwrap();

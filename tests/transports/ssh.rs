@@ -1,8 +1,7 @@
 //! ssh with an sshd of the test on the loopback interface. Each key runs one command: the script of
 //! `docs/server/`, or git-shell.
 
-use std::fs::Permissions;
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Arc;
@@ -169,8 +168,7 @@ fn git_only(world: &World) -> String {
         &format!("PATH='{}'", std::env::var("PATH").unwrap()),
     );
     assert_ne!(script, SCRIPT);
-    std::fs::write(&path, script).unwrap();
-    std::fs::set_permissions(&path, Permissions::from_mode(0o755)).unwrap();
+    crate::world::write_program(&path, script);
     format!("{} {}", path.display(), world.path("server.git").display())
 }
 
