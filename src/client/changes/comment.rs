@@ -34,17 +34,23 @@ pub fn comment(writer: &mut Writer, comment: Comment) -> Result<Answer<ProposalA
     writer.finish(&[])?;
     let mut answer = ProposalAnswer::of(writer, id)?;
     let session = writer.session();
+    let mut asked = Vec::new();
     for line in comment.text.lines() {
+        // Looser than `Mark::parse`, which takes a line with a wrong id for plain text.
         let words = line.split(':').next().unwrap_or_default();
-        if let Some(("dismiss" | "Dismiss", finding)) = words.trim_start().split_once(' ')
-            && let dismissed = dismissed_findings(&session.loaded.tally, session.charter()?.1)
-            && dismissed.iter().all(|it| it.id != finding.trim_end())
-        {
-            answer.notes.push(Note::Install(format!(
-                "{words:?} dismisses nothing. Only an owner dismisses a finding, with an unindented \
-                 line `dismiss ID: WHY` on its change. For the ids: git quorum next"
-            )));
+        if let Some(("dismiss" | "Dismiss", finding)) = words.trim_start().split_once(' ') {
+            asked.push((words, finding.trim_end()));
         }
+    }
+    if !asked.is_empty() {
+        let dismissed = dismissed_findings(&session.loaded.tally, session.charter()?.1);
+        asked.retain(|(_, finding)| dismissed.iter().all(|it| it.id != *finding));
+    }
+    for (words, _) in asked {
+        answer.notes.push(Note::Install(format!(
+            "{words:?} dismisses nothing. Only an owner dismisses a finding, with an unindented \
+             line `dismiss ID: WHY` on its change. For the ids: git quorum next"
+        )));
     }
     Ok(answer)
 }
