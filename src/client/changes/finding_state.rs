@@ -143,10 +143,6 @@ impl TrackedFinding {
         };
         let is_removed = line > old.split_inclusive(|it| *it == b'\n').count();
         let [old, new] = [&old, &new].map(|text| Vec::from_iter(text.split(|it| *it == b'\n')));
-        // The same lines may stand elsewhere in the file too.
-        let count = |text: &[&[u8]], lines: &[&[u8]]| {
-            text.windows(lines.len()).filter(|it| *it == lines).count()
-        };
         if is_removed
             && let Some(from) = change.and_then(|it| it.from)
             && objects.contains(from)?
@@ -239,6 +235,11 @@ pub(crate) fn findings_of(tally: &Tally, charter: &Charter, id: EntryId) -> Vec<
 fn is_unquoted(text: &str, id: &str) -> bool {
     let mut lines = text.split("```").step_by(2).flat_map(str::lines);
     lines.any(|it| !it.starts_with([' ', '\t']) && Mark::parse(it).is_some_and(|it| it.1 == id))
+}
+
+/// Counts the places of some lines in a text. The lines of a finding may stand elsewhere too.
+fn count(text: &[&[u8]], lines: &[&[u8]]) -> usize {
+    text.windows(lines.len()).filter(|it| *it == lines).count()
 }
 
 /// Returns every finding that an owner has dismissed.

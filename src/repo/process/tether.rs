@@ -65,9 +65,8 @@ impl Tether {
         Ok((leader, Self(shell)))
     }
 
-    /// Ends the processes, and waits for that.
+    /// Ends the processes, and waits for that. `Child::wait` first closes the shell's pipe.
     pub fn cut(&mut self) -> io::Result<()> {
-        drop(self.0.stdin.take());
         self.0.wait().map(drop)
     }
 }

@@ -200,7 +200,8 @@ impl Program {
             return Ok(None);
         }
         let reads_files = self.settings.reads_files == Some(true);
-        let commits = (material.from.filter(|_| reads_files), material.to);
+        let base = if reads_files { material.from } else { None };
+        let commits = (base, material.to);
         let exports = if self.is_read_only() {
             &self.exports
         } else {

@@ -1,7 +1,16 @@
 //! What the clone refuses leaves her work whole, and its hints are true.
 
+use super::Solo;
 use super::habits::{assert_has, command_in, started_after};
 use crate::world::id;
+
+/// Returns a protected clone whose `pre-push` hook is a link to her script `.git/mine`.
+fn started_with_linked_hook(body: &str) -> Solo {
+    started_after(&format!(
+        "printf '#!/bin/sh\\n{body}\\n' >.git/mine && chmod +x .git/mine && \
+         ln -sf ../mine .git/hooks/pre-push"
+    ))
+}
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
@@ -289,10 +298,7 @@ fn a_new_title_replaces_that_of_an_open_squash_and_harms_no_other_change() {
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
-    let solo = started_after(
-        "printf '#!/bin/sh\\necho Mine >&2; exit 1\\n' >.git/mine && chmod +x .git/mine && \
-         ln -sf ../mine .git/hooks/pre-push",
-    );
+    let solo = started_with_linked_hook("echo Mine >&2; exit 1");
     let refusal = solo.sh(
         "cp -a . ../moved && rm -r .git/mine .git/quorum/hooks && cd ../moved && \
          git quorum install && git push origin HEAD:refs/heads/topic",
@@ -303,10 +309,7 @@ fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
-    let solo = started_after(
-        "printf '#!/bin/sh\\n! grep refs/heads/private >&2\\n' >.git/mine && chmod +x .git/mine && \
-         ln -sf ../mine .git/hooks/pre-push",
-    );
+    let solo = started_with_linked_hook("! grep refs/heads/private >&2");
     for name in ["public", "private"] {
         solo.works(&format!(
             "git switch -qc {name} main && touch {name} && git add {name} && git commit -qm {name}"
