@@ -1,7 +1,6 @@
-//! Creates a bare repository, and lets `git http-backend` answer requests for it.
+//! Creates a bare repository, and lets Git answer requests of smart HTTP for it (gitprotocol-http).
 
-use std::fs::File;
-use std::io::{self, BufRead as _, BufReader, Write};
+use std::io::{self, Read, Write};
 use std::path::Path;
 use std::process::Child;
 
@@ -21,25 +20,28 @@ pub(crate) struct HttpCall {
     pub service: GitService,
     /// The header `Git-Protocol`.
     pub protocol: Option<String>,
-    pub is_gzip: bool,
     /// `None` asks for the list of refs.
-    pub body: Option<File>,
+    pub body: Option<Box<dyn Read + Send>>,
 }
 
-/// A `git http-backend` that has its request.
-pub(crate) struct RunningCall(Child);
+/// A Git process that has its request.
+pub(crate) struct RunningCall {
+    child: Child,
+    /// What comes before its output.
+    preamble: String,
+}
 
 impl GitService {
     pub fn named(name: &str) -> Option<Self> {
         [Self::Fetch, Self::Push]
             .into_iter()
-            .find(|service| service.name() == name)
+            .find(|service| name.strip_prefix("git-") == Some(service.command()))
     }
 
-    fn name(self) -> &'static str {
+    fn command(self) -> &'static str {
         match self {
-            Self::Fetch => "git-upload-pack",
-            Self::Push => "git-receive-pack",
+            Self::Fetch => "upload-pack",
+            Self::Push => "receive-pack",
         }
     }
 
@@ -57,23 +59,18 @@ impl GitService {
 impl HttpCall {
     /// Starts the answer. No text of the client becomes a path.
     pub fn start(self, env: &Environment, git_dir: &Path) -> Result<RunningCall, GitError> {
-        let name = self.service.name();
-        let (method, path) = match self.body {
-            Some(_) => ("POST", format!("/{name}")),
-            None => ("GET", "/info/refs".to_owned()),
-        };
-        let encoding = if self.is_gzip { "gzip" } else { "" };
-        let mut child = GitCommand::new(env, git_dir, "http-backend")
-            .env("GIT_PROJECT_ROOT", git_dir)
-            .env("GIT_HTTP_EXPORT_ALL", "1")
+        let name = self.service.command();
+        let mut command = GitCommand::new(env, git_dir, name)
             .env("GIT_PROTOCOL", self.protocol.unwrap_or_default())
             .env("REMOTE_USER", "author")
-            .env("REQUEST_METHOD", method)
-            .env("PATH_INFO", path)
-            .env("QUERY_STRING", format!("service={name}"))
-            .env("CONTENT_TYPE", format!("application/x-{name}-request"))
-            .env("HTTP_CONTENT_ENCODING", encoding)
-            .start()?;
+            .arg("--stateless-rpc");
+        let mut preamble = String::new();
+        if self.body.is_none() {
+            let line = format!("# service=git-{name}\n");
+            preamble = format!("{:04x}{line}0000", line.len() + 4);
+            command = command.arg("--advertise-refs");
+        }
+        let mut child = command.arg(".").start()?;
         let (input, errors) = (child.stdin.take(), child.stderr.take());
         // Git reports its failures to the client.
         std::thread::spawn(move || {
@@ -84,21 +81,17 @@ impl HttpCall {
                 let _ = io::copy(&mut errors, &mut io::sink());
             }
         });
-        Ok(RunningCall(child))
+        Ok(RunningCall { child, preamble })
     }
 }
 
 impl RunningCall {
     /// Copies the body of the answer. If the client leaves, Git still finishes a push.
     pub fn copy_to(mut self, to: &mut dyn Write) {
-        let Some(output) = self.0.stdout.take() else {
+        let Some(output) = self.child.stdout.take() else {
             return;
         };
-        let mut output = BufReader::with_capacity(1 << 16, output);
-        let mut header = String::new();
-        while output.read_line(&mut header).is_ok() && !header.trim_end().is_empty() {
-            header.clear();
-        }
+        let mut output = self.preamble.as_bytes().chain(output);
         if io::copy(&mut output, to).is_err() {
             let _ = io::copy(&mut output, &mut io::sink());
         }
@@ -108,7 +101,7 @@ impl RunningCall {
 impl Drop for RunningCall {
     fn drop(&mut self) {
         // This only collects the process. Git has reported to the client.
-        let _ = self.0.wait();
+        let _ = self.child.wait();
     }
 }
 

@@ -73,7 +73,9 @@ impl Repo {
         if let Some((name, opened)) = self.local_remote.as_deref()
             && name == remote
         {
-            let all = opened.list(&[])?;
+            let starts = prefixes(patterns).into_iter();
+            let directories = starts.filter_map(|it| Some(it.rsplit_once('/')?.0));
+            let all = opened.list(&Vec::from_iter(directories))?;
             return Ok(named(&all, patterns)
                 .map(|(name, oid)| (name.clone(), *oid))
                 .collect());
@@ -84,6 +86,8 @@ impl Repo {
         let mut polls = memory.lock();
         if let Some(last) = &polls.last
             && !polls.lacks_prefixes
+            // The user's own service has no other refs, so a probe would save nothing.
+            && !self.is_service(remote)?
             && last.remote == remote
             && last.patterns == patterns
         {

@@ -21,6 +21,8 @@ impl Repo {
         }
         if self.bare {
             settings.push(("receive.advertisePushOptions", "true"));
+            // The panel's upkeep packs the objects, so no push has to wait for `git gc`.
+            settings.push(("receive.autoGc", "false"));
             // Otherwise one malformed object would get in, and stop the fetches of every clone.
             if self.is_on("fetch.fsckObjects")? {
                 settings.push(("receive.fsckObjects", "true"));

@@ -1,8 +1,10 @@
-//! Serves the repositories of panels by Git's smart HTTP. `git http-backend` speaks the protocol.
+//! Serves the repositories of panels by Git's smart HTTP. Git speaks the protocol.
 //! This file decides who may ask, and which refs a clone may push.
 
 use std::fs::File;
-use std::io::{BufReader, Seek as _};
+use std::io::{BufReader, Read as _, Seek as _};
+
+use flate2::read::GzDecoder;
 
 use crate::gate::clone::POLL_HEADER;
 use crate::gate::pkt_line;
@@ -49,8 +51,6 @@ pub(super) fn respond(
     let mut call = HttpCall {
         service,
         protocol: request.header("git-protocol").map(str::to_owned),
-        // Git compresses only fetches. The refs of a compressed push could not be read here.
-        is_gzip: service == GitService::Fetch && request.header("content-encoding") == Some("gzip"),
         body: None,
     };
     if has_body {
@@ -64,7 +64,11 @@ pub(super) fn respond(
             check_push(&panel, &LedgerRefs::of(ledger), &mut body)?;
         }
         body.rewind().map_err(failed)?;
-        call.body = Some(body);
+        call.body = Some(match (service, request.header("content-encoding")) {
+            // Git compresses only fetches. The refs of a compressed push could not be checked.
+            (GitService::Fetch, Some("gzip")) => Box::new(GzDecoder::new(body).take(limit)),
+            _ => Box::new(body),
+        });
     }
     let content_type = service.content_type(has_body);
     let running = call.start(git, &panel.repository()).map_err(failed)?;

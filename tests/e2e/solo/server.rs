@@ -131,3 +131,22 @@ fn it_listens_on_loopback_only_and_takes_a_large_push() {
     solo.app.ok(&["propose", "--wait"]);
     assert!(solo.has("photo.png"));
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn each_version_of_the_protocol_is_served_and_so_is_a_compressed_request() {
+    let solo = Solo::new();
+    for version in 0..=2 {
+        let listed = solo.works(&format!(
+            "git -c protocol.version={version} ls-remote quorum"
+        ));
+        assert!(listed.contains(&solo.main()), "{listed}");
+    }
+    // Git compresses a request of more than a kilobyte.
+    let name = "long/".repeat(300);
+    let trace = solo.works(&format!(
+        "GIT_TRACE_CURL=1 git fetch quorum main:copy 'refs/{name}*:refs/none/*'"
+    ));
+    assert!(trace.contains("Content-Encoding: gzip"), "{trace}");
+    assert_eq!(solo.app.git(&["rev-parse", "copy"]), solo.main());
+}
