@@ -17,6 +17,7 @@ use crate::consensus::Tally;
 use crate::id::{Digest, EntryId, Oid};
 use crate::ledger::{Statement, Verdict};
 use crate::repo::ObjectKind;
+use crate::store::charter_in_force;
 
 /// What has become of a finding. The later variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -240,6 +241,13 @@ fn is_unquoted(text: &str, id: &str) -> bool {
 /// Counts the places of some lines in a text. The lines of a finding may stand elsewhere too.
 fn count(text: &[&[u8]], lines: &[&[u8]]) -> usize {
     text.windows(lines.len()).filter(|it| *it == lines).count()
+}
+
+/// Returns the findings of one change that an owner has dismissed.
+pub(super) fn dismissed_in(tally: &Tally, id: EntryId) -> Vec<Finding> {
+    let mut all = charter_in_force(tally).map_or_else(Vec::new, |it| findings_of(tally, it, id));
+    all.retain(|it| it.state == FindingState::Dismissed);
+    all.into_iter().map(|it| it.finding).collect()
 }
 
 /// Returns every finding that an owner has dismissed.

@@ -13,6 +13,9 @@ use crate::ledger::{Review, Statement, Verdict};
 const BLOCKING: &str = "blocking: ";
 const NOTE: &str = "note: ";
 
+/// How many lines apart two findings may be that describe one fault in other words.
+const NEARBY: u64 = 3;
+
 /// Something that a reviewer found in a file. Its texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
@@ -39,6 +42,12 @@ pub struct SignedFinding {
 }
 
 impl Finding {
+    /// Returns whether this finding has the file of an earlier one, and its words or its place.
+    pub(crate) fn may_repeat(&self, earlier: &Self) -> bool {
+        let distance = self.line.unwrap_or(0).abs_diff(earlier.line.unwrap_or(0));
+        self.file == earlier.file && (self.what == earlier.what || distance <= NEARBY)
+    }
+
     /// Parses a line that [`Display`](std::fmt::Display) wrote. Returns `None` for any other line.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let blocking = text.starts_with(BLOCKING);

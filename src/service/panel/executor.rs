@@ -112,7 +112,7 @@ impl<'a> Panel<'a> {
             }
         }
         let mut first_export = None;
-        if let Some(program) = programs.values().find(|it| it.is_read_only()).cloned()
+        if let Some(program) = programs.values().find(|it| it.shares_exports()).cloned()
             && let Some(main) = main_branch(&session)?
         {
             let repo = repo.clone();

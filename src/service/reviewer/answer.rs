@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
 
 use super::no_result::{NoResult, RunResult};
 use crate::client::changes::finding_state::Mark;
@@ -40,7 +41,8 @@ pub(super) fn schema(has_judgements: bool) -> String {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub(super) struct Answer {
     words: Vec<String>,
-    pub summary: Option<String>,
+    #[serde(default, deserialize_with = "prose")]
+    pub summary: String,
     findings: Vec<RawFinding>,
     judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
@@ -52,9 +54,11 @@ struct RawFinding {
     blocking: bool,
     file: Option<String>,
     /// Models also write `"7"` and `"7-9"`.
-    line: Option<serde_json::Value>,
+    line: Option<Value>,
+    #[serde(deserialize_with = "prose")]
     what: String,
-    when: Option<String>,
+    #[serde(default, deserialize_with = "prose")]
+    when: String,
 }
 
 /// Whether an earlier finding still holds.
@@ -62,7 +66,8 @@ struct RawFinding {
 struct Judgement {
     id: String,
     holds: bool,
-    why: Option<String>,
+    #[serde(default, deserialize_with = "prose")]
+    why: String,
 }
 
 impl Answer {
@@ -130,7 +135,7 @@ impl Answer {
         let (mut findings, mut seen) = (Vec::new(), BTreeSet::new());
         for raw in &self.findings {
             let mut what = one_line(&raw.what);
-            let when = one_line(raw.when.as_deref().unwrap_or_default());
+            let when = one_line(&raw.when);
             if !when.is_empty() {
                 what = format!("{what} When: {when}");
             }
@@ -153,13 +158,12 @@ impl Answer {
         let own = all
             .filter(|it| it.id.contains(id))
             .max_by_key(|it| it.holds)?;
-        Some((own.holds, one_line(own.why.as_deref().unwrap_or_default())))
+        Some((own.holds, one_line(&own.why)))
     }
 
-    /// Returns whether an approval says that one of these blocking findings still holds.
-    pub fn contradicts_itself(&self, ids: &[String]) -> bool {
-        let mut judgements = ids.iter().filter_map(|id| self.judgement(id));
-        !self.is_blocking() && judgements.any(|(holds, _)| holds)
+    /// Returns whether the answer says that an earlier finding still holds.
+    pub fn upholds(&self, id: &str) -> bool {
+        self.judgement(id).is_some_and(|(holds, _)| holds)
     }
 
     /// Returns a line for each of these findings that no longer holds.
@@ -187,8 +191,22 @@ impl Answer {
     }
 }
 
+/// Reads a text on which no verdict depends. Models also write a list, an object or `null` there.
+fn prose<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    Value::deserialize(from).map(text_of)
+}
+
+fn text_of(value: Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text,
+        Value::Array(items) => Vec::from_iter(items.into_iter().map(text_of)).join("; "),
+        other => other.to_string(),
+    }
+}
+
 /// Returns the number with which a value begins. `None` stands for the whole file.
-fn line_number(value: &serde_json::Value) -> Option<u64> {
+fn line_number(value: &Value) -> Option<u64> {
     let text = value.to_string();
     let digits = text
         .trim_start_matches(['"', '[', 'L'])
@@ -211,7 +229,7 @@ fn objects(text: &str) -> Vec<(String, &str)> {
         };
         let rest = flat.get(start + lead.len()..).unwrap_or_default();
         let is_introduced = lead.trim_end().ends_with(':') || lead.contains("```");
-        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<serde_json::Value>();
+        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
         if (is_introduced || lead.trim().is_empty())
             && let Some(Ok(_)) = values.next()
             && let Some(object) = rest.get(..values.byte_offset())
@@ -236,7 +254,7 @@ pub(super) fn one_line(text: &str) -> String {
 }
 
 /// Returns the text of a review: the findings that fit, and the summary.
-pub(super) fn signed_text(findings: &[Finding], summary: Option<&str>) -> String {
+pub(super) fn signed_text(findings: &[Finding], summary: &str) -> String {
     let mut text = String::new();
     for (index, finding) in findings.iter().enumerate() {
         let mut printable = finding.clone();
@@ -248,7 +266,7 @@ pub(super) fn signed_text(findings: &[Finding], summary: Option<&str>) -> String
         }
         text += &line;
     }
-    format!("{text}checked: {}", one_line(summary.unwrap_or_default()))
+    format!("{text}checked: {}", one_line(summary))
 }
 
 /// Returns whether [`signed_text`] has left findings out.
@@ -261,7 +279,7 @@ pub(crate) fn is_cut(text: &str) -> bool {
 /// `None` if it is no result. For the fuzzer.
 pub fn signed_text_of(output: &[u8], words: &[String]) -> Option<(bool, String)> {
     let answer = Answer::find(output, words).ok()?;
-    let text = signed_text(&answer.findings(), answer.summary.as_deref());
+    let text = signed_text(&answer.findings(), &answer.summary);
     Some((answer.is_blocking(), text))
 }
 
@@ -426,22 +444,19 @@ mod tests {
     }
 
     #[test]
-    fn an_approval_cannot_uphold_a_blocking_finding() {
-        for (answer, holds, is_void) in [
-            (FINE, true, true),
-            (FINE, false, false),
-            (FAULT, true, false),
-        ] {
-            let start = format!(r#"{{"judgements":[{{"id":"0000000a","holds":{holds}}}],"#);
-            let answer = Answer::find(answer.replacen('{', &start, 1).as_bytes(), &[]).unwrap();
-            assert_eq!(answer.contradicts_itself(&["0000000a".to_owned()]), is_void);
-        }
+    fn a_list_or_an_object_in_place_of_a_text_voids_no_review() {
+        let output = FAULT
+            .replace(r#""No input.""#, r#"["No input","No file"]"#)
+            .replace(r#""s""#, r#"{"read":2}"#);
+        let (is_blocking, text) = read(output).unwrap();
+        assert!(is_blocking && text.contains("When: No input; No file\n"));
+        assert!(text.ends_with(r#"checked: {"read":2}"#));
     }
 
     #[test]
     fn the_schema_requires_judgements_only_if_they_are_asked_for() {
         for is_asked in [false, true] {
-            let schema: serde_json::Value = serde_json::from_str(&schema(is_asked)).unwrap();
+            let schema: Value = serde_json::from_str(&schema(is_asked)).unwrap();
             let required = schema["required"].as_array().unwrap();
             assert_eq!(required.contains(&"judgements".into()), is_asked);
             assert_eq!(

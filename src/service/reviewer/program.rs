@@ -119,8 +119,12 @@ impl Program {
     }
 
     /// Returns whether the confinement keeps it from writing its working directory.
-    pub fn is_read_only(&self) -> bool {
+    fn is_read_only(&self) -> bool {
         self.settings.read_only == Some(true) && self.isolation.is_confined()
+    }
+
+    pub fn shares_exports(&self) -> bool {
+        self.is_read_only() && self.settings.own_files.is_none()
     }
 
     /// Writes the shared export of a commit, so that the next review needs only a difference.
@@ -202,7 +206,7 @@ impl Program {
         let reads_files = self.settings.reads_files == Some(true);
         let base = if reads_files { material.from } else { None };
         let commits = (base, material.to);
-        let exports = if self.is_read_only() {
+        let exports = if self.shares_exports() {
             &self.exports
         } else {
             &Exports::default()
@@ -404,10 +408,11 @@ fn conclusion(
     material: &Material,
     files: &Path,
 ) -> RunResult<(bool, String)> {
+    let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
     if assignment.is_dispute {
-        return answer.on_dispute(&assignment.asked);
+        return answer.on_dispute(&ids);
     }
-    if answer.contradicts_itself(&assignment.asked) {
+    if !answer.is_blocking() && ids.iter().any(|id| answer.upholds(id)) {
         let cause = "it upholds a blocking finding, and does not report it";
         return Err(NoResult::retry(cause));
     }
@@ -426,9 +431,14 @@ fn conclusion(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
+    for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
+        if !findings.iter().any(|it| it.may_repeat(&earlier.finding)) {
+            findings.insert(0, earlier.finding.clone());
+        }
+    }
     // The start of the text is shown as the reason of a rejection.
-    let start = signed_text(&findings, answer.summary.as_deref());
-    let text = format!("{start}\n{}", answer.fixed(&assignment.asked));
+    let start = signed_text(&findings, &answer.summary);
+    let text = format!("{start}\n{}", answer.fixed(&ids));
     Ok((answer.is_blocking(), text.trim_end().to_owned()))
 }
 

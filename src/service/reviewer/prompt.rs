@@ -51,8 +51,8 @@ pub(crate) struct Assignment {
     background: Vec<String>,
     /// The sections about findings and earlier versions.
     briefing: String,
-    /// The ids of the findings on which the reviewer's judgement counts.
-    pub(super) asked: Vec<String>,
+    /// The findings on which the reviewer's judgement counts.
+    pub(super) asked: Vec<TrackedFinding>,
     pub(super) is_dispute: bool,
 }
 
@@ -128,7 +128,7 @@ impl Assignment {
             text += &briefing::undone(session, oldest, first).unwrap_or_default();
         }
         assignment.briefing = text;
-        assignment.asked = open.into_iter().map(|it| it.id).collect();
+        assignment.asked = open;
         Ok(assignment)
     }
 
@@ -136,7 +136,7 @@ impl Assignment {
         let findings = briefing::findings(briefing::DISPUTED, &dispute.findings);
         Ok(Self {
             briefing: findings + JUDGEMENTS + &briefing::section(briefing::REPLY, &dispute.reply),
-            asked: dispute.findings.iter().map(|it| it.id.clone()).collect(),
+            asked: dispute.findings.clone(),
             is_dispute: true,
             ..Self::bare(session, id)?
         })

@@ -420,3 +420,45 @@ fn an_error_that_quotes_a_secret_is_masked() {
     let failed = solo.app.run(&solo.start_args(&[]));
     assert_has(&(failed.out + &failed.err), "Bad header ***");
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
+    solo.a_finds(true, 1, "Old.");
+    solo.objected_edit("s/3/three/");
+    solo.put("a", "holds", "true");
+    solo.a_finds(true, 8, "New.");
+    let change = solo.objected_edit("s/4/four/");
+    assert_has(&solo.sh("git quorum propose --wait").out, "code:1 Old.");
+
+    let old = dismissal_of("blocking: code:1: Old.");
+    solo.as_owner(&["comment", &change, "-m", &old]);
+    let objected = solo.sh("git quorum propose --wait").out;
+    assert_has(&objected, "code:1 (dismissed by the owner) Old.");
+    let tasks = solo.sh("git quorum next --json").out.replace(' ', "");
+    assert_has(&tasks, r#""what":"New.""#);
+    assert!(!tasks.contains(r#""what":"Old.""#), "{tasks}");
+
+    let new = dismissal_of("blocking: code:8: New.");
+    solo.as_owner(&["comment", &change, "-m", &new]);
+    solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
+    assert_has(&solo.app.run(&["next"]).out, "--override");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_approval_cannot_uphold_a_blocking_finding() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "bug\n1\n");
+    solo.objected_edit("s/1/one/");
+    solo.put("a", "holds", "true");
+    solo.put("a", "lenient", "");
+    solo.app.commit("code", "bug\n2\n");
+    solo.wait(|| {
+        let pending = solo.sh("git quorum propose --wait --timeout 1").out;
+        pending.contains("it upholds a blocking finding")
+    });
+    assert!(!solo.has("code"));
+}

@@ -5,6 +5,7 @@ use super::disputes;
 use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{Planning, ReviewId};
 use super::situation::Situation;
+use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::notices::is_disputed;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Rejection;
@@ -50,6 +51,8 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     }
     if rejection.versions >= VERSIONS {
         planning.leave_to_owner(&first.member, id, &too_many_versions());
+    } else if is_dismissed(planning.situation, rejection) {
+        planning.leave_to_owner(&first.member, id, "all blocking findings are dismissed");
     } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
         // A further rejection would make a hearing useless.
         && !(is_reading && planning.roster.hears_disputes)
@@ -57,4 +60,14 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     {
         planning.leave_to_owner(&review.member, id, &why);
     }
+}
+
+/// Returns whether a change has blocking findings, and the owner has dismissed them all.
+fn is_dismissed(situation: &Situation<'_>, rejection: &Rejection) -> bool {
+    let mut findings = findings_of(situation.tally, situation.charter, rejection.change);
+    findings.retain(|it| it.finding.blocking);
+    !findings.is_empty()
+        && findings
+            .iter()
+            .all(|it| it.state == FindingState::Dismissed)
 }
