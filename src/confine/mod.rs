@@ -31,6 +31,7 @@ pub(crate) use error::ConfineError;
 pub(crate) use holds::Holds;
 use paths::{Secrets, absolute, resolve};
 use policy::Restrictions;
+pub(crate) use policy::split;
 use readable::Defaults;
 pub(crate) use readable::MANAGERS;
 

@@ -16,7 +16,7 @@ use super::runner;
 use super::start_error::StartError;
 use super::tether::Tether;
 use crate::id::Digest;
-use crate::{interrupt, quote};
+use crate::{confine, interrupt, quote};
 
 /// How often a silent command is looked at.
 const LOOK: Duration = Duration::from_millis(100);
@@ -122,6 +122,7 @@ impl Launch<'_> {
         let program = words.first().cloned().unwrap_or_default();
         let mut variables = self.request.environment.clone();
         variables.retain(|(name, _)| !leads_to_key(name));
+        let words = &defer_loader_paths(words, &mut variables);
         let mut command = Command::new(&program);
         command
             .args(words.iter().skip(1))
@@ -195,6 +196,31 @@ impl Launch<'_> {
         }
         Err(StartError::of_runner(&program, why))
     }
+}
+
+/// Moves the variables with a relative path for the dynamic loader into the words, after those of a
+/// runner or the confinement. These start among the proposed files, and would load a library from there.
+fn defer_loader_paths(
+    words: &[OsString],
+    variables: &mut Vec<(OsString, OsString)>,
+) -> Vec<OsString> {
+    let Some((prefix, command)) = runner::split(words).or(confine::split(words)) else {
+        return words.to_vec();
+    };
+    let mut deferred = prefix.to_vec();
+    for (name, value) in variables.extract_if(.., |it| is_relative_for_loader(it)) {
+        deferred.extend(["/usr/bin/env".into(), [name, value].join(OsStr::new("="))]);
+    }
+    [&deferred, command].concat()
+}
+
+/// An empty entry, as in `/opt/lib:`, stands for the working directory.
+fn is_relative_for_loader((name, value): &(OsString, OsString)) -> bool {
+    let mut entries = value.as_encoded_bytes().split(|it| b":; ".contains(it));
+    matches!(
+        name.to_str(),
+        Some("LD_LIBRARY_PATH" | "LD_PRELOAD" | "LD_AUDIT")
+    ) && entries.any(|it| !it.starts_with(b"/"))
 }
 
 fn leads_to_key(name: &OsStr) -> bool {

@@ -48,3 +48,13 @@ fn a_reviewer_can_run_the_tools_in_its_package() {
         .script("package/bin/main", r#"exec "${0%/*}/../tools/judge""#);
     solo.start(&["--reviewer=a=../package/bin/main"]);
 }
+
+#[test]
+#[cfg_attr(not(has_landlock), ignore = "needs Landlock")]
+fn no_proposed_library_is_loaded_before_the_confinement_holds() {
+    let solo = Solo::unstarted();
+    // The helper needs this library, and the shell does not.
+    solo.app.commit("libgcc_s.so.1", "no library\n");
+    let check = "--check=test $LD_LIBRARY_PATH = /opt/lib:";
+    solo.start(&[PANEL[0], check, "--env=LD_LIBRARY_PATH=/opt/lib:"]);
+}
