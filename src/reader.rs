@@ -155,6 +155,11 @@ pub fn to_text(name: &str, bytes: &[u8]) -> Result<String, ReadError> {
     Ok(text)
 }
 
+/// The same as [`to_text`], except that it replaces the bytes that are no text.
+pub(crate) fn to_text_lossy(bytes: &[u8]) -> String {
+    to_text("", bytes).unwrap_or_else(|_| String::from_utf8_lossy(bytes).into())
+}
+
 /// Returns the error for a problem that follows the text `before`.
 fn not_text(name: &str, before: &str, problem: NotText) -> ReadError {
     ReadError::NotText {

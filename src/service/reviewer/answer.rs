@@ -10,7 +10,7 @@ use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::Finding;
 use crate::client::excerpt::clipped;
 use crate::quote;
-use crate::reader::to_text;
+use crate::reader::to_text_lossy;
 
 /// The largest answer, in bytes.
 pub(super) const ANSWER_BYTES: usize = 1 << 20;
@@ -80,7 +80,7 @@ impl Answer {
             let cause = format!("its answer has more than {ANSWER_BYTES} bytes");
             return Err(NoResult::retry(cause));
         }
-        let text = to_text("", output).unwrap_or_else(|_| String::from_utf8_lossy(output).into());
+        let text = to_text_lossy(output);
         let mut failure = NoResult::retry(match text.trim() {
             "" => "it printed nothing",
             _ => "it printed no JSON object with `words`, or cut it off",
@@ -215,7 +215,8 @@ fn line_number(value: &Value) -> Option<u64> {
     digits.parse().ok().filter(|line| *line > 0)
 }
 
-/// Returns each JSON object that begins a line or follows an introduction, and the text after it.
+/// Returns each JSON object that begins a line or follows an introduction or another such object, and
+/// the text after it.
 fn objects(text: &str) -> Vec<(String, &str)> {
     // Models break lines inside strings. A space is valid there, and keeps all positions.
     let flat = text.replace(['\n', '\r', '\t'], " ");
@@ -230,11 +231,12 @@ fn objects(text: &str) -> Vec<(String, &str)> {
         let rest = flat.get(start + lead.len()..).unwrap_or_default();
         let is_introduced = lead.trim_end().ends_with(':') || lead.contains("```");
         let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
-        if (is_introduced || lead.trim().is_empty())
-            && let Some(Ok(_)) = values.next()
-            && let Some(object) = rest.get(..values.byte_offset())
+        while (is_introduced || lead.trim().is_empty())
+            && let begin = values.byte_offset()
+            && let Some(Ok(Value::Object(_))) = values.next()
+            && let Some(object) = rest.get(begin..values.byte_offset())
         {
-            end = start + lead.len() + object.len();
+            end = start + lead.len() + values.byte_offset();
             found.push((object.to_owned(), text.get(end..).unwrap_or_default()));
         }
     }
@@ -321,6 +323,7 @@ mod tests {
             format!("\u{feff}{FINE}\n{FINE}").into_bytes(),
             format!("Here is my review: {FINE}\nThe words were w1 and w2.").into_bytes(),
             format!("```json {FINE}```").into_bytes(),
+            format!("{FINE}{FINE}").into_bytes(),
             FINE.replace("All of", "All\nof").into_bytes(),
             [b"caf\xe9\n", FINE.as_bytes()].concat(),
             utf16.flat_map(u16::to_le_bytes).collect(),

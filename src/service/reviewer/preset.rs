@@ -66,7 +66,8 @@ pub(super) struct Output<'a> {
     settings: &'a ReviewerSettings,
     /// The lines of its standard output that have a wanted field, the last one first.
     values: Vec<Value>,
-    stderr: String,
+    /// Its standard error, and any plain text that it has printed in place of JSON.
+    plain: String,
 }
 
 impl<'a> Output<'a> {
@@ -93,10 +94,14 @@ impl<'a> Output<'a> {
                 }
             }
         }
+        let mut plain = String::from_utf8_lossy(stderr).into_owned();
+        if settings.error_at.is_some() && !stdout.contains(&b'{') {
+            plain += &String::from_utf8_lossy(stdout);
+        }
         Self {
             settings,
             values,
-            stderr: String::from_utf8_lossy(stderr).into(),
+            plain,
         }
     }
 
@@ -126,13 +131,13 @@ impl<'a> Output<'a> {
 
     /// Returns the tokens as the program reports them, and its cost as `cost_usd`.
     pub fn usage(&self) -> Option<Value> {
-        let mut usage = self.at(self.settings.usage_at.as_ref())?.clone();
-        if let (Value::Object(fields), Some(cost)) =
-            (&mut usage, self.at(self.settings.cost_at.as_ref()))
+        let mut usage = self.at(self.settings.usage_at.as_ref()).cloned();
+        if let Some(cost) = self.at(self.settings.cost_at.as_ref())
+            && let Value::Object(fields) = usage.get_or_insert(serde_json::json!({}))
         {
             fields.insert("cost_usd".to_owned(), cost.clone());
         }
-        Some(usage)
+        usage
     }
 
     /// Returns whether the program says that it has failed. Some do so with the status 0.
@@ -150,7 +155,7 @@ impl<'a> Output<'a> {
         let messages = pointers.filter_map(|pointer| self.at(Some(pointer))?.as_str());
         let mut errors = Vec::from_iter(messages).join("\n");
         if errors.trim().is_empty() {
-            errors.clone_from(&self.stderr);
+            errors.clone_from(&self.plain);
         }
         let says =
             |texts: &Option<Vec<String>>| texts.iter().flatten().any(|it| errors.contains(it));
@@ -162,12 +167,14 @@ impl<'a> Output<'a> {
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
                 NoResult::login()
             }
-            _ if says(&self.settings.model_errors) => {
-                NoResult::new(Reaction::TellPerson, "its model is unknown or retired")
-            }
+            _ if says(&self.settings.model_errors) => NoResult::new(
+                Reaction::TellPerson,
+                "its model is unknown or retired, or needs a newer program",
+            ),
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
             }
+            Ending::Status(0) => NoResult::retry("its output has no answer"),
             Ending::Status(125..=127) => NoResult::cannot_start(),
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
             Ending::Killed => NoResult::retry("a signal ended it"),
@@ -175,14 +182,6 @@ impl<'a> Output<'a> {
         let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
         failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
     }
-}
-
-/// Removes the sequences for colours and modes, which some programs print without a terminal.
-pub(super) fn without_colours(text: &str) -> String {
-    let mut parts = text.split("\u{1b}[");
-    let first = parts.next().unwrap_or_default().to_owned();
-    let rests = parts.filter_map(|it| it.split_once(|c| matches!(c, '@'..='~')));
-    rests.fold(first, |plain, (_, rest)| plain + rest)
 }
 
 #[cfg(test)]
@@ -239,6 +238,15 @@ mod tests {
     }
 
     #[test]
+    fn plain_text_in_place_of_json_is_an_error_and_a_cost_needs_no_tokens() {
+        let plain = failure("codex", b"You've hit your usage limit.", "");
+        assert_eq!(plain.reaction, Reaction::WaitForQuota);
+        let settings = preset("claude");
+        let output = Output::new(&settings, br#"{"total_cost_usd":2}"#, b"");
+        assert_eq!(output.usage(), Some(json!({"cost_usd": 2})));
+    }
+
+    #[test]
     fn one_value_that_spans_lines_has_answer_and_models() {
         let settings = preset("gemini");
         let value = json!({"response": "{}", "stats": {"models": {"a": {}, "b": {}}}});
@@ -290,6 +298,7 @@ mod tests {
         for (name, text) in [
             ("claude", "There's an issue with the selected model (x)."),
             ("codex", of_openai),
+            ("codex", "The 'x' model requires a newer version of Codex."),
             ("copilot", "Model 'x' not found on provider at y."),
             ("gemini", "models/x is not found for API version v1beta."),
             ("llm", "Error: 'Unknown model: x'"),

@@ -13,16 +13,17 @@ use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
-use super::preset::{Output, without_colours};
+use super::preset::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;
 use crate::client::file::directory_of;
-use crate::client::runtime::jobs::secrets;
+use crate::client::runtime::jobs::{is_name_of_secret, masked, secrets};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::ledger::Verdict;
 use crate::quote;
+use crate::reader::{read_bytes, to_text_lossy};
 use crate::repo::{Ending, Filtered, IsolatedCommand, Repo, Scratch};
 
 /// How many seconds a review may take by default.
@@ -42,6 +43,9 @@ const LOCATED: usize = 1000;
 
 /// What programs print when the confinement denies a file, on Linux and on macOS.
 const DENIALS: [&str; 3] = ["Permission denied", "EACCES", "Operation not permitted"];
+
+/// The bytes of the shortest value that counts as an API key.
+const SHORTEST_KEY: usize = 10;
 
 const ANSWER_FILE: &str = "{answer_file}";
 
@@ -160,11 +164,10 @@ impl Program {
             .words(self.args(&workspace, &schema)?);
         let limit = self.settings.time_limit();
         let mut ran = self.run(&workspace, words, Some(input), limit, stop)?;
+        ran.stdout = self.without_keys(&ran.stdout);
+        ran.stderr = self.without_keys(&ran.stderr);
         let printed = [&ran.stdout[..], &ran.stderr].concat();
         write(&kept.join("output"), printed)?;
-        if let Ok(text) = std::str::from_utf8(&ran.stdout) {
-            ran.stdout = without_colours(text).into_bytes();
-        }
         let output = Output::new(&self.settings, &ran.stdout, &ran.stderr);
         let reading = self.answer(&ran, &output, &workspace).and_then(|bytes| {
             write(&kept.join("answer"), &bytes)?;
@@ -177,7 +180,7 @@ impl Program {
                 } else {
                     Verdict::Approve
                 },
-                text: self.masked(text, &workspace),
+                text: self.for_ledger(text, &workspace),
                 program,
                 model: model.or(answer.model),
                 prompt: Digest::of(prompt.text.as_bytes()),
@@ -227,14 +230,14 @@ impl Program {
             return Err(output.failure(ran.ending));
         }
         let bytes = if workspace.installation.args.contains(&ANSWER_FILE.into()) {
-            workspace.answer()
+            self.without_keys(&workspace.answer())
         } else if self.settings.answer_at.is_some() {
             output.answer()
         } else {
             ran.stdout.clone()
         };
         if bytes.trim_ascii().is_empty() && !(ran.stdout.is_empty() && ran.stderr.is_empty()) {
-            return Err(NoResult::retry("its output has no answer"));
+            return Err(output.failure(ran.ending));
         }
         Ok(bytes)
     }
@@ -349,7 +352,7 @@ impl Program {
     }
 
     /// Removes the values of variables and the paths of this machine. The ledger keeps a text for ever.
-    fn masked(&self, mut text: String, workspace: &Workspace) -> String {
+    fn for_ledger(&self, mut text: String, workspace: &Workspace) -> String {
         let paths = [
             (&*workspace.files, "."),
             (directory_of(&workspace.files), ".."),
@@ -359,20 +362,23 @@ impl Program {
         for (path, short) in paths {
             text = text.replace(&*path.to_string_lossy(), short);
         }
-        self.without_secrets(text)
+        masked(&text, &secrets(&self.environment))
     }
 
-    fn without_secrets(&self, mut text: String) -> String {
-        for secret in secrets(&self.environment) {
-            text = text.replace(&secret, "***");
-        }
-        text
+    /// Removes colours and API keys before an output is kept or cut. Other values are masked later,
+    /// because a short one can be a part of the JSON.
+    fn without_keys(&self, output: &[u8]) -> Vec<u8> {
+        let mut keys = self.environment.clone();
+        keys.retain(|(name, _)| is_name_of_secret(&name.to_string_lossy()));
+        let mut values = secrets(&keys);
+        values.retain(|value| value.len() >= SHORTEST_KEY);
+        masked(&to_text_lossy(output), &values).into_bytes()
     }
 
     /// Masks the secrets in a failure. Adds the cost of the run, and what the owner can do.
     fn completed(&self, mut failure: NoResult, output: &Output, workspace: &Workspace) -> NoResult {
         failure.usage = output.usage();
-        failure.detail = self.without_secrets(failure.detail);
+        failure.detail = masked(&failure.detail, &secrets(&self.environment));
         if failure.needs_login()
             && let Some(args) = &self.settings.login_args
         {
@@ -467,9 +473,7 @@ impl Workspace {
     fn answer(&self) -> Vec<u8> {
         let path = self.answer_file();
         match path.symlink_metadata() {
-            Ok(file) if file.is_file() => {
-                crate::reader::read_bytes(&path, ANSWER_BYTES).unwrap_or_default()
-            }
+            Ok(file) if file.is_file() => read_bytes(&path, ANSWER_BYTES).unwrap_or_default(),
             _ => Vec::new(),
         }
     }

@@ -98,6 +98,8 @@ reviewer_settings! {
     secrets: BTreeMap<String, PathBuf>,
     /// The variable with an API key, which replaces a login.
     api_key_variable: String,
+    /// The variable whose value `start` offers if that one is not set.
+    api_key_fallback: String,
     /// More paths that the confined program may read.
     read: Vec<PathBuf>,
     /// What `{sandbox}` stands for.

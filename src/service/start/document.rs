@@ -20,7 +20,7 @@ use crate::client::{Code, Error, Result, parse_name};
 use crate::quote;
 use crate::service::panel::check_settings;
 use crate::service::reviewer::preset::presets;
-use crate::service::reviewer::settings::Words;
+use crate::service::reviewer::settings::{ReviewerSettings, Words};
 use crate::service::state::PanelHome;
 
 const FIRST_LINES: &str = "\
@@ -118,7 +118,7 @@ impl Document {
     fn set_reviewer(&mut self, site: &Site<'_>, text: &str, directory: &Path) -> Result<()> {
         let (name, line) = text.split_once('=').unzip();
         let name = parse_name(name.unwrap_or(text))?;
-        let old_key = self.api_key_variable(name.as_str())?;
+        let old_key = self.preset_of(name.as_str())?.api_key_variable;
         let table = self.table(&["reviewers", name.as_str()])?;
         let is_new = table.is_empty();
         table.entry("key").or_insert(value(format!("keys/{name}")));
@@ -134,7 +134,7 @@ impl Document {
                 table.remove("model");
             }
         }
-        let has_other_key = self.api_key_variable(name.as_str())? != old_key;
+        let has_other_key = self.preset_of(name.as_str())?.api_key_variable != old_key;
         if has_other_key && let Some(old_key) = old_key {
             self.remove_secret(name.as_str(), &old_key)?;
         }
@@ -144,12 +144,12 @@ impl Document {
         Ok(())
     }
 
-    /// Returns the variable in which a reviewer's preset expects an API key.
-    fn api_key_variable(&mut self, reviewer: &str) -> Result<Option<String>> {
+    /// Returns a reviewer's preset, which is empty if it has none.
+    fn preset_of(&mut self, reviewer: &str) -> Result<ReviewerSettings> {
         let table = self.table(&["reviewers", reviewer])?;
         let preset = table.get("preset").and_then(Item::as_str);
         let row = presets()?.remove(preset.unwrap_or(reviewer));
-        Ok(row.and_then(|it| it.api_key_variable))
+        Ok(row.unwrap_or_default())
     }
 
     fn remove_secret(&mut self, reviewer: &str, name: &str) -> Result<()> {
@@ -163,11 +163,16 @@ impl Document {
     /// Lets the owner choose between the API key of her shell and a login. A key is billed by use, so
     /// it is never taken without a question.
     fn offer_api_key(&mut self, site: &Site<'_>, reviewer: &str) -> Result<()> {
-        let (Some(name), Some(person)) = (self.api_key_variable(reviewer)?, site.person) else {
+        let preset = self.preset_of(reviewer)?;
+        let (Some(name), Some(person)) = (preset.api_key_variable, site.person) else {
             return Ok(());
         };
         self.remove_secret(reviewer, &name)?;
-        let key = site.host.variable(&name).unwrap_or_default();
+        let source = match &preset.api_key_fallback {
+            Some(other) if site.host.variable(&name).is_none_or(|it| it.is_empty()) => other,
+            _ => &name,
+        };
+        let key = site.host.variable(source).unwrap_or_default();
         let key = key.as_encoded_bytes().trim_ascii();
         if key.is_empty() {
             return Ok(());
@@ -179,7 +184,7 @@ impl Document {
             ));
         }
         let question =
-            format!("Let {reviewer} use a copy of your {name}, in place of a login? [y/N] ");
+            format!("Let {reviewer} use a copy of your {source}, in place of a login? [y/N] ");
         if require_yes(&person.ask(&[], &question)?).is_ok() {
             let copy = copy_of_value(site, &name, key)?;
             let secrets = self.table(&["reviewers", reviewer, "secrets"])?;

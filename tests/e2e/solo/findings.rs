@@ -419,6 +419,15 @@ fn an_error_that_quotes_a_secret_is_masked() {
     solo.put("a", "before", "echo \"Bad header $API_KEY\" >&2; exit 1");
     let failed = solo.app.run(&solo.start_args(&[]));
     assert_has(&(failed.out + &failed.err), "Bad header ***");
+    let kept = fs::read_to_string(solo.panel().join("trials/a/output")).unwrap();
+    assert_eq!(kept, "Bad header ***\n");
+
+    // A finding is cut after 1,000 bytes, which is inside the key.
+    let finding = r#"{"blocking":true,"file":"code","what":"'$(printf %0990d 0)$API_KEY'"}"#;
+    solo.put("a", "before", &format!("findings='{finding}'"));
+    solo.start(&[]);
+    solo.write("code", "fine\n");
+    assert_has(&solo.sh("git quorum propose --wait").out, "000***");
 }
 
 #[test]

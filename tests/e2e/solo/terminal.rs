@@ -209,7 +209,7 @@ fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
 
     // The tests must not find the key.
     let check = format!("! grep -rqs made-up-[k]ey {}", solo.home().display());
-    let start = "env CODEX_API_KEY=made-up-key git quorum start --port 0 --reviewer codex";
+    let start = "env OPENAI_API_KEY=made-up-key git quorum start --port 0 --reviewer codex";
     let answers = [
         ("in place of a login? [y/N] ", "y"),
         ("New passphrase: ", "sesame"),

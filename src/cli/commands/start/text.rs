@@ -188,7 +188,9 @@ pub(super) fn hint(view: &Started) -> String {
     let settings = quote::shell_path(&view.settings);
     let mut reviewers = view.tried.reviewers.iter();
     if let Some((name, _)) = reviewers.find(|(_, it)| matches!(it, Trial::NeedsLogin { .. })) {
-        format!("log it in, or let it use an API key that is set: git quorum start --login {name}")
+        format!(
+            "log it in, or let it use an API key that is set (on a terminal, without --owner-key): git quorum start --login {name}"
+        )
     } else if let Some(cause) = &view.cause {
         cause.cure.clone()
     } else if view.tried.checks.values().any(|it| *it != Trial::Passed) {

@@ -335,7 +335,7 @@ pub(crate) fn is_name_of_secret(name: &str) -> bool {
 }
 
 /// Returns an output without colors and secrets. A color could split a secret.
-fn masked(output: &str, secrets: &[String]) -> String {
+pub(crate) fn masked(output: &str, secrets: &[String]) -> String {
     let mut text = without_colors(output);
     for secret in secrets {
         text = text.replace(secret, "***");

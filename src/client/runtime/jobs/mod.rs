@@ -22,7 +22,7 @@ pub(crate) use confined::refuse_runner;
 pub(crate) use due::{CheckId, has_reported};
 pub(crate) use extra_files::ExtraFiles;
 pub(crate) use job::{Alarm, Job};
-pub(crate) use log::{Logs, RunLog, is_name_of_secret, secrets, without_colors};
+pub(crate) use log::{Logs, RunLog, is_name_of_secret, masked, secrets, without_colors};
 pub(crate) use trial::try_confined;
 pub use trial::{Switched, Trial, Tried, checkout, try_proposal};
 pub use tried_review::{TriedReview, review_after_trial};

@@ -67,6 +67,20 @@ fn no_line_of_the_author_or_of_another_reviewer_settles_a_finding() {
 }
 
 #[test]
+fn a_change_goes_to_the_owner_once_she_has_dismissed_each_blocking_finding() {
+    let mut world = panel_without_tests(2);
+    let id = world.propose("ann", Quality::Buggy);
+    world.run_for(minutes(5));
+    for finding in world.findings(id) {
+        assert_eq!(world.settle(id), Fate::Rejected);
+        world.comment(OWNER, id, &format!("dismiss {}", finding.id));
+        world.run_for(MOMENT);
+    }
+    let why = "r1: all blocking findings are dismissed";
+    assert_eq!(world.settle(id), owner(why));
+}
+
+#[test]
 fn the_findings_of_work_that_has_landed_reach_no_later_prompt() {
     let mut world = panel_without_tests(2);
     let first = world.try_out("ann", ("Work", "f"), Quality::Buggy);
