@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use super::output::note_if_possible;
 use super::{environment, shell};
-use crate::client::{Answer, Participant, Result, Session, WriteOptions, pinned_ledger};
+use crate::client::{Answer, Note, Participant, Result, Session, WriteOptions, pinned_ledger};
 use crate::repo::Repo;
 use crate::service::health::{PanelHealth, PanelState};
 
@@ -51,6 +51,15 @@ pub fn read(repo: &Repo) -> Option<PanelHealth> {
         tracing::info!(%error, "the health of the panel is not known");
         None
     })
+}
+
+/// Warns if the service runs another build than this command. Sizes tell that without reading both.
+/// `None` also if a sandbox hides the service's program.
+pub fn note_on_update() -> Option<Note> {
+    let served = environment::home().ok()?.program().metadata().ok()?;
+    let own = std::env::current_exe().ok()?.metadata().ok()?;
+    let warning = "The service runs another build of git-quorum. To use this one: git quorum start";
+    (served.len() != own.len()).then(|| Note::Install(warning.to_owned()))
 }
 
 /// Fetches from the panel. Nothing else keeps the owner's clone up to date, and the panel is on this

@@ -264,7 +264,7 @@ impl Note {
     }
 
     /// Why something could not be fetched. `None` if the note is about something else.
-    pub(super) fn why_not_fetched(&self) -> Option<&str> {
+    pub(crate) fn why_not_fetched(&self) -> Option<&str> {
         match self {
             Note::Remote {
                 event: LaneEvent::NotFetched { message, .. },

@@ -64,6 +64,7 @@ pub fn run(_: DoctorArgs) -> CommandResult {
     {
         // The findings say why a ledger cannot be opened.
         answer = answer.notes(session.notes_on_forge()?);
+        answer = answer.notes(panel_health::note_on_update());
     }
     reply(WithPanel::answer(answer, panel), text_with_panel, |it| {
         refusal(&it.view)

@@ -118,7 +118,7 @@ fn with_pending(text: Text, owed: &Bounded<Owed>) -> Vec<Text> {
 fn reply_with_panel<V: Serialize>(
     session: &Session,
     panel: Option<PanelHealth>,
-    found: Answer<V>,
+    mut found: Answer<V>,
     owed: Bounded<Owed>,
     text: Vec<Text>,
 ) -> CommandResult {
@@ -127,6 +127,7 @@ fn reply_with_panel<V: Serialize>(
     lines.extend(text);
     if let Some(health) = &panel {
         lines.push(texts::health::lines(health, panel_health::now()));
+        found.notes.extend(panel_health::note_on_update());
     }
     let answer = Answer::yes(WithPending {
         view: found.view,

@@ -12,15 +12,18 @@ impl Repo {
         Ok(command.output()?.status.success())
     }
 
+    /// Returns whether a loose object is an empty file, as after a power cut.
+    pub(crate) fn has_empty_object(&self) -> bool {
+        loose_objects(self.git_dir()).any(|file| file.metadata().is_ok_and(|it| it.len() == 0))
+    }
+
     /// Packs the objects in a git directory, if it has more than `most` loose ones. Git gets the
     /// environment of this repository.
     ///
     /// A geometric repack keeps every object, also one that no ref reaches, and locks no ref. It
     /// rewrites only the small packs. So pushes and fetches go on beside it.
     pub(crate) fn pack_objects_of(&self, git_dir: &Path, most: usize) -> Result<(), RepoError> {
-        // Most of the 256 directories for loose objects do not exist.
-        let directories = (0..=u8::MAX).map(|byte| git_dir.join(format!("objects/{byte:02x}")));
-        if directories.flat_map(fs::read_dir).flatten().count() <= most {
+        if loose_objects(git_dir).count() <= most {
             return Ok(());
         }
         self.git_in(git_dir, "repack")
@@ -30,6 +33,12 @@ impl Repo {
             .run()?;
         Ok(())
     }
+}
+
+fn loose_objects(git_dir: &Path) -> impl Iterator<Item = fs::DirEntry> {
+    // Most of the 256 directories do not exist, and a file may be packed meanwhile.
+    let directories = (0..=u8::MAX).map(|byte| git_dir.join(format!("objects/{byte:02x}")));
+    directories.flat_map(fs::read_dir).flatten().flatten()
 }
 
 #[cfg(test)]

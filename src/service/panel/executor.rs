@@ -222,8 +222,10 @@ impl<'a> Panel<'a> {
             // Ticks have published their failures themselves.
             let of_ticks = ticker.failures().chain(self.members.failures());
             let all = errors.iter().map(|it| it.message.as_str()).chain(of_ticks);
+            let notes = self.observer.session.notes.iter();
+            let failures = all.chain(notes.filter_map(Note::why_not_fetched));
             self.directory
-                .record_failures(all.map(str::to_owned).collect());
+                .record_failures(failures.map(str::to_owned).collect());
             self.publisher.publish_failures(link, &errors);
             if let Some(ready) = ready.take() {
                 ready()?;

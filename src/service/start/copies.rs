@@ -1,6 +1,8 @@
 //! Copies of the scripts and files that settings name, out of the reach of an agent's edits.
 
-use std::fs;
+use std::fs::{self, DirEntry, Permissions};
+use std::io;
+use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 
 use super::request::{Site, usage};
@@ -9,7 +11,8 @@ use crate::client::file::{create_private_directory, directory_of, remove_if_pres
 use crate::client::{Error, Result};
 use crate::id::Digest;
 use crate::quote;
-use crate::service::state::SignedSettings;
+use crate::repo::list_directory;
+use crate::service::state::{PanelHome, SignedSettings};
 
 /// Returns where the copy of a file belongs. That depends on its name and content, so a new copy
 /// never replaces one that the owner has signed.
@@ -60,15 +63,37 @@ pub(super) fn relocate(site: &Site<'_>, text: &str, signed: &SignedSettings) -> 
     }
 }
 
+/// Gives the keys and the copied scripts of a panel their modes again, which a backup may have lost.
+pub(super) fn restore_modes(
+    site: &Site<'_>,
+    panel: &PanelHome,
+    signed: &SignedSettings,
+) -> io::Result<()> {
+    for entry in list_directory(&panel.keys()).map_err(io::Error::other)? {
+        let key = entry.path();
+        if key.extension().is_none_or(|it| it != "pub") && key.metadata()?.mode() & 0o077 != 0 {
+            fs::set_permissions(&key, Permissions::from_mode(0o600))?;
+            site.tell(&format!(
+                "{} was not private, and is now.",
+                quote::path(&key)
+            ));
+        }
+    }
+    for copy in signed.files() {
+        if copy.metadata()?.mode() & 0o100 == 0 && fs::read(copy)?.starts_with(b"#!") {
+            fs::set_permissions(copy, Permissions::from_mode(0o700))?;
+        }
+    }
+    Ok(())
+}
+
 /// Lists the copies that the text of settings names. Fails if one was edited.
 pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
     let mut named = Vec::new();
-    for directory in entries_of(&site.home.copies())? {
-        if directory
-            .file_name()
-            .is_some_and(|name| text.contains(&*name.to_string_lossy()))
-        {
-            named.extend(entries_of(&directory)?);
+    for directory in list_directory(&site.home.copies())? {
+        if text.contains(&*directory.file_name().to_string_lossy()) {
+            let files = list_directory(&directory.path())?;
+            named.extend(files.iter().map(DirEntry::path));
         }
     }
     named.retain(|file| file.is_file());
@@ -80,13 +105,4 @@ pub(super) fn named_in(site: &Site<'_>, text: &str) -> Result<Vec<PathBuf>> {
         ));
     }
     Ok(named)
-}
-
-/// Lists a directory, which may be missing. An unlisted copy would go unsigned, so any error counts.
-fn entries_of(directory: &Path) -> Result<Vec<PathBuf>> {
-    if !directory.exists() {
-        return Ok(Vec::new());
-    }
-    let listed = fs::read_dir(directory).and_then(|all| all.map(|it| Ok(it?.path())).collect());
-    listed.map_err(|error| Error::file(directory, error))
 }

@@ -249,10 +249,13 @@ impl Document {
         self.0.get("testers")?.get(TESTER)
     }
 
-    /// Returns whether it lacks settings that a new panel gets.
+    /// Returns whether it lacks settings that a new panel gets, or names a clone that is gone.
     pub fn is_outdated(&self) -> bool {
         let is_old = |tester: &Item| tester.get("ci").is_none() || tester.get("parallel").is_none();
-        !self.0.contains_key("hear_disputes") || self.tester().is_some_and(is_old)
+        let source = self.0.get("source").and_then(Item::as_str);
+        !self.0.contains_key("hear_disputes")
+            || self.tester().is_some_and(is_old)
+            || source.is_some_and(|it| !Path::new(it).exists())
     }
 
     /// Reads the settings of her tools. `None` if the tests do not get them.

@@ -2,7 +2,7 @@
 
 use super::attach::{Link, attach, authors};
 use super::charter::{Wishes, check_of};
-use super::copies::relocate;
+use super::copies::{relocate, restore_modes};
 use super::document::{Document, difference};
 use super::lost_entries::{ensure_may_vote, recover};
 use super::own_clone;
@@ -69,6 +69,9 @@ pub(super) fn update(
     let signed = stored
         .as_ref()
         .filter(|it| it.check(&session, true).is_ok());
+    if let Some(signed) = signed {
+        restore_modes(site, &panel, signed).map_err(|error| Error::file(&panel.0, error))?;
+    }
     let signed = signed.map(SignedSettings::text);
     // An agent may start the service again. Edits that it cannot sign must not keep it from that.
     let mut document = match signed {

@@ -156,7 +156,7 @@ impl StateFile {
         {
             let message = format!(
                 "A newer git-quorum wrote {}. The file has version {found}, and this program \
-                 reads version {}.",
+                 reads version {}, so update it first.",
                 quote::path(path),
                 self.version
             );

@@ -297,3 +297,30 @@ fn a_start_while_the_forge_denies_a_login_that_has_worked_does_not_pause_the_mir
     solo.lands("two");
     solo.wait_for_forge();
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_agent_repairs_an_empty_object_lost_modes_and_an_old_program() {
+    let solo = Solo::unstarted();
+    solo.world.script("app/own.sh", REVIEWER);
+    solo.app.commit("readme", "with its own reviewer\n");
+    solo.start(&["--reviewer=a=./own.sh"]);
+    solo.lands("one");
+    solo.app.ok(&["stop"]);
+    let main = solo.main();
+    solo.works(&format!(
+        "cd {} && chmod 644 keys/* ../../copies/*/* && cd clone/.git/objects/{} && rm -f {2} && : >{2}",
+        solo.panel().display(),
+        &main[..2],
+        &main[2..]
+    ));
+    let program = solo.home().join("bin/git-quorum");
+    fs::remove_file(&program).unwrap();
+    fs::write(&program, "older").unwrap();
+    assert!(solo.works("git quorum status").contains("another build"));
+
+    solo.app.ok(&["start"]);
+    assert!(solo.panel().join("clone.damaged").exists());
+    assert!(!solo.works("git quorum status").contains("another build"));
+    solo.lands("two");
+}
