@@ -69,7 +69,8 @@ impl Prepared {
         parent: &Path,
         lacking: Lacking,
     ) -> Result<Self, RepoError> {
-        let scratch = tempfile::tempdir_in(parent).map_err(RepoError::io(parent))?;
+        let scratch =
+            tempfile::TempDir::with_prefix_in("", parent).map_err(RepoError::io(parent))?;
         Ok(Self {
             files: top.join("files"),
             home: top.join("home"),

@@ -18,7 +18,7 @@ use crate::service::mirror::{DryPush, dry_push};
 use crate::service::reviewer::isolation::{Host, Isolation};
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
-use crate::service::state::directory::home_in;
+use crate::service::state::directory::{home_in, new_scratch};
 
 /// What was tried, and how it ended.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -109,7 +109,11 @@ impl Proof {
     }
 
     fn run_checks(&mut self, bench: &Bench<'_>) -> Result<()> {
-        let testers = Testers::new(bench.settings, bench.host, bench.isolation)?;
+        // The tests must meet paths of the same length as later.
+        let scratch = new_scratch(&bench.host.options.scratch)?;
+        let mut host = bench.host.clone();
+        host.options.scratch = scratch.0.path().to_owned();
+        let testers = Testers::new(bench.settings, &host, bench.isolation)?;
         for result in check_main(&testers, bench.session, bench.stop)? {
             let trial = if result.passed {
                 Trial::Passed

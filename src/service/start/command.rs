@@ -13,6 +13,7 @@ use super::document::Document;
 use super::forge_address::{note_on_mirror, note_on_remotes};
 use super::instructions::Instructed;
 use super::locate::Situation;
+use super::patterns::matches;
 use super::request::{Site, Start, usage};
 use super::running::{await_report, deploy_key, last_record, run_logins};
 use super::trial_log::last_lines;
@@ -30,6 +31,9 @@ use crate::wording::with_and;
 /// How many of the last lines of a trial are shown after a pass, and searched after a failure.
 const SHOWN_LINES: usize = 12;
 const SEARCHED_LINES: usize = 2000;
+
+/// What unittest, Django, Jest, CTest, Vitest, Mocha and Node print if they pass without a test.
+const NO_TESTS: &str = "Ran 0 tests*|No tests*found*|No test files found*|0 passing*|# tests 0";
 
 /// A panel that the service runs.
 #[derive(Debug, Clone, Serialize, JsonSchema)]
@@ -170,6 +174,11 @@ pub(crate) fn start(site: &Site<'_>, request: &Start) -> Result<Answer<Started>>
     }
     let cause = find_cause(site, (&panel, &branch), &document, &report.proof)?;
     let output = last_output(site, &report.proof, &tried_now);
+    if output.iter().any(|line| matches(NO_TESTS, line.trim())) {
+        let warning = "The command passes, but says that it has found no tests. \
+                       To correct it: git quorum start --check COMMAND";
+        notes.push(Note::Install(warning.to_owned()));
+    }
     let authors = request.authors.iter().map(|name| Author {
         name: name.clone(),
         key: author_key(site.repo, Some(name)),

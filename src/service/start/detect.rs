@@ -11,6 +11,7 @@ use crate::client::Result;
 use crate::client::charter::file::parse_pattern;
 use crate::id::Oid;
 use crate::quote;
+use crate::reader::to_text_lossy;
 use crate::repo::{ObjectKind, Repo};
 use crate::service::reviewer::installation::{Installation, find_program};
 use crate::service::reviewer::isolation::Host;
@@ -89,7 +90,7 @@ pub(super) fn with_project<T>(
         let file = blobs.get(path).copied().flatten();
         let small = file.filter(|it| objects.size_of(it.oid).is_ok_and(|size| size <= FILE_BYTES));
         let bytes = small.and_then(|it| objects.expect(it.oid, ObjectKind::Blob).ok());
-        String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
+        to_text_lossy(&bytes.unwrap_or_default())
     };
     Ok(act(&Project {
         files: blobs.keys().cloned().collect(),

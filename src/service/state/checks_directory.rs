@@ -19,18 +19,29 @@ const PANEL: &str = "panel.link";
 
 /// Returns the directory, and creates it if it is missing. `temporary` is the user's `TMPDIR`.
 pub(crate) fn ensure(panel: &Path, temporary: Option<&Path>) -> Result<PathBuf> {
+    // Many systems keep `/tmp` in memory, and empty it at each boot.
+    let chosen = temporary.filter(|it| it.is_absolute() && *it != Path::new("/tmp"));
+    let mut parents = chosen
+        .into_iter()
+        .chain(["/var/tmp", "/tmp"].map(Path::new));
+    let parent = parents.find(|it| can_execute(it));
     if let Some(known) = recorded(panel)?
         && (is_own(&known) || create(&known, panel).is_ok())
+        && (can_execute(&known) || parent.is_none())
     {
         return Ok(known);
     }
-    // Many systems keep `/tmp` in memory, and empty it at each boot.
-    let chosen = temporary.filter(|it| it.is_absolute() && *it != Path::new("/tmp"));
-    let path = create_in(chosen.unwrap_or(Path::new("/var/tmp")), panel)
+    let path = create_in(parent.unwrap_or(Path::new("/var/tmp")), panel)
         .or_else(|_| create_in(Path::new("/tmp"), panel))
         .map_err(|error| Error::file(Path::new("/tmp"), error))?;
     StateFile::CHECKS_DIRECTORY.write(panel, &path.to_string_lossy())?;
     Ok(path)
+}
+
+/// Returns `false` for a directory that is missing, or that Linux has mounted with `noexec`.
+fn can_execute(directory: &Path) -> bool {
+    const ST_NOEXEC: u64 = 8;
+    rustix::fs::statvfs(directory).is_ok_and(|it| it.f_flag.bits() & ST_NOEXEC == 0)
 }
 
 /// Creates a directory with a new name. Removes those beside it whose panel was deleted.

@@ -18,8 +18,9 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::quote;
 use crate::repo::{Scratch, remove_all};
 
-/// How the name of a panel's temporary directory begins.
-const SCRATCH_PREFIX: &str = "git-quorum-jobs-";
+/// How the name of a panel's temporary directory begins. It is short, because tests put sockets below
+/// it, and the path of a socket has at most 107 bytes.
+const SCRATCH_PREFIX: &str = "gq-";
 
 /// The size at which the log gets a new file, in bytes. One older file is kept.
 const LOG_BYTES: u64 = 512 << 10;
@@ -58,6 +59,12 @@ pub(crate) fn home_in(directory: &Path, reviewer: &MemberName) -> PathBuf {
     directory.join("homes").join(reviewer.as_str())
 }
 
+/// Makes a temporary directory for the jobs of a panel.
+pub(crate) fn new_scratch(parent: &Path) -> Result<Scratch> {
+    let made = tempfile::TempDir::with_prefix_in(SCRATCH_PREFIX, parent);
+    Ok(Scratch(made.map_err(|error| Error::file(parent, error))?))
+}
+
 impl Directory {
     /// Locks the directory, and removes what the jobs of a killed process left in `temporary`.
     ///
@@ -77,12 +84,11 @@ impl Directory {
             // What stays is the system's to remove.
             let _ = remove_all(&old);
         }
-        let scratch = tempfile::TempDir::with_prefix_in(SCRATCH_PREFIX, temporary)
-            .map_err(|error| Error::file(temporary, error))?;
-        StateFile::TEMPORARY.write(path, &scratch.path().to_string_lossy())?;
+        let scratch = new_scratch(temporary)?;
+        StateFile::TEMPORARY.write(path, &scratch.0.path().to_string_lossy())?;
         Ok(Self {
             path: path.to_owned(),
-            scratch: Scratch(scratch),
+            scratch,
             recorded: Recorded::default(),
             is_written: false,
             upkeep: Upkeep::default(),

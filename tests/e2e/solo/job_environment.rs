@@ -58,3 +58,39 @@ fn no_proposed_library_is_loaded_before_the_confinement_holds() {
     let check = "--check=test $LD_LIBRARY_PATH = /opt/lib:";
     solo.start(&[PANEL[0], check, "--env=LD_LIBRARY_PATH=/opt/lib:"]);
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_trial_has_a_temporary_directory_as_short_as_later_and_warns_without_tests() {
+    let solo = Solo::unstarted();
+    let lengths = solo.world.path("lengths");
+    let check = format!(
+        "--check=echo ${{#TMPDIR}} >>{}; echo Ran 0 tests",
+        lengths.display()
+    );
+    let run = solo
+        .app
+        .run(&solo.start_args(&[PANEL[0], &check, "--unconfined"]));
+    assert!(run.err.contains("it has found no tests"), "{run:?}");
+    solo.lands("one");
+    let text = fs::read_to_string(lengths).unwrap();
+    let (first, later) = text.split_once('\n').unwrap();
+    assert_eq!(first, later.trim_end());
+}
+
+#[test]
+#[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
+fn the_tests_do_not_run_on_a_mount_that_forbids_programs() {
+    let solo = Solo::unstarted();
+    let check = "'--check=echo true >made && chmod +x made && ./made'";
+    let start = solo.start_args(&[PANEL[0], check]).join(" ");
+    let script = format!(
+        "mkdir $TMPDIR && mount -t tmpfs -o noexec tmpfs $TMPDIR && git quorum {start} && git quorum stop"
+    );
+    solo.world.script("mounted", &script);
+    let directory = solo.world.path("noexec");
+    solo.works(&format!(
+        "TMPDIR={} unshare --mount ../mounted",
+        directory.display()
+    ));
+}

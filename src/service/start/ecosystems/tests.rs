@@ -330,3 +330,20 @@ fn what_a_project_or_its_ci_says_beside_the_manifest_reaches_the_commands() {
         assert!(both.contains(part), "{both}");
     }
 }
+
+#[test]
+fn a_lock_file_that_is_left_over_does_not_count_and_a_wrapper_gets_its_shell() {
+    let locks = [
+        ("package.json", SCRIPT),
+        ("package-lock.json", ""),
+        ("yarn.lock", ""),
+        (CI, "- run: npm ci"),
+    ];
+    assert_eq!(found(&locks).1, "npm run test");
+    let gradle = [
+        ("build.gradle", ""),
+        ("src/test/A.java", ""),
+        ("gradlew", "#!/usr/bin/env bash"),
+    ];
+    assert_eq!(found(&gradle).1, "bash ./gradlew --no-daemon test");
+}
