@@ -30,14 +30,14 @@ fn write_hex(f: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
     f.write_str(std::str::from_utf8(digits).map_err(|_| fmt::Error)?)
 }
 
-/// Parses a value from the text of a deserializer.
-struct Text<T>(PhantomData<T>);
+/// Parses a value from the text of a deserializer. The words say in errors what was expected.
+pub(crate) struct Text<T>(pub &'static str, pub PhantomData<T>);
 
-impl<T: FromStr<Err = IdError>> Visitor<'_> for Text<T> {
+impl<T: FromStr<Err: fmt::Display>> Visitor<'_> for Text<T> {
     type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a string")
+        f.write_str(self.0)
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<T, E> {
@@ -95,7 +95,7 @@ macro_rules! as_text {
         impl<'de> Deserialize<'de> for $name {
             fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 if deserializer.is_human_readable() {
-                    deserializer.deserialize_str(Text(PhantomData))
+                    deserializer.deserialize_str(Text("a string", PhantomData))
                 } else {
                     let bytes = <&[u8]>::deserialize(deserializer)?;
                     let found = Self::read_bytes(bytes);

@@ -1,14 +1,11 @@
 //! The names of members, roles, fault domains and checks. Every name is safe as a part of a ref
 //! name, as a file name on any system, and on a terminal.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
 use super::limits::NAME_BYTES;
-use super::text::{InternedNames, parsed};
+use super::text::{InternedNames, text_type};
 
 /// The name of a member.
 ///
@@ -99,29 +96,7 @@ fn is_windows_device(name: &str) -> bool {
     }
 }
 
-impl fmt::Display for MemberName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.0)
-    }
-}
-
-impl fmt::Debug for MemberName {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl Serialize for MemberName {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.0)
-    }
-}
-
-impl<'de> Deserialize<'de> for MemberName {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        parsed(deserializer)
-    }
-}
+text_type!(MemberName);
 
 #[cfg(test)]
 mod tests {

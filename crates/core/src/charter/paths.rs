@@ -1,14 +1,11 @@
 //! Patterns of paths: a part of the language of `.gitignore`, with the same meaning
 //! (`ledger-spec/patterns.md`). Knows nothing of files.
 
-use std::fmt;
 use std::str::FromStr;
-
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::Version;
 use super::limits::PATH_PATTERN_BYTES;
-use super::text::parsed;
+use super::text::text_type;
 use crate::fold::fold;
 
 /// A pattern of paths, such as `src/crypto/`, `*.lock` or `/docs/**/*.md`.
@@ -231,29 +228,7 @@ fn is_bad_component(name: &str) -> bool {
     matches!(name, "" | "." | "..") || (name != "**" && name.contains("**"))
 }
 
-impl fmt::Display for PathPattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.text)
-    }
-}
-
-impl fmt::Debug for PathPattern {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.text)
-    }
-}
-
-impl Serialize for PathPattern {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(&self.text)
-    }
-}
-
-impl<'de> Deserialize<'de> for PathPattern {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        parsed(deserializer)
-    }
-}
+text_type!(PathPattern);
 
 #[cfg(test)]
 mod tests {

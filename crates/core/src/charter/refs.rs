@@ -1,13 +1,10 @@
 //! The names of refs that decisions can be about, and patterns of protected refs.
 
-use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
 use super::limits::REF_BYTES;
-use super::text::{InternedNames, parsed};
+use super::text::{InternedNames, text_type};
 
 /// The full name of a ref, such as `refs/heads/main`.
 ///
@@ -150,34 +147,6 @@ impl FromStr for RefPattern {
         }
         Ok(Self(text.to_owned()))
     }
-}
-
-macro_rules! text_type {
-    ($name:ident) => {
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.pad(&self.0)
-            }
-        }
-
-        impl fmt::Debug for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str(&self.0)
-            }
-        }
-
-        impl Serialize for $name {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.serialize_str(&self.0)
-            }
-        }
-
-        impl<'de> Deserialize<'de> for $name {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                parsed(deserializer)
-            }
-        }
-    };
 }
 
 text_type!(RefName);
