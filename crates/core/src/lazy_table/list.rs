@@ -6,7 +6,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::items::Items;
-use super::layer::{ItemWriter, TableReader, TableWriter, encode};
+use super::layer::{TableReader, TableWriter, encode};
+use super::stored::Stored;
 
 /// A list that grows at its end. Copies share their items.
 #[derive(Debug, Clone)]
@@ -85,9 +86,13 @@ impl<T: Serialize + DeserializeOwned + Clone> LazyList<T> {
     pub(crate) fn last_mut(&mut self) -> Option<&mut T> {
         self.changed.last_mut().map(Arc::make_mut)
     }
+}
 
+impl<T: Serialize + DeserializeOwned + Clone> Stored for LazyList<T> {
     /// Writes the items that are not in the first `kept` layers.
-    fn write_above(&self, kept: usize, mut writer: ItemWriter<'_, '_>) {
+    fn write_to(&self, tables: &mut TableWriter<'_>) {
+        let kept = tables.kept;
+        let mut writer = tables.items(self.len());
         for Part { items, .. } in self.layers.iter().skip(kept) {
             for item in (0..items.len()).filter_map(|index| items.raw(index)) {
                 writer.add(&item);
@@ -98,17 +103,9 @@ impl<T: Serialize + DeserializeOwned + Clone> LazyList<T> {
         }
         writer.finish();
     }
-}
 
-impl TableWriter<'_> {
-    pub(crate) fn list<T: Serialize + DeserializeOwned + Clone>(&mut self, list: &LazyList<T>) {
-        list.write_above(self.kept, self.items(list.len()));
-    }
-}
-
-impl TableReader {
-    pub(crate) fn list<T>(&mut self) -> Option<LazyList<T>> {
-        Some(LazyList::stored(Items::of(self.table()?)))
+    fn read_from(reader: &mut TableReader) -> Option<Self> {
+        Some(Self::stored(Items::of(reader.table()?)))
     }
 }
 

@@ -11,8 +11,9 @@ use serde::de::DeserializeOwned;
 
 use super::filter::KeyHash;
 use super::items::Items;
-use super::layer::{ItemWriter, TableReader, TableWriter, encode};
+use super::layer::{TableReader, TableWriter, encode};
 use super::merge::{Sorted, merged};
+use super::stored::Stored;
 
 /// A map that is ordered by key. Copies share what is in layers.
 #[derive(Debug, Clone)]
@@ -147,12 +148,17 @@ where
             items.get(index).map(|(_, value)| value)
         })
     }
+}
 
+impl<K, V> Stored for LazyMap<K, V>
+where
+    K: Serialize + DeserializeOwned + Ord + Clone,
+    V: Serialize + DeserializeOwned + Clone,
+{
     /// Writes the values that are not in the first `kept` layers, or that replace values there.
-    fn write_above(&self, kept: usize, mut writer: ItemWriter<'_, '_>)
-    where
-        K: Clone,
-    {
+    fn write_to(&self, tables: &mut TableWriter<'_>) {
+        let kept = tables.kept;
+        let mut writer = tables.items(self.len());
         let mut sources: Vec<Sorted<'_, K, Bytes>> = Vec::new();
         for items in self.layers.iter().skip(kept) {
             let stored = (0..items.len()).filter_map(|index| items.raw(index));
@@ -170,23 +176,11 @@ where
         }
         writer.finish();
     }
-}
 
-impl TableWriter<'_> {
-    pub(crate) fn map<K, V>(&mut self, map: &LazyMap<K, V>)
-    where
-        K: Serialize + DeserializeOwned + Ord + Clone,
-        V: Serialize + DeserializeOwned + Clone,
-    {
-        map.write_above(self.kept, self.items(map.len()));
-    }
-}
-
-impl TableReader {
-    pub(crate) fn map<K, V>(&mut self) -> Option<LazyMap<K, V>> {
-        let table = self.table()?;
+    fn read_from(reader: &mut TableReader) -> Option<Self> {
+        let table = reader.table()?;
         let total = table.total;
-        Some(LazyMap::stored(Items::of(table), total))
+        Some(Self::stored(Items::of(table), total))
     }
 }
 

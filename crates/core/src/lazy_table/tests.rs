@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
+use super::Stored as _;
 use super::items::Items;
 use super::*;
 
@@ -45,11 +46,11 @@ impl Stored {
         K: Serialize + DeserializeOwned + Ord + Clone,
         V: Serialize + DeserializeOwned + Clone,
     {
-        self.reread(kept, |writer| writer.map(map), TableReader::map)
+        self.reread(kept, |writer| map.write_to(writer), LazyMap::read_from)
     }
 
     fn reread_list(&mut self, kept: usize, list: &LazyList<String>) -> LazyList<String> {
-        self.reread(kept, |writer| writer.list(list), TableReader::list)
+        self.reread(kept, |writer| list.write_to(writer), LazyList::read_from)
     }
 }
 
@@ -85,7 +86,7 @@ fn counted(write: impl FnOnce(&mut TableWriter<'_>)) -> (Arc<Counted>, TableRead
 }
 
 fn whole_map(map: &LazyMap<u16, String>) -> Vec<u8> {
-    write_whole(|writer| writer.map(map))
+    write_whole(|writer| map.write_to(writer))
 }
 
 #[derive(Debug, Clone)]
@@ -211,8 +212,8 @@ fn a_new_layer_contains_only_new_items() {
 fn an_item_is_read_on_first_use_and_copies_share_it() {
     let mut list = LazyList::default();
     (0..10_000).for_each(|key: u16| list.push(key.to_string()));
-    let (source, mut reader) = counted(|writer| writer.list(&list));
-    let list: LazyList<String> = reader.list().unwrap();
+    let (source, mut reader) = counted(|writer| list.write_to(writer));
+    let list: LazyList<String> = LazyList::read_from(&mut reader).unwrap();
     let copy = list.clone();
     assert_eq!(source.reads(), 0);
     let item = list.get(7777).unwrap();
@@ -228,8 +229,8 @@ fn a_key_is_found_with_few_reads() {
     let reads = |keys: &BTreeSet<[u8; 8]>| {
         let mut map = LazyMap::default();
         keys.iter().for_each(|key| map.insert(*key, vec![0_u8; 90]));
-        let (source, mut reader) = counted(|writer| writer.map(&map));
-        let map: LazyMap<[u8; 8], Vec<u8>> = reader.map().unwrap();
+        let (source, mut reader) = counted(|writer| map.write_to(writer));
+        let map: LazyMap<[u8; 8], Vec<u8>> = LazyMap::read_from(&mut reader).unwrap();
         assert!(keys.iter().all(|key| map.contains_key(key)));
         source.reads() / keys.len()
     };
@@ -254,8 +255,8 @@ fn a_key_is_found_with_few_reads() {
 fn most_absent_keys_cost_one_read_for_each_layer() {
     let mut map = LazyMap::default();
     (0..10_000_u16).for_each(|key| map.insert(2 * key, String::new()));
-    let (source, mut reader) = counted(|writer| writer.map(&map));
-    let map: LazyMap<u16, String> = reader.map().unwrap();
+    let (source, mut reader) = counted(|writer| map.write_to(writer));
+    let map: LazyMap<u16, String> = LazyMap::read_from(&mut reader).unwrap();
     let absent = (0..1_000).filter(|key| !map.contains_key(&(20 * key + 1)));
     assert_eq!(absent.count(), 1_000);
     assert!(source.reads() < 2_000, "{} reads", source.reads());

@@ -18,7 +18,7 @@ use super::place::EntryIndex;
 use super::statement::{Content, Statement};
 use crate::charter::{MemberName, Version};
 use crate::id::{EntryId, ObjectFormat, Oid};
-use crate::lazy_table::{LazyList, LazyMap, TableReader, TableWriter};
+use crate::lazy_table::{LazyList, LazyMap, Stored, TableReader, TableWriter};
 
 /// A well-formed entry.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -342,9 +342,9 @@ impl Dag {
 
     /// Writes the ledger for [`Dag::read_from`].
     pub fn write_to(&self, writer: &mut TableWriter<'_>) {
-        writer.list(&self.entries);
-        writer.map(&self.by_id);
-        writer.map(&self.by_oid);
+        self.entries.write_to(writer);
+        self.by_id.write_to(writer);
+        self.by_oid.write_to(writer);
         writer.value(&self.charters);
         writer.value(&self.segments);
         self.ancestries.write_to(writer);
@@ -355,9 +355,9 @@ impl Dag {
     /// Reads what [`Dag::write_to`] wrote. Returns `None` if the bytes are malformed.
     pub fn read_from(reader: &mut TableReader) -> Option<Self> {
         Some(Self {
-            entries: reader.list()?,
-            by_id: reader.map()?,
-            by_oid: reader.map()?,
+            entries: LazyList::read_from(reader)?,
+            by_id: LazyMap::read_from(reader)?,
+            by_oid: LazyMap::read_from(reader)?,
             charters: reader.value()?,
             segments: reader.value()?,
             ancestries: AncestryStore::read_from(reader)?,

@@ -25,7 +25,7 @@ use std::hash::{BuildHasher, RandomState};
 use serde::{Deserialize, Serialize};
 
 use super::marks::Mark;
-use crate::lazy_table::{LazyList, TableReader, TableWriter};
+use crate::lazy_table::{LazyList, Stored, TableReader, TableWriter};
 
 /// The number of branches of a node.
 const BRANCHES: usize = 16;
@@ -323,12 +323,12 @@ impl AncestryStore {
     }
 
     pub(super) fn write_to(&self, writer: &mut TableWriter<'_>) {
-        writer.list(&self.nodes);
+        self.nodes.write_to(writer);
     }
 
     pub(super) fn read_from(reader: &mut TableReader) -> Option<Self> {
         Some(Self {
-            nodes: reader.list()?,
+            nodes: LazyList::read_from(reader)?,
             ..Self::default()
         })
     }
