@@ -82,22 +82,16 @@ impl<'a> RefHistory<'a> {
 /// and ends when all are found. So the time it takes depends on the age of the commits, not on the
 /// length of the history.
 pub fn arrivals(history: RefHistory<'_>, commits: impl IntoIterator<Item = Oid>) -> Arrivals {
-    let RefHistory {
-        tally,
-        name,
-        ancestry,
-        latest,
-        mut earlier,
-    } = history;
     let mut search = Search {
-        ancestry,
+        ancestry: history.ancestry,
         wanted: commits.into_iter().collect(),
         arrivals: Arrivals::default(),
     };
-    search.look_up(tally, &name);
+    search.look_up(history.tally, &history.name);
     if search.wanted.is_empty() {
         return search.arrivals;
     }
+    let (latest, mut earlier) = (history.latest, history.earlier);
     // One thread reads decisions, and this one reads commits.
     std::thread::scope(|scope| {
         let (sender, receiver) = mpsc::sync_channel(STEPS_AHEAD);

@@ -65,7 +65,7 @@ impl TestPush<'_> {
         new: Option<Oid>,
     ) -> AttemptOutcome {
         // A forge's `reference-transaction` hook allows the lock only for an edit that changes nothing.
-        let edit = unconditional(target, self.repo.read(target).unwrap_or(new));
+        let edit = RefEdit::force(target.to_owned(), self.repo.read(target).unwrap_or(new));
         let _held = match self.repo.hold(&[edit]) {
             Ok(held) => held,
             Err(error) => {
@@ -96,15 +96,6 @@ impl TestPush<'_> {
                 AttemptOutcome::of_refusal(error.git_message().unwrap_or(&text))
             }
         }
-    }
-}
-
-/// Returns an edit that sets or deletes a ref, whatever its value is.
-pub(super) fn unconditional(name: &str, new: Option<Oid>) -> RefEdit {
-    RefEdit {
-        name: name.to_owned(),
-        old: Expect::Any,
-        new,
     }
 }
 

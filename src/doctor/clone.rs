@@ -3,7 +3,7 @@
 //!
 //! Anyone who works in a clone can get past its hooks. They help, and are no boundary.
 
-use super::attempt::{Attempt, AttemptOutcome, unconditional};
+use super::attempt::{Attempt, AttemptOutcome};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::names::examine_clone_names;
 use super::settings::examine_repository;
@@ -16,7 +16,7 @@ use crate::gate::settings::LEDGER_KEY;
 use crate::id::{EntryId, Oid};
 use crate::install::{is_installed, lacking_refspecs, why_not_run};
 use crate::quote::shell_word;
-use crate::repo::{RefError, Repo, RepoError, TransportError};
+use crate::repo::{RefEdit, RefError, Repo, RepoError, TransportError};
 use crate::store::{Loaded, load_with_incoming};
 
 const INSTALL: &str = "git quorum install";
@@ -146,7 +146,7 @@ fn examine_ledger(
 impl CloneTests<'_> {
     /// Prepares a ref transaction, so that hooks see it, and then abandons it.
     fn prepare(&self, name: &str, new: Option<Oid>) -> AttemptOutcome {
-        match self.repo.hold(&[unconditional(name, new)]) {
+        match self.repo.hold(&[RefEdit::force(name.to_owned(), new)]) {
             Ok(_held) => AttemptOutcome::LetThrough,
             Err(RefError::Refused { message }) => AttemptOutcome::of_refusal(&message),
             Err(error) => AttemptOutcome::Unclear(error.to_string()),

@@ -4,14 +4,14 @@ use std::path::Path;
 
 use tempfile::TempDir;
 
-use super::attempt::{Attempt, AttemptOutcome, TestPush, unconditional};
+use super::attempt::{Attempt, AttemptOutcome, TestPush};
 use super::findings::{Finding, Findings, Status, Weight, Wording};
 use crate::gate::shadow::log_path;
 use crate::id::Oid;
 use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LedgerRefs;
 use crate::quote::shell_path;
-use crate::repo::{Repo, RepoError, is_executable};
+use crate::repo::{RefEdit, Repo, RepoError, is_executable};
 
 pub(super) const INSTALL: &str = "git quorum install --server";
 
@@ -160,7 +160,7 @@ fn report_shadow(repo: &Repo, findings: &mut Findings) {
 
 /// Tries to move a protected ref without a push, as a forge does. The transaction is only prepared.
 pub(super) fn try_without_push(repo: &Repo, name: &str, stray: Oid, findings: &mut Findings) {
-    let outcome = match repo.hold(&[unconditional(name, Some(stray))]) {
+    let outcome = match repo.hold(&[RefEdit::force(name.to_owned(), Some(stray))]) {
         Ok(_) => AttemptOutcome::LetThrough,
         Err(error) => AttemptOutcome::of_refusal(&error.to_string()),
     };

@@ -165,15 +165,11 @@ impl CachedDigests {
         let Some(body) = bytes.strip_prefix(HEADER.as_bytes()) else {
             return Self::default();
         };
-        let digests = body.chunks_exact(DIGEST_BYTES as usize);
-        let known: HashSet<_> = digests
-            .filter_map(|digest| Some(Digest::new(digest.try_into().ok()?)))
-            .collect();
         // A torn write leaves a part of a digest at the end.
-        let torn = body.len() as u64 % DIGEST_BYTES;
+        let (digests, torn) = body.as_chunks();
         Self {
-            known,
-            whole: Some(bytes.len() as u64 - torn),
+            known: digests.iter().copied().map(Digest::new).collect(),
+            whole: Some((bytes.len() - torn.len()) as u64),
         }
     }
 }

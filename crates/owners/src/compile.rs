@@ -90,7 +90,7 @@ pub fn compile(ownership: Ownership, in_force: Option<&Charter>, exact: bool) ->
     let mut compiler = Compiler {
         in_force,
         exact,
-        names: known.map(|condition| condition.name.clone()).collect(),
+        names: Names(known.map(|condition| condition.name.clone()).collect()),
         role_names: Names::default(),
         roles: BTreeMap::new(),
         draft: Draft {

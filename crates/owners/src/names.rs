@@ -9,7 +9,7 @@ use git_quorum_core::charter::{MemberName, limits::NAME_BYTES};
 
 /// Names that are in use.
 #[derive(Debug, Default)]
-pub struct Names(BTreeSet<MemberName>);
+pub struct Names(pub BTreeSet<MemberName>);
 
 impl Names {
     /// Returns a new name that begins like the text.
@@ -25,12 +25,6 @@ impl Names {
             }
             number += 1;
         }
-    }
-}
-
-impl FromIterator<MemberName> for Names {
-    fn from_iter<I: IntoIterator<Item = MemberName>>(names: I) -> Self {
-        Self(names.into_iter().collect())
     }
 }
 
@@ -68,7 +62,7 @@ mod tests {
 
     #[test]
     fn every_text_becomes_a_valid_name_that_is_not_in_use() {
-        let mut names: Names = ["docs".parse().unwrap()].into_iter().collect();
+        let mut names = Names(["docs".parse().unwrap()].into());
         let long = "x".repeat(40);
         let (cut, second) = ("x".repeat(32), format!("{}-2", "x".repeat(30)));
         for (text, name) in [

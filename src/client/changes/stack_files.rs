@@ -17,7 +17,7 @@ use crate::client::error::{Error, Result};
 use crate::client::file::{directory_of, json_line, remove_if_present};
 use crate::client::session::Session;
 use crate::id::{Digest, EntryId, Oid};
-use crate::repo::{Expect, FileKind, RefEdit, Sharing};
+use crate::repo::{FileKind, RefEdit, Sharing};
 
 /// The directories of records that wait, of those that do not, and of the sources of commits.
 const WAITING: &str = "waiting";
@@ -190,11 +190,7 @@ impl<'a> StackFiles<'a> {
 
     /// Moves the ref that keeps the commit from `git gc`.
     fn keep(&self, record: &Stacked, new: Option<Oid>) -> Result<()> {
-        let edit = RefEdit {
-            name: format!("refs/stacked/{}", record.id()),
-            old: Expect::Any,
-            new,
-        };
+        let edit = RefEdit::force(format!("refs/stacked/{}", record.id()), new);
         Ok(self.session.repo.transaction(&[edit])?)
     }
 

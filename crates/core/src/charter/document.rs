@@ -85,16 +85,8 @@ impl Charter {
         removed: Vec<Removal>,
         rules: CharterRules,
     ) -> Result<Self, CharterError> {
-        let raw = RawCharter {
-            members,
-            policy: None,
-            protect,
-            removed,
-            rules,
-            v: FORMAT_VERSION,
-            workflow: None,
-        };
-        raw.try_into()
+        let rules = (rules, Workflow::default(), Policy::default());
+        Self::in_version(Version::ONE, (members, protect, removed), rules)
     }
 
     /// Checks the parts of a charter of any format version together. Some rules are valid only with

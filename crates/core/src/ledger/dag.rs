@@ -96,19 +96,14 @@ pub(super) struct Genesis {
 impl Dag {
     /// Returns a ledger that contains only its genesis.
     pub(super) fn with_genesis(genesis: Genesis, charters: CharterTree) -> Self {
-        let Genesis {
-            id,
-            oid,
-            time,
-            member,
-        } = genesis;
+        let Genesis { id, oid, .. } = genesis;
         let entry = Entry {
             id,
             oid,
-            member,
+            member: genesis.member,
             seq: 0,
             charter: id,
-            time,
+            time: genesis.time,
             parents: Vec::new(),
             statements: Vec::new(),
             segment: 0,

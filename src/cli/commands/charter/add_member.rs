@@ -6,6 +6,7 @@ use crate::charter::Member;
 use crate::cli::CommandResult;
 use crate::cli::table::Examples;
 use crate::client::charter::edit::CharterEdit;
+use crate::client::charter::workflow::parse_names;
 use crate::client::parse_name;
 
 /// Propose to add a member.
@@ -45,14 +46,13 @@ pub const EXAMPLES: Examples = &[
 
 pub fn run(args: AddMemberArgs) -> CommandResult {
     let name = parse_name(&args.name)?;
-    let roles: Result<_, _> = args.role.iter().map(|role| parse_name(role)).collect();
     let domain = args.domain.as_deref().map(parse_name).transpose()?;
     let member = Member {
         domain: domain.unwrap_or_else(|| name.clone()),
         key: key_of(&args.public)?,
         kind: kind_of(&args.kind),
         name,
-        roles: roles?,
+        roles: parse_names(&args.role)?,
         vote: !args.no_vote,
     };
     propose(CharterEdit::AddMember(member), args.edit)

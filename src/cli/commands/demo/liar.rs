@@ -8,9 +8,7 @@ use crate::charter::{MemberName, PublicKey, Version};
 use crate::cli::{Failure, shell};
 use crate::client::parse_name;
 use crate::id::{EntryId, Oid};
-use crate::ledger::{
-    LedgerRefs, Payload, Prevote, Review, Round, Statement, Verdict, encode, parse,
-};
+use crate::ledger::{LedgerRefs, Payload, Prevote, Round, Statement, encode, parse};
 use crate::signer::{PassphraseSource, Signer};
 
 /// The name of the liar.
@@ -123,16 +121,6 @@ impl Liar {
             raw,
         })
     }
-}
-
-/// Returns an approval.
-pub fn approval(proposal: EntryId) -> Statement {
-    Statement::Review(Review {
-        evidence: Vec::new(),
-        proposal,
-        text: String::new(),
-        verdict: Verdict::Approve,
-    })
 }
 
 /// Returns a prevote in round 0.

@@ -8,9 +8,10 @@ use serde_json::{Value, json};
 use super::backstage::{self, FAULTY, HONEST, MAIN, branch, commit, sync_until_decided};
 use super::cue::Cue;
 use super::first_change;
-use super::liar::{Liar, approval, prevote};
+use super::liar::{Liar, prevote};
 use super::play::Play;
 use crate::cli::Failure;
+use crate::client::changes::draft::approval;
 use crate::id::EntryId;
 use crate::ledger::Statement;
 use crate::repo::list_directory;
@@ -272,7 +273,7 @@ fn vote_both_ways(play: &mut Play, cast: &Cast) -> Result<(), Failure> {
 }
 
 fn support(proposal: EntryId) -> Vec<Statement> {
-    vec![approval(proposal), prevote(proposal)]
+    vec![approval(proposal, "").into(), prevote(proposal)]
 }
 
 fn decide(play: &mut Play, cast: &Cast) -> Result<u64, Failure> {
