@@ -12,7 +12,8 @@ use crate::signer::state::StateError;
 use crate::store::{AppendError, ExchangeError, LoadError};
 
 /// Why an action failed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{message} [{code}]")]
 pub struct Error {
     /// The stable code.
     pub code: Code,
@@ -112,19 +113,6 @@ impl Error {
 
     pub(super) fn of(code: Code, source: impl std::error::Error + Send + Sync + 'static) -> Self {
         Self::new(code, source.to_string()).caused_by(source)
-    }
-}
-
-impl std::fmt::Display for Error {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} [{}]", self.message, self.code)
-    }
-}
-
-impl std::error::Error for Error {
-    fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
-        let source = self.source.as_deref()?;
-        Some(source)
     }
 }
 

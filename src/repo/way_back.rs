@@ -13,6 +13,7 @@ const SAVED: &str = "refs/saved/";
 const FILE: &str = "quorum-way-back";
 
 /// Where the user's own work is.
+#[derive(Default)]
 pub(crate) struct WayBack {
     /// The full name of a branch, or the id of a commit. `None` if nothing was committed yet.
     pub place: Option<String>,
@@ -24,10 +25,7 @@ impl Repo {
     /// Finds the way back before HEAD moves to `next`, and gives a ref to commits that have none.
     /// After several checkouts in a row, the way leads to where HEAD was before the first one.
     pub(crate) fn keep_way_back(&self, next: Oid) -> Result<WayBack, RefError> {
-        let mut way = WayBack {
-            place: None,
-            saved: None,
-        };
+        let mut way = WayBack::default();
         let Some(head) = self.resolve("HEAD")? else {
             return Ok(way);
         };
