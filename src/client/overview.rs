@@ -44,8 +44,7 @@ pub struct Overview {
     /// Proposals that are not settled, or that have not landed.
     pub proposals: Bounded<ProposalView>,
     /// Changes of this clone that wait for the change that they are built on. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stacked: Vec<ProposalView>,
     /// How many questions have no answer yet.
     pub questions: usize,

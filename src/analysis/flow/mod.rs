@@ -62,12 +62,10 @@ pub struct FlowStep {
     /// The command of a check. `None` if the charter names none.
     pub run: Option<String>,
     /// The members of which each can end the step alone, by an override. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overriders: Vec<MemberName>,
     /// Whether one rejection holds the step up. Absent if not.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub objections: bool,
 }
 

@@ -85,8 +85,7 @@ pub struct Listed {
     /// How many open proposals wait for other members only.
     waiting: usize,
     /// The member's changes that wait for the change that they are built on. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     stacked: Vec<ListedStack>,
     /// What needs the owner, the most urgent first. Absent unless this is her clone.
     #[serde(skip_serializing_if = "Option::is_none")]

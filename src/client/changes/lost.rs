@@ -47,8 +47,7 @@ pub struct LostProposal {
     pub reason: String,
     /// The files that conflict with the value that the ref will have. Empty unless the next step is
     /// to merge both.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conflicts: Vec<String>,
     /// The lines that a later decision has changed too. Absent unless lines conflict in a file that the
     /// charter merges line by line.

@@ -25,8 +25,7 @@ pub struct MergeFact {
     /// The merged files.
     pub files: Bounded<String>,
     /// The shown files that are lists: two insertions at one place both stay. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lists: Vec<String>,
     /// The files that were left out, because the ref had their edits already. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -34,8 +33,7 @@ pub struct MergeFact {
     /// The members whose approvals of the change count.
     pub approvals: BTreeSet<MemberName>,
     /// The members whose override replaced the approvals of a quorum. Absent if there are none.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub overridden_by: BTreeSet<MemberName>,
     /// The checks that passed on the result, each with the members that say so.
     pub checks: BTreeMap<MemberName, BTreeSet<MemberName>>,

@@ -58,8 +58,7 @@ pub struct Task {
     /// Why it is due, in a few words. Empty if the kind says everything.
     pub reason: String,
     /// What reviewers found, if the task is to revise.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<SignedFinding>,
     /// The next step.
     #[serde(skip)]

@@ -69,16 +69,13 @@ pub(crate) struct Progress {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub commit: Option<Oid>,
     /// The reviewer programs that gave no result, each with the cause.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub not_read_by: BTreeSet<String>,
     /// The reviewers in whose place a stand-in has read it.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub stood_in_for: BTreeSet<String>,
     /// The open findings that do not block. Absent while it is pending.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<TrackedFinding>,
     /// Whether a voter has said nothing yet about a change that another one rejects.
     #[serde(skip)]

@@ -46,8 +46,7 @@ pub struct ProposalView {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renews: Option<EntryId>,
     /// The proposals that it carries, if it is a batch.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub parts: Vec<EntryId>,
     /// The decided batch that carries it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -62,8 +61,7 @@ pub struct ProposalView {
     /// Members whose latest review rejects it.
     pub rejections: BTreeSet<MemberName>,
     /// Checks that the proposal needs and that failed, with who reported that.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<FailedCheck>,
     /// The requirements and checks that the change touches, and how far they are satisfied.
     pub conditions: Vec<ConditionReport>,

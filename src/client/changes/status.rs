@@ -181,12 +181,10 @@ pub struct Status {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub replaced_by: Option<EntryId>,
     /// The objections that stop it.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<ObjectionView>,
     /// The members whose override replaces the approvals of a quorum.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
     /// The member that renewed it in place of its author.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -46,8 +46,7 @@ pub struct Certified {
     pub keys: Vec<SignerKey>,
     /// The members whose override replaced the approvals of a quorum. The certificate holds only the
     /// votes, and does not show this. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
 }
 

@@ -67,20 +67,16 @@ pub struct Dossier {
     /// The quorum, and the requirements and checks that the change touches.
     pub conditions: Vec<ConditionReport>,
     /// What a tool merged line by line. Absent if it merged nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub merges: Vec<MergeFact>,
     /// The approvals that replace those of a quorum. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrides: Vec<AmendmentFact>,
     /// The approvals that answer an objection. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overrulings: Vec<AmendmentFact>,
     /// The objections that stand although it is decided. Absent if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub objections: Vec<ObjectionFact>,
     /// How it was decided. `None` if it is not.
     pub decision: Option<DecisionFact>,
@@ -192,13 +188,11 @@ pub struct CheckFact {
     /// The SHA-256 of the log. `None` if there is none.
     pub log: Option<Digest>,
     /// Whether it is a pass for which the command that the charter names did not run. Absent if not.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_hand: bool,
     /// Whether it is a pass on a batch, for a check with `not_author`, from the fault domain of the
     /// change's author. Only the maker of a batch is left out there. Absent if not.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub by_author: bool,
     /// When it was made.
     pub time: String,
@@ -222,12 +216,10 @@ pub struct DecisionFact {
     pub approvals: Vec<Signer>,
     /// The members whose override replaced the approvals of a quorum, for a batch in any part.
     /// Absent if there are none.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub overridden_by: BTreeSet<MemberName>,
     /// The members that approved an overridden change only after its decision. Absent if there are none.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub approved_later: BTreeSet<MemberName>,
     /// The round of voting.
     pub round: Round,

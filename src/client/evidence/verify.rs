@@ -98,12 +98,10 @@ pub struct AuditedDecision {
     pub approvals: Vec<MemberName>,
     /// Members whose override replaced the approvals of a quorum, for a batch in any part. Absent
     /// if there are none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overridden_by: Vec<MemberName>,
     /// What a tool merged line by line. Absent if it merged nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub merges: Vec<MergeFact>,
     /// The ref's value before the decision.
     pub from: Option<Oid>,

@@ -76,8 +76,7 @@ pub struct AnswerView {
     /// The members whose approvals counted.
     pub approvals: BTreeSet<MemberName>,
     /// The members whose override replaced the approvals of a quorum. Absent if there are none.
-    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub overridden_by: BTreeSet<MemberName>,
 }
 

@@ -302,8 +302,7 @@ pub struct CharterPeriod {
     /// What it changed, in words. Empty for the first charter.
     pub changes: Vec<String>,
     /// What its policy says, in words. Absent if it says nothing.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schemars(default)]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub policy: Vec<String>,
 }
 
