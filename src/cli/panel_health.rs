@@ -23,15 +23,7 @@ pub struct WithPanel<V> {
 
 impl<V> WithPanel<V> {
     pub fn answer(answer: Answer<V>, panel: Option<PanelHealth>) -> Answer<Self> {
-        Answer {
-            view: Self {
-                view: answer.view,
-                panel,
-            },
-            outcome: answer.outcome,
-            next: answer.next,
-            notes: answer.notes,
-        }
+        answer.map(|view| Self { view, panel })
     }
 }
 

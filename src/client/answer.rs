@@ -68,4 +68,14 @@ impl<V> Answer<V> {
         self.notes.extend(notes);
         self
     }
+
+    /// The same answer with another view.
+    pub(crate) fn map<W>(self, convert: impl FnOnce(V) -> W) -> Answer<W> {
+        Answer {
+            view: convert(self.view),
+            outcome: self.outcome,
+            next: self.next,
+            notes: self.notes,
+        }
+    }
 }

@@ -37,4 +37,12 @@ impl<T> Bounded<T> {
         items.drain(..more);
         Self { shown: items, more }
     }
+
+    /// Converts the items that are shown.
+    pub(crate) fn map<U>(self, convert: impl FnMut(T) -> U) -> Bounded<U> {
+        Bounded {
+            shown: self.shown.into_iter().map(convert).collect(),
+            more: self.more,
+        }
+    }
 }

@@ -115,17 +115,13 @@ struct ListedTask {
 
 impl Listed {
     pub fn of(agenda: Agenda) -> Self {
-        let Bounded { shown, more } = agenda.tasks;
         let stacked = agenda.stacked.iter().filter_map(|change| {
             let (id, waits_for) = (change.id, change.status.stack.as_ref()?.waits_for);
             Some(ListedStack { id, waits_for })
         });
         Self {
             member: agenda.member,
-            tasks: Bounded {
-                shown: shown.into_iter().map(with_command).collect(),
-                more,
-            },
+            tasks: agenda.tasks.map(with_command),
             waiting: agenda.waiting,
             stacked: stacked.collect(),
             for_owner: None,
@@ -198,18 +194,16 @@ pub fn run(args: NextArgs) -> CommandResult {
     } else {
         (TASKS_SHOWN, ROOM)
     };
-    let found = next(&session, args.member.as_deref(), limit)?;
-    let mut listed = Listed::of(found.view);
+    let mut answer = next(&session, args.member.as_deref(), limit)?.map(Listed::of);
     if let Some(owner) = owner {
-        listed.add_needs(&session, &owner, panel.as_ref(), limit)?;
+        answer
+            .view
+            .add_needs(&session, &owner, panel.as_ref(), limit)?;
     }
-    let answer = Answer {
-        view: listed,
-        outcome: found.outcome,
-        // People see the command beside each task.
-        next: if shell::is_json() { found.next } else { None },
-        notes: found.notes,
-    };
+    // People see the command beside each task.
+    if !shell::is_json() {
+        answer.next = None;
+    }
     let answer = WithPanel::answer(answer, panel);
     reply(answer, |it| text_with_panel(it, room), never)
 }

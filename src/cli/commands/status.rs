@@ -129,13 +129,13 @@ fn reply_with_panel<V: Serialize>(
         lines.push(texts::health::lines(health, panel_health::now()));
         found.notes.extend(panel_health::note_on_update());
     }
-    let answer = Answer::yes(WithPending {
-        view: found.view,
+    let answer = found.map(|view| WithPending {
+        view,
         owed,
         takeover,
     });
     reply(
-        WithPanel::answer(answer.next(found.next).notes(found.notes), panel),
+        WithPanel::answer(answer, panel),
         |_| Text::lines(lines),
         never,
     )

@@ -158,10 +158,7 @@ impl Session {
             conditions: report.conditions.into_iter().skip(1).collect(),
             needs: status.lacks.0.name(),
             missing: status.lacks.1.clone(),
-            rival_changes: Bounded {
-                shown: self.change_ids(&rivals.shown),
-                more: rivals.more,
-            },
+            rival_changes: rivals.clone().map(|rival| self.change_id(rival)),
             rivals,
             open_steps: OpenSteps::of(&status),
             status,

@@ -35,10 +35,7 @@ impl FaultView {
 
 /// The first faults.
 pub(crate) fn first_faults(faults: &[Fault], limit: usize) -> Bounded<FaultView> {
-    Bounded {
-        shown: faults.iter().take(limit).map(FaultView::new).collect(),
-        more: faults.len().saturating_sub(limit),
-    }
+    Bounded::first(faults.iter().collect(), limit).map(FaultView::new)
 }
 
 /// The pairs of votes behind the faults that have one, in the order of the tally.
