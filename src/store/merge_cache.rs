@@ -19,35 +19,27 @@ pub(crate) enum Claim {
     /// A renewal or batch matches its objects.
     Matches(EntryId),
     /// Under a charter, a first version conflicts with the decisions up to `base`.
-    Conflicts {
-        first: EntryId,
-        base: EntryId,
-        charter: EntryId,
-    },
+    Conflicts(Carrying),
     /// Under a charter, the decisions up to `base` have made each edit of a first version.
-    NothingLeft {
-        first: EntryId,
-        base: EntryId,
-        charter: EntryId,
-    },
+    NothingLeft(Carrying),
+}
+
+/// A first version that would follow the decision `base` under a charter.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Carrying {
+    pub first: EntryId,
+    pub base: EntryId,
+    pub charter: EntryId,
 }
 
 impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (word, first, base, charter) = match self {
+        let (word, of) = match self {
             Self::Matches(id) => return write!(f, "matches {id}"),
-            Self::Conflicts {
-                first,
-                base,
-                charter,
-            } => ("conflicts", first, base, charter),
-            Self::NothingLeft {
-                first,
-                base,
-                charter,
-            } => ("contained", first, base, charter),
+            Self::Conflicts(of) => ("conflicts", of),
+            Self::NothingLeft(of) => ("contained", of),
         };
-        let digest = Digest::of(format!("{first} {base} {charter}").as_bytes());
+        let digest = Digest::of(format!("{} {} {}", of.first, of.base, of.charter).as_bytes());
         write!(f, "{word} {digest}")
     }
 }

@@ -72,7 +72,7 @@ pub use lineage::NamedCommit;
 pub use load::{LoadError, Refreshed, find_ledgers, load, load_from_genesis, load_from_tips};
 pub(crate) use loaded::charter_in_force;
 pub use loaded::{BadEntry, LaneProblem, Loaded};
-pub(crate) use merge_cache::Claim;
+pub(crate) use merge_cache::{Carrying, Claim};
 pub use other_copy::{OtherCopy, read_other_copy};
 pub use portable::portable_refs;
 pub(crate) use probe::{GateProbe, probe_gate};

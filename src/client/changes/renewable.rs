@@ -9,8 +9,8 @@ use crate::consensus::{Slot, Subject, Tally};
 use crate::id::{EntryId, Oid};
 use crate::ledger::RefProposal;
 use crate::repo::RepoError;
-use crate::store::Claim;
 use crate::store::{Carrier, FileConflict, Fit};
+use crate::store::{Carrying, Claim};
 
 /// What the next proposal about a ref builds on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,16 +120,12 @@ impl Session {
         let tally = &self.loaded.tally;
         let (first, charter) = (tally.first_version(id), tally.charter_in_force());
         let base = tally.slot_for_renewal(id)?.base;
-        let conflicts = Claim::Conflicts {
+        let carrying = Carrying {
             first,
             base,
             charter,
         };
-        let nothing_left = Claim::NothingLeft {
-            first,
-            base,
-            charter,
-        };
+        let (conflicts, nothing_left) = (Claim::Conflicts(carrying), Claim::NothingLeft(carrying));
         match (
             self.loaded.recall(conflicts),
             self.loaded.recall(nothing_left),
