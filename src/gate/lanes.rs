@@ -179,7 +179,7 @@ fn needs_review(scene: &Scene<'_>, entry: &Entry) -> bool {
     let Some(proposal) = scene.tally.proposal(entry.id) else {
         return false;
     };
-    scene.ref_proposal(entry.id).is_some()
+    scene.tally.ref_change(entry.id).is_some()
         && !is_exempt_from_ref(scene.tally, entry.id)
         && !scene.tally.has_decision(&proposal.slot)
 }
@@ -187,7 +187,7 @@ fn needs_review(scene: &Scene<'_>, entry: &Entry) -> bool {
 /// Refuses a proposal whose commit is neither on the server nor in the push, since nobody could
 /// fetch and review it.
 fn check_commit_is_here(scene: &Scene<'_>, id: EntryId) -> Result<(), Refusal> {
-    let Some(to) = scene.ref_proposal(id).and_then(|proposal| proposal.to) else {
+    let Some(to) = scene.tally.ref_change(id).and_then(|proposal| proposal.to) else {
         return Ok(());
     };
     let name = scene.refs.proposal(id);
@@ -216,7 +216,7 @@ pub(super) fn judge_proposal(
         return Err(Refusal::new(RefusalCode::Immutable, reason, help)
             .then(format!("git quorum withdraw {}", id.short())));
     }
-    let Some(proposal) = scene.ref_proposal(id) else {
+    let Some(proposal) = scene.tally.ref_change(id) else {
         let reason = format!("this server knows no valid proposal {}", id.short());
         let help = "push the ref together with the lane of the member that made the proposal";
         return Err(Refusal::new(RefusalCode::ProposalUnknown, reason, help));

@@ -36,22 +36,16 @@ pub(super) struct UpdatePlan {
     pub unchecked: Vec<EntryId>,
 }
 
-/// What is known about one ref's landing.
-enum LandingCheck {
-    /// No decision leads further.
-    Nothing,
-    HeldUp(String),
-    Lands(AutoLanding),
-}
-
 /// Plans the moves of a push. With `auto_land`, decided refs that are not pushed move too.
 pub(super) fn plan_updates(scene: &Scene<'_>, rulings: &[Ruling], auto_land: bool) -> UpdatePlan {
     let mut plan = UpdatePlan::default();
     let mut after = allowed_values(scene, rulings);
     if auto_land && !scene.lane_tips.is_empty() {
         for name in scene.tally.proposed_refs() {
-            if !after.contains_key(name.as_str()) {
-                plan.add_landing(scene, name);
+            if !after.contains_key(name.as_str())
+                && let Err(why) = plan.add_landing(scene, name)
+            {
+                plan.held_up.push(why);
             }
         }
     }
@@ -104,51 +98,45 @@ impl UpdatePlan {
         landed
     }
 
-    /// Adds the landing of a ref at the last decision that it can reach, or why it is held up.
-    fn add_landing(&mut self, scene: &Scene<'_>, name: &RefName) {
-        match self.check_landing(scene, name) {
-            LandingCheck::Nothing => {}
-            LandingCheck::HeldUp(why) => self.held_up.push(why),
-            LandingCheck::Lands(landing) => self.landings.push(landing),
-        }
-    }
-
-    fn check_landing(&mut self, scene: &Scene<'_>, name: &RefName) -> LandingCheck {
+    /// Adds the landing of a ref at the last decision that it can reach, if any decision leads
+    /// further. The error says why the landing is held up.
+    fn add_landing(&mut self, scene: &Scene<'_>, name: &RefName) -> Result<(), String> {
         let from = scene.value(name.as_str());
         let Some(ahead) = scene.decisions_after(name, from) else {
-            return LandingCheck::Nothing;
+            return Ok(());
         };
         let Some(run) = furthest(&steps(&ahead.proposals), from) else {
-            return LandingCheck::Nothing;
+            return Ok(());
         };
         if scene.links.contains(name.as_str()) {
-            return LandingCheck::HeldUp(format!("{name} is a symbolic ref on this server"));
+            return Err(format!("{name} is a symbolic ref on this server"));
         }
         if let Err(refusal) = worktrees::refuse_if_held(scene.held, name.as_str()) {
             let mend = refusal.next.map(|next| format!("; {next}"));
             let why = format!("{}{}", refusal.reason, mend.unwrap_or_default());
-            return LandingCheck::HeldUp(why);
+            return Err(why);
         }
         let decisions = ahead.ids.get(run.clone()).unwrap_or_default();
         let proposals = ahead.proposals.get(run).unwrap_or_default();
         let (Some(decision), Some(proposal)) = (decisions.last(), proposals.last()) else {
-            return LandingCheck::Nothing;
+            return Ok(());
         };
         if !is_commit_here(scene, *decision, proposal.to) {
             let (short, proposal_ref) = (decision.short(), scene.refs.proposal(*decision));
-            return LandingCheck::HeldUp(format!(
+            return Err(format!(
                 "{name} waits for the commit of {short}: push {proposal_ref}"
             ));
         }
         self.unchecked.extend(scene.checked.unchecked(decisions));
         if let Err(refusal) = scene.require_match(decisions) {
-            return LandingCheck::HeldUp(format!("{name} cannot move: {refusal}"));
+            return Err(format!("{name} cannot move: {refusal}"));
         }
-        LandingCheck::Lands(AutoLanding {
+        self.landings.push(AutoLanding {
             name: name.to_string(),
             decision: *decision,
             to: proposal.to,
-        })
+        });
+        Ok(())
     }
 }
 
@@ -176,7 +164,8 @@ fn spent_proposals(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>) -> BT
 
 /// Whether the ref of a proposal has no more use once refs have these values.
 fn is_spent(scene: &Scene<'_>, after: &BTreeMap<&str, Option<Oid>>, id: EntryId) -> bool {
-    let (Some(proposal), Some(content)) = (scene.tally.proposal(id), scene.ref_proposal(id)) else {
+    let (Some(proposal), Some(content)) = (scene.tally.proposal(id), scene.tally.ref_change(id))
+    else {
         return false;
     };
     match purpose_of_ref(scene.tally, proposal) {

@@ -39,11 +39,7 @@ pub(super) fn backing_decisions(
         return Ok(ahead.ids.get(run).unwrap_or_default().to_vec());
     }
     let chain = scene.chain(&name).ok_or_else(unprotected_now)?;
-    let moved = RefMove {
-        from: current,
-        to: pushed.new,
-    };
-    Err(not_backed(scene, &name, &chain, moved))
+    Err(not_backed(scene, &name, &chain, current, pushed.new))
 }
 
 fn unprotected_now() -> Refusal {
@@ -57,10 +53,8 @@ pub(super) fn not_backed(
     scene: &Scene<'_>,
     name: &RefName,
     RefChain { chain, proposals }: &RefChain<'_>,
-    RefMove {
-        from: current,
-        to: new,
-    }: RefMove,
+    current: Option<Oid>,
+    new: Option<Oid>,
 ) -> Refusal {
     if !chain.rivals.is_empty() {
         return agreement_broken(scene, name, chain);
@@ -108,7 +102,7 @@ fn agreement_broken(scene: &Scene<'_>, name: &RefName, chain: &Chain) -> Refusal
 fn undecided(scene: &Scene<'_>, name: &RefName, new: Option<Oid>) -> Refusal {
     let mut ranked = Vec::new();
     for id in scene.tally.proposals().map(|proposal| proposal.id) {
-        if let Some(proposal) = scene.ref_proposal(id)
+        if let Some(proposal) = scene.tally.ref_change(id)
             && proposal.name == *name
             && proposal.to == new
             && let Some(state) = scene.tally.state(id)

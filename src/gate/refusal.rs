@@ -127,6 +127,12 @@ impl Refusal {
         }
     }
 
+    /// Puts the name of the ref before the reason.
+    pub(super) fn about(self, name: &str) -> Self {
+        let reason = format!("{name}: {}", self.reason);
+        Self { reason, ..self }
+    }
+
     /// Adds the next command.
     pub fn then(self, command: impl Into<String>) -> Self {
         Self {

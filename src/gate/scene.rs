@@ -114,7 +114,7 @@ impl Scene<'_> {
             proposal.short()
         );
         let refuse = |help| Refusal::new(RefusalCode::ProposalDiffers, reason, help);
-        Err(match self.ref_proposal(proposal) {
+        Err(match self.tally.ref_change(proposal) {
             Some(change) if change.is_renewal_or_batch() && !self.tally.is_decided(proposal) => {
                 let help = "the rules determine the commits of renewals and batches, and these are \
                             others; withdraw the proposal, so that your lane can go on";
@@ -149,7 +149,7 @@ impl Scene<'_> {
         let chain = self.tally.chain(&Subject::Ref(name.clone()))?;
         let mut proposals = Vec::new();
         for id in &chain.decided {
-            proposals.push(self.ref_proposal(*id)?);
+            proposals.push(self.tally.ref_change(*id)?);
         }
         Some(RefChain { chain, proposals })
     }
@@ -193,14 +193,9 @@ impl Scene<'_> {
         false
     }
 
-    /// Returns a valid proposal about a ref. `None` for other entries and charter proposals.
-    pub(super) fn ref_proposal(&self, id: EntryId) -> Option<&RefProposal> {
-        self.tally.ref_change(id)
-    }
-
     /// Names a proposal with its title, for people.
     pub(super) fn titled(&self, id: EntryId) -> String {
-        let proposal = self.ref_proposal(id);
+        let proposal = self.tally.ref_change(id);
         let title = proposal.map(|p| p.title.as_str()).unwrap_or_default();
         let short: String = title.chars().take(MAX_TITLE).collect();
         if title.is_empty() {

@@ -13,7 +13,6 @@ use super::state::{
 };
 use super::transaction::{NewValue, Update};
 use crate::charter::RefName;
-use crate::consensus::landing::RefMove;
 use crate::gate::commands::PushedRef;
 use crate::gate::names::misleading;
 use crate::gate::protected::{backing_decisions, not_backed, steps};
@@ -144,11 +143,7 @@ fn judge_move(
     let chain = parsed.as_ref().and_then(|parsed| scene.chain(parsed));
     let (Some(parsed), Some(ref_chain)) = (&parsed, chain) else {
         let reason = format!("{name} is protected, and no decision can name it");
-        return Err(Refusal::new(
-            RefusalCode::NoProposal,
-            reason,
-            "choose another name",
-        ));
+        return Err(Refusal::bad_name(RefusalCode::NoProposal, reason));
     };
     let steps = steps(&ref_chain.proposals);
     if rule::allows(&steps, seen, *old, *new) {
@@ -164,11 +159,7 @@ fn judge_move(
         let propose = scene.propose_command(name, &proposed_again(*new));
         return Err(Refusal::new(RefusalCode::WentBack, reason, help).then(propose));
     }
-    let ref_move = RefMove {
-        from: *old,
-        to: *new,
-    };
-    let refusal = not_backed(scene, parsed, &ref_chain, ref_move);
+    let refusal = not_backed(scene, parsed, &ref_chain, *old, *new);
     Err(for_a_clone(repo, scene, refusal, moved)?)
 }
 
@@ -196,10 +187,7 @@ fn for_a_clone(
         }
         _ => refusal,
     };
-    Ok(Refusal {
-        reason: format!("{name}: {}", refusal.reason),
-        ..refusal
-    })
+    Ok(refusal.about(name))
 }
 
 /// Refuses a merge commit on a protected branch before Git makes it: nobody can have decided on a
@@ -285,8 +273,7 @@ fn refuse_misleading(
             && let Some(other) = state.mistaken_for(name)
         {
             let refusal = misleading(name, &other, old.is_none(), &target.remote);
-            let reason = format!("{name}: {}", refusal.reason);
-            return Err(Refusal { reason, ..refusal });
+            return Err(refusal.about(name));
         }
     }
     Ok(())
@@ -295,10 +282,7 @@ fn refuse_misleading(
 /// Adds that other members may know more than this clone does.
 fn with_sync_hint(scene: &Scene<'_>, refusal: Refusal, moved: &PushedRef) -> Refusal {
     let name = &moved.name;
-    let refusal = Refusal {
-        reason: format!("{name}: {}", refusal.reason),
-        ..refusal
-    };
+    let refusal = refusal.about(name);
     if refusal.code == RefusalCode::NoProposal {
         let help = "others may have proposed it: git quorum sync; if not, propose it";
         return refusal
