@@ -1,7 +1,5 @@
 //! Tests the gate of a server, with real pushes from the repository to itself.
 
-use std::path::Path;
-
 use super::attempt::{Attempt, RECEIVE_PACK, TestPush};
 use super::findings::{Diagnosis, Findings, RepositoryKind, Weight, Wording};
 use super::leftovers::examine_leftovers;
@@ -18,7 +16,7 @@ use crate::id::{EntryId, Oid};
 use crate::install::{Forge, SingleHook, lost_program};
 use crate::ledger::LaneRef;
 use crate::quote::shell_word;
-use crate::repo::{Repo, RepoError, is_executable};
+use crate::repo::{Repo, RepoError, is_executable, is_same_directory};
 use crate::store::{Loaded, Trust, load};
 
 /// What the attempts on a server need.
@@ -130,14 +128,6 @@ fn examine_hook(repo: &Repo, findings: &mut Findings) -> Result<(), RepoError> {
     let mend = "git config --unset core.hooksPath";
     findings.need("core.hooksPath", !elsewhere, wording, mend);
     Ok(())
-}
-
-/// Whether two paths lead to one directory. A path that leads nowhere equals only itself.
-fn is_same_directory(one: &Path, other: &Path) -> bool {
-    match (one.canonicalize(), other.canonicalize()) {
-        (Ok(one), Ok(other)) => one == other,
-        _ => one == other,
-    }
 }
 
 fn examine_ledger(

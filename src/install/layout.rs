@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::repo::{Repo, RepoError, Sharing};
+use crate::repo::{Repo, RepoError, Sharing, is_same_directory};
 
 /// The hooks of a clone, with their scripts.
 pub(super) const CLONE_HOOKS: [(&str, &str); 3] = [
@@ -98,16 +98,6 @@ impl InstallLayout {
 
     /// Whether a path leads to the repository's own hooks directory.
     pub fn is_own_hooks(&self, path: &Path) -> bool {
-        if !path.is_absolute() {
-            return false;
-        }
-        let own = self.own_hooks();
-        if path == own {
-            return true;
-        }
-        match (path.canonicalize(), own.canonicalize()) {
-            (Ok(resolved), Ok(own_resolved)) => resolved == own_resolved,
-            _ => false,
-        }
+        path.is_absolute() && is_same_directory(path, &self.own_hooks())
     }
 }

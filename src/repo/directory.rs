@@ -1,4 +1,4 @@
-//! Lists directories that need not exist.
+//! Lists and compares directories that need not exist.
 
 use std::fs::{self, DirEntry};
 use std::io::ErrorKind;
@@ -13,6 +13,14 @@ pub(crate) fn list_directory(path: &Path) -> Result<Vec<DirEntry>, RepoError> {
         listing => listing
             .and_then(Iterator::collect)
             .map_err(RepoError::io(path)),
+    }
+}
+
+/// Returns whether two paths are equal, or lead to the same directory.
+pub(crate) fn is_same_directory(one: &Path, other: &Path) -> bool {
+    match (one.canonicalize(), other.canonicalize()) {
+        (Ok(one), Ok(other)) => one == other,
+        _ => one == other,
     }
 }
 

@@ -31,7 +31,7 @@ mod way_back;
 mod work_tree;
 mod working_trees;
 
-pub(crate) use directory::list_directory;
+pub(crate) use directory::{is_same_directory, list_directory};
 pub use error::RepoError;
 pub use git_quorum_core::fold::{fold, fold_prefix};
 pub use hook_repository::OpenedRepo;

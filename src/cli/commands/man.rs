@@ -13,6 +13,7 @@ use crate::cli::table::{self, Data, Examples, Table};
 use crate::cli::{CommandResult, Failure, Reply, help, shell};
 use crate::client::Code;
 use crate::quote;
+use crate::repo::is_same_directory;
 
 /// The section of commands that users run.
 const SECTION: &str = "1";
@@ -129,7 +130,7 @@ fn install(pages: &[Page], dir: &Path) -> CommandResult {
     let found = installed_page();
     let is_found = found
         .as_ref()
-        .is_some_and(|path| path.parent().is_some_and(|at| is_same(at, &dir)));
+        .is_some_and(|path| path.parent().is_some_and(|at| is_same_directory(at, &dir)));
     let note = match (is_found, &found) {
         (true, _) => None,
         (false, Some(other)) => Some(format!(
@@ -182,10 +183,6 @@ fn installed_page() -> Option<PathBuf> {
     }
     let path = String::from_utf8(asked.stdout).ok()?;
     path.lines().next().map(PathBuf::from)
-}
-
-fn is_same(one: &Path, other: &Path) -> bool {
-    matches!((one.canonicalize(), other.canonicalize()), (Ok(one), Ok(other)) if one == other)
 }
 
 /// The command that makes `man` look there too.

@@ -8,7 +8,6 @@ use std::fs;
 use std::path::Path;
 
 use super::database::{ObjectKind, Objects};
-use super::tree::{self, GITLINK};
 use crate::id::Oid;
 use crate::quote::unquoted_path;
 use crate::repo::process::git::{GitCommand, parse_oid, unreadable};
@@ -109,21 +108,9 @@ impl Objects {
     /// Returns the blob of a file or symbolic link. Returns `None` if the commit has none with this
     /// path.
     fn find_file(&self, commit: Oid, path: &str) -> Result<Option<Oid>, RepoError> {
-        let mut directory = self.tree_of(self.peel(commit)?)?;
-        let mut names = path.split('/').peekable();
-        while let Some(name) = names.next() {
-            let raw = self.expect(directory, ObjectKind::Tree)?;
-            let entries = tree::entries(directory, &raw)?;
-            let found = entries.iter().find(|entry| entry.name == name.as_bytes());
-            match (found, names.peek()) {
-                (Some(entry), Some(_)) if entry.is_tree() => directory = entry.oid,
-                (Some(entry), None) if !entry.is_tree() && entry.mode != GITLINK => {
-                    return Ok(Some(entry.oid));
-                }
-                _ => return Ok(None),
-            }
-        }
-        Ok(None)
+        let entry = self.entry_at(commit, path.as_bytes())?;
+        let file = entry.filter(|it| it.is_regular() || it.is_link());
+        Ok(file.map(|it| it.oid))
     }
 }
 

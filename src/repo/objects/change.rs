@@ -76,7 +76,8 @@ impl Objects {
             objects: self,
             digests: BTreeMap::new(),
         };
-        self.each_change(from, to, &mut |change| {
+        let (before, after) = (self.tree_of_side(from)?, self.tree_of_side(to)?);
+        self.walk_trees(before, after, &mut |change| {
             hash.update(change.path);
             hash.update(b"\0");
             hash.update(format!("{} {} ", mode(change.old), mode(change.new)));
@@ -129,7 +130,8 @@ impl Objects {
         to: Option<Oid>,
     ) -> Result<Vec<Vec<u8>>, RepoError> {
         let mut paths = Vec::new();
-        self.each_change(from, to, &mut |change| {
+        let (before, after) = (self.tree_of_side(from)?, self.tree_of_side(to)?);
+        self.walk_trees(before, after, &mut |change| {
             paths.push(change.path);
             Ok(())
         })?;
@@ -157,16 +159,6 @@ impl Objects {
             Ok(())
         })?;
         Ok(files)
-    }
-
-    /// Calls `sink` for each changed path between two commits, sorted by the bytes of the path.
-    fn each_change(
-        &self,
-        from: Option<Oid>,
-        to: Option<Oid>,
-        sink: Sink<'_>,
-    ) -> Result<(), RepoError> {
-        self.walk_trees(self.tree_of_side(from)?, self.tree_of_side(to)?, sink)
     }
 
     fn walk_trees(
