@@ -59,11 +59,16 @@ impl Repo {
     /// Moves a branch forward, with the files if it is checked out here. It stays if that
     /// would lose a commit, an edit or an ignored file, or if another working tree has the branch.
     pub(crate) fn fast_forward(&self, branch: &str, to: Oid) -> Result<Moved, RepoError> {
+        let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
+        self.advance(branch, to, trees)
+    }
+
+    /// The same, for a branch that `trees` working trees have checked out.
+    fn advance(&self, branch: &str, to: Oid, trees: usize) -> Result<Moved, RepoError> {
         let old = self.read(branch)?;
         if old == Some(to) {
             return Ok(Ok(()));
         }
-        let trees = self.checkouts()?.iter().filter(|it| it.0 == branch).count();
         if trees > 1 {
             // The others would be left with the reverse of the move staged.
             return Ok(Err("several worktrees have it checked out".to_owned()));
@@ -101,12 +106,14 @@ impl Repo {
         if self.read(branch)? == Some(to) {
             return Ok(Ok(()));
         }
-        let Some(top) = self.checked_out()?.remove(branch) else {
-            return self.fast_forward(branch, to);
+        let mut trees = self.checkouts()?;
+        trees.retain(|(name, _)| name == branch);
+        let Some((_, top)) = trees.first() else {
+            return self.advance(branch, to, 0);
         };
-        match self.working_tree_at(&top)? {
+        match self.working_tree_at(top)? {
             Some(tree) if !tree.is_merging() && !tree.has_edits(to)? => {
-                tree.fast_forward(branch, to)
+                tree.advance(branch, to, trees.len())
             }
             _ => Ok(Err(String::new())),
         }
