@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::active;
 use super::error::InstallError;
 use super::hook_file::HookFile;
-use super::layout::{CLONE_HOOKS, InstallLayout};
+use super::layout::{CLONE_HOOKS, InstallLayout, OUR_HOOKS};
 use super::manner::{Manner, command, hook_name};
 use super::script::Filling;
 use super::server::{only_ledger, text_of};
@@ -139,7 +139,7 @@ fn plan<'a>(
     // After a move of the clone, our setting still has the old path.
     let last = configured
         .into_iter()
-        .rfind(|path| !path.ends_with("quorum/hooks"));
+        .rfind(|path| !path.ends_with(OUR_HOOKS));
     let earlier = last.filter(|path| !layout.is_own_hooks(path));
     let manner = if repo.has_config_hooks()? {
         Manner::Config
@@ -212,15 +212,11 @@ impl ClonePlan<'_> {
     fn script_path(&self, event: &'static str) -> PathBuf {
         match self.manner {
             Manner::Files => {
-                let file = self.hook_file(event);
+                let file = HookFile::new(&self.layout, event);
                 file.active_script().unwrap_or_else(|| file.hook())
             }
             Manner::Config | Manner::Folder => self.layout.hooks().join(event),
         }
-    }
-
-    fn hook_file(&self, event: &'static str) -> HookFile {
-        HookFile::new(&self.layout, event)
     }
 
     /// Returns the text of the settings that the repository's settings include.
@@ -266,7 +262,7 @@ fn apply_plan(
         Manner::Config => put_scripts(plan, changes)?,
         Manner::Files => {
             for (event, text) in CLONE_HOOKS {
-                plan.hook_file(event).put(text, plan.program, changes)?;
+                HookFile::new(&plan.layout, event).put(text, plan.program, changes)?;
             }
         }
         Manner::Folder => put_directory(plan, changes)?,
@@ -407,7 +403,7 @@ fn take_other_manners_away(
 ) -> Result<(), InstallError> {
     if plan.manner != Manner::Files {
         for (event, _) in CLONE_HOOKS {
-            plan.hook_file(event).take_away(changes)?;
+            HookFile::new(&plan.layout, event).take_away(changes)?;
         }
     }
     match plan.manner {

@@ -20,6 +20,9 @@ pub(super) const CLONE_HOOKS: [(&str, &str); 3] = [
 /// The suffix of a hook that was there before ours and is kept beside it.
 pub(super) const ORIGINAL_SUFFIX: &str = "before-git-quorum";
 
+/// The directory of our scripts, below the git directory.
+pub(super) const OUR_HOOKS: &str = "quorum/hooks";
+
 /// The paths of a repository that an installation is concerned with.
 #[derive(Debug, Clone)]
 pub(super) struct InstallLayout {
@@ -54,7 +57,7 @@ impl InstallLayout {
 
     /// Our own hooks directory, for hooks that are not in the repository's hooks directory.
     pub fn hooks(&self) -> PathBuf {
-        self.directory().join("hooks")
+        self.git_dir.join(OUR_HOOKS)
     }
 
     /// The directory of scripts that run the hook that was there before ours.

@@ -255,7 +255,9 @@ impl Installation<'_> {
         let asked_about = self.repo.config_all(REFS_KEY)?;
         if !asked_about.iter().any(|value| value == "refs") {
             // Other values stay, because Git asks about refs that any of them names.
-            self.add(REFS_KEY, "refs")?;
+            self.remember(REFS_KEY, "refs")?;
+            self.repo.add_config(REFS_KEY, "refs")?;
+            self.changes.push(format!("{REFS_KEY} = refs"));
         }
         Ok(())
     }
@@ -268,13 +270,6 @@ impl Installation<'_> {
             self.repo.set_config(key, value)?;
             self.changes.push(format!("{key} = {value}"));
         }
-        Ok(())
-    }
-
-    fn add(&mut self, key: &str, value: &str) -> Result<(), InstallError> {
-        self.remember(key, value)?;
-        self.repo.add_config(key, value)?;
-        self.changes.push(format!("{key} = {value}"));
         Ok(())
     }
 
