@@ -70,6 +70,15 @@ pub fn paths<P: AsRef<Path>>(paths: impl IntoIterator<Item = P>) -> String {
     quoted.join(", ")
 }
 
+/// Joins the first `most` items with commas. An ellipsis stands for the others.
+pub(crate) fn first_few(items: impl Iterator<Item = String>, most: usize) -> String {
+    let mut shown: Vec<_> = items.take(most + 1).collect();
+    if let Some(extra) = shown.get_mut(most) {
+        *extra = "…".to_owned();
+    }
+    shown.join(", ")
+}
+
 /// Returns the path that Git printed, perhaps in quotation marks.
 pub fn unquoted_path(printed: &str) -> String {
     let inner = printed.strip_prefix('"');

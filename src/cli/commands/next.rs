@@ -325,18 +325,11 @@ pub fn text(listed: &Listed, room: usize) -> Text {
     if listed.stacked.is_empty() {
         return tasks_text(listed, room);
     }
-    let pairs: Vec<_> = listed
+    let pairs = listed
         .stacked
         .iter()
-        .take(STACKED_SHOWN)
-        .map(|it| format!("{} waits for {}", it.id.short(), it.waits_for.short()))
-        .collect();
-    let more = if listed.stacked.len() > STACKED_SHOWN {
-        ", …"
-    } else {
-        ""
-    };
-    let line = format!("stacked: {}{more}", pairs.join(", "));
+        .map(|it| format!("{} waits for {}", it.id.short(), it.waits_for.short()));
+    let line = format!("stacked: {}", quote::first_few(pairs, STACKED_SHOWN));
     Text::lines([
         tasks_text(listed, room.saturating_sub(line.len())),
         Text::from(line),

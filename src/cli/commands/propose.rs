@@ -269,11 +269,10 @@ fn commit_text(proposed: &Proposed) -> String {
     };
     let files = &proposed.files;
     let count = files.shown.len() + files.more;
-    let names = quote::paths(files.shown.iter().take(FILES_NAMED));
-    let more = if count > FILES_NAMED { ", …" } else { "" };
+    let names = quote::first_few(files.shown.iter().map(quote::path), FILES_NAMED);
     let names = match count {
         0 => String::new(),
-        _ => format!(": {names}{more}"),
+        _ => format!(": {names}"),
     };
     let files = counted(count, "file");
     format!("\n    commit {} changes {files}{names}", commit.short())

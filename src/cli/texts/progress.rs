@@ -36,13 +36,8 @@ pub fn awaited(awaited: &Awaited, panel: Option<&PanelHealth>) -> Text {
     }
     let paths = &awaited.uncommitted.shown;
     if !paths.is_empty() {
-        let more = if paths.len() > PATHS_SHOWN {
-            ", …"
-        } else {
-            ""
-        };
-        let paths = quote::paths(paths.iter().take(PATHS_SHOWN));
-        lines.push(format!("not committed, and so not in it: {paths}{more}").into());
+        let paths = quote::first_few(paths.iter().map(quote::path), PATHS_SHOWN);
+        lines.push(format!("not committed, and so not in it: {paths}").into());
     }
     if let Some(why) = &awaited.not_moved {
         lines.push(format!("your branch has not moved: {}", quote::continued(why)).into());

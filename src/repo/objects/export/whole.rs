@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use super::budget::Budget;
 use super::files::Special;
 use crate::id::Oid;
+use crate::quote::first_few;
 use crate::repo::text::clean_text;
 use crate::repo::{Objects, RepoError};
 
@@ -46,20 +47,15 @@ impl std::fmt::Display for Lacking {
 
 /// A count and the first paths. Returns `None` if there are none.
 fn named(paths: &[String], one: &str, several: &str) -> Option<String> {
-    let first = paths.iter().take(MAX_LISTED_PATHS).map(|path| {
+    let quoted = paths.iter().map(|path| {
         let short: String = path.chars().take(100).collect();
         format!("{short:?}")
     });
-    let names: Vec<_> = first.collect();
-    let more = if paths.len() > MAX_LISTED_PATHS {
-        ", …"
-    } else {
-        ""
-    };
+    let names = first_few(quoted, MAX_LISTED_PATHS);
     match paths.len() {
         0 => None,
-        1 => Some(format!("1 {one} ({})", names.join(", "))),
-        count => Some(format!("{count} {several} ({}{more})", names.join(", "))),
+        1 => Some(format!("1 {one} ({names})")),
+        count => Some(format!("{count} {several} ({names})")),
     }
 }
 
