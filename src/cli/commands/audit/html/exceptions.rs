@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 
-use super::parts::{Index, minute, said, scrolling, section, titled};
+use super::parts::{Index, head, minute, said, scrolling, section, titled};
 use crate::client::evidence::audit::report::{Exception, Report, Undecided};
 
 /// How many decisions a row names. The others have its mark in the list of decisions.
@@ -17,11 +17,7 @@ pub fn exceptions(report: &Report, index: &Index<'_>) -> Markup {
         p { "An exception is not a fault. It is a decision that you should understand." }
         @if !found.is_empty() {
             (scrolling("Exceptions", None, html! {
-                thead { tr {
-                    th scope="col" { "What is unusual" }
-                    th scope="col" class="number" { "Decisions" }
-                    th scope="col" { "Which" }
-                } }
+                (head(&["What is unusual", "Decisions", "Which"], &["Decisions"]))
                 tbody { @for exception in found { (row(exception, index)) } }
             }))
         }
@@ -82,14 +78,7 @@ pub fn undecided(proposals: &[Undecided]) -> Markup {
             p { "Every proposal of the period was decided." }
         } @else {
             (scrolling("Not decided", None, html! {
-                thead { tr {
-                    th scope="col" { "Proposal" }
-                    th scope="col" { "State" }
-                    th scope="col" { "About" }
-                    th scope="col" { "Author" }
-                    th scope="col" { "Proposed" }
-                    th scope="col" { "Id" }
-                } }
+                (head(&["Proposal", "State", "About", "Author", "Proposed", "Id"], &[]))
                 tbody {
                     @for proposal in proposals {
                         tr {

@@ -123,11 +123,7 @@ fn lanes(ends: &[LaneEnd]) -> Markup {
             "here. If another clone has a higher number, entries are missing from this report."
         }
         (scrolling("Last entries", None, html! {
-            thead { tr {
-                th scope="col" { "Member" }
-                th scope="col" class="number" { "Number" }
-                th scope="col" { "Last entry" }
-            } }
+            (parts::head(&["Member", "Number", "Last entry"], &["Number"]))
             tbody {
                 @for end in ends {
                     tr {

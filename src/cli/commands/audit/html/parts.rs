@@ -88,6 +88,13 @@ pub fn scrolling(label: &str, class: Option<&str>, rows: Markup) -> Markup {
     html! { div class="wide" tabindex="0" role="region" aria-label=(label) { (table) } }
 }
 
+/// The head of a table. The columns that `numeric` names again are aligned as numbers.
+pub fn head(columns: &[&str], numeric: &[&str]) -> Markup {
+    let class = |name| numeric.contains(name).then_some("number");
+    let cells = html! { @for name in columns { th scope="col" class=[class(name)] { (name) } } };
+    html! { thead { tr { (cells) } } }
+}
+
 /// Shows a text by a member in one line. The text cannot change the writing direction of the text
 /// beside it.
 pub fn said(text: &str) -> Markup {

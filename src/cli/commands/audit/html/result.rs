@@ -15,7 +15,10 @@ use crate::wording::counted;
 struct Aspect {
     /// Whether it is as it should be.
     is_good: bool,
-    text: &'static str,
+    /// What the page says if it is.
+    good: &'static str,
+    /// What the page says otherwise.
+    bad: &'static str,
     details: Vec<Markup>,
 }
 
@@ -39,7 +42,7 @@ pub fn result(report: &Report, index: &Index<'_>) -> Markup {
                         @if aspect.is_good { b class="good" { "OK" } }
                         @else { b class="bad" { "FINDING" } }
                         div {
-                            (aspect.text)
+                            (if aspect.is_good { aspect.good } else { aspect.bad })
                             @if !aspect.details.is_empty() {
                                 ul { @for detail in &aspect.details { li { (detail) } } }
                             }
@@ -108,47 +111,32 @@ fn aspects(report: &Report, index: &Index<'_>) -> [Aspect; 5] {
     [
         Aspect {
             is_good: population.is_complete,
-            text: if population.is_complete {
-                "The counts add up: no decision is missing from the list."
-            } else {
-                "The counts do not add up."
-            },
+            good: "The counts add up: no decision is missing from the list.",
+            bad: "The counts do not add up.",
             details: counts.collect(),
         },
         Aspect {
             is_good: report.violations.is_empty(),
-            text: if report.violations.is_empty() {
-                "Protected refs hold what was decided, as far as this clone knows them."
-            } else {
-                "The repository does not hold what was decided."
-            },
+            good: "Protected refs hold what was decided, as far as this clone knows them.",
+            bad: "The repository does not hold what was decided.",
             details: violations.chain(values).collect(),
         },
         Aspect {
             is_good: population.unexplained.is_empty(),
-            text: if population.unexplained.is_empty() {
-                "Every decision starts where the one before it ended."
-            } else {
-                "A protected ref was moved without a decision."
-            },
+            good: "Every decision starts where the one before it ended.",
+            bad: "A protected ref was moved without a decision.",
             details: moves.collect(),
         },
         Aspect {
             is_good: report.faults.is_empty(),
-            text: if report.faults.is_empty() {
-                "No member is convicted of breaking the rules."
-            } else {
-                "Members broke the rules."
-            },
+            good: "No member is convicted of breaking the rules.",
+            bad: "Members broke the rules.",
             details: faults.collect(),
         },
         Aspect {
             is_good: report.pinned,
-            text: if report.pinned {
-                "This is the ledger whose id the clone was told to trust."
-            } else {
-                "Nothing says that this is the right ledger. Ask its creator for the id."
-            },
+            good: "This is the ledger whose id the clone was told to trust.",
+            bad: "Nothing says that this is the right ledger. Ask its creator for the id.",
             details: Vec::new(),
         },
     ]

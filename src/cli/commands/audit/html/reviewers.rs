@@ -2,18 +2,15 @@
 
 use maud::{Markup, html};
 
-use super::parts::{scrolling, section};
+use super::parts::{head, scrolling, section};
 use crate::analysis::reviewers::Reviewer;
 use crate::cli::commands::audit::reviewers::{HEAD, LEGEND, cells, signs};
 
 pub fn reviewers(all: &[Reviewer]) -> Markup {
-    let [first, others @ ..] = HEAD;
+    let [_member, measures @ ..] = HEAD;
     let content = html! {
         (scrolling("Reviewers", None, html! {
-            thead { tr {
-                th scope="col" { (first) }
-                @for name in others { th scope="col" class="number" { (name) } }
-            } }
+            (head(&HEAD, &measures))
             tbody { @for reviewer in all { (row(reviewer)) } }
         }))
         @for sign in all.iter().flat_map(signs) { p class="marked" { (sign) } }
