@@ -258,11 +258,7 @@ impl<'a> ServerState<'a> {
             } else if let (Some(LaneRef::Kept(member)), Some(new)) = (loaded.refs.read(name), new)
                 && values.get(name) == old.as_ref()
             {
-                let mut chain = KeptChain {
-                    loaded,
-                    member: &member,
-                    budget,
-                };
+                let mut chain = KeptChain::new(loaded, &member, budget);
                 let added = chain
                     .check_move(*old, *new)
                     .map_err(|error| kept::refusal(&error));
@@ -280,11 +276,7 @@ impl<'a> ServerState<'a> {
         }
         for (member, decisions) in &asked {
             let tip = values.get(&loaded.refs.kept(member)).copied();
-            let mut chain = KeptChain {
-                loaded,
-                member,
-                budget,
-            };
+            let mut chain = KeptChain::new(loaded, member, budget);
             // If the chain cannot be read, the refs of these first versions stay.
             findings
                 .held

@@ -50,13 +50,21 @@ struct Link {
 
 /// Reads and extends the chains of one member.
 pub(crate) struct KeptChain<'a> {
-    pub loaded: &'a Loaded,
-    pub member: &'a MemberName,
+    loaded: &'a Loaded,
+    member: &'a MemberName,
     /// Each link that is read costs its bytes.
-    pub budget: &'a mut Budget,
+    budget: &'a mut Budget,
 }
 
-impl KeptChain<'_> {
+impl<'a> KeptChain<'a> {
+    pub fn new(loaded: &'a Loaded, member: &'a MemberName, budget: &'a mut Budget) -> Self {
+        Self {
+            loaded,
+            member,
+            budget,
+        }
+    }
+
     /// Checks a move of the ref. Returns the decisions that it adds.
     pub fn check_move(&mut self, old: Option<Oid>, new: Oid) -> Result<Vec<EntryId>, KeptError> {
         let (added, dropped) = self.difference(Some(new), old)?;

@@ -41,11 +41,8 @@ pub(super) fn update_kept(
         let name = loaded.refs.kept(&member);
         let shown = remote_refs.get(&name).copied();
         let here = loaded.tips.get(&name).copied();
-        let mut chain = KeptChain {
-            loaded,
-            member: &member,
-            budget: &mut Budget::default(),
-        };
+        let budget = &mut Budget::default();
+        let mut chain = KeptChain::new(loaded, &member, budget);
         let joined = chain.join(shown, here);
         // The other failures can pass: the remote may be ahead of what was fetched.
         if let Err(
@@ -152,11 +149,8 @@ pub(crate) fn kept_on_remote(
         if here != remote_refs.get(&name) {
             continue;
         }
-        let mut chain = KeptChain {
-            loaded,
-            member: &member,
-            budget: &mut Budget::default(),
-        };
+        let budget = &mut Budget::default();
+        let mut chain = KeptChain::new(loaded, &member, budget);
         // If the chain cannot be read, the refs stay.
         for decision in chain.find(here.copied(), &due).unwrap_or_default() {
             firsts.extend(picked_versions(&loaded.tally, decision));

@@ -249,13 +249,7 @@ impl Loaded {
     }
 
     fn add(&mut self, read: ReadEntry) {
-        let ReadEntry {
-            oid,
-            entry,
-            digest,
-            is_verified,
-            ..
-        } = read;
+        let ReadEntry { oid, entry, .. } = read;
         let mut parents = entry.parents.iter();
         if let Some(bad) = parents.find_map(|parent| self.rejected.get(parent)) {
             // Report the first bad entry, and not that another entry builds on it.
@@ -263,8 +257,8 @@ impl Loaded {
             self.rejected.insert(oid, bad);
             return;
         }
-        let is_deferred = !is_verified && self.deferred.is_some() && entry.is_checked();
-        let added = if is_verified || is_deferred {
+        let is_deferred = !read.is_verified && self.deferred.is_some() && entry.is_checked();
+        let added = if read.is_verified || is_deferred {
             self.tally.insert_checked(entry, oid)
         } else {
             self.tally.insert(entry, oid)
@@ -277,7 +271,7 @@ impl Loaded {
             deferred.push(index);
         }
         // The cache vouches for agreement signatures too.
-        if let Some(digest) = digest
+        if let Some(digest) = read.digest
             && !self.tally.has_bad_agreement_signature(index)
         {
             self.cache.add(digest);
@@ -383,12 +377,8 @@ impl Loaded {
         self.has_bad_agreement |= !are_good;
     }
 
-    fn reject(&mut self, oid: Oid, reject: Reject) {
-        let bad = BadEntry {
-            reject,
-            culprit: oid,
-        };
-        self.rejected.insert(oid, bad);
+    fn reject(&mut self, culprit: Oid, reject: Reject) {
+        self.rejected.insert(culprit, BadEntry { reject, culprit });
     }
 
     /// Returns the nearest well-formed entry along first parents. Skips commits that are not
