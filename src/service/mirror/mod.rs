@@ -14,6 +14,8 @@ mod running;
 mod schedule;
 mod settings;
 mod state;
+#[cfg(test)]
+mod tests;
 mod tracker;
 mod visit;
 
