@@ -86,7 +86,7 @@ pub(crate) fn log_in(
         };
         let is_wanted = names.contains(name) || (names.is_empty() && is_new && !has_key);
         let mut secrets = reviewer.secrets.iter().flatten();
-        let has_copy_of_key = secrets.any(|(it, _)| Some(it) == reviewer.api_key_variable.as_ref());
+        let has_copy_of_key = secrets.any(|(it, _)| reviewer.key_variables().contains(&it));
         if !is_wanted || has_copy_of_key {
             continue;
         }

@@ -51,6 +51,7 @@ pub(super) struct Answer {
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 struct RawFinding {
+    #[serde(deserialize_with = "truth")]
     blocking: bool,
     file: Option<String>,
     /// Models also write `"7"` and `"7-9"`.
@@ -64,7 +65,9 @@ struct RawFinding {
 /// Whether an earlier finding still holds.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 struct Judgement {
+    #[serde(deserialize_with = "prose")]
     id: String,
+    #[serde(deserialize_with = "truth")]
     holds: bool,
     #[serde(default, deserialize_with = "prose")]
     why: String,
@@ -191,7 +194,12 @@ impl Answer {
     }
 }
 
-/// Reads a text on which no verdict depends. Models also write a list, an object or `null` there.
+/// Reads `true` or `false`, which models also put in quotation marks.
+fn truth<'de, D: Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
+    prose(from)?.parse().map_err(serde::de::Error::custom)
+}
+
+/// Reads a text. Models also write a number, a list, an object or `null` in its place.
 fn prose<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     Value::deserialize(from).map(text_of)
 }
@@ -450,6 +458,7 @@ mod tests {
     fn a_list_or_an_object_in_place_of_a_text_voids_no_review() {
         let output = FAULT
             .replace(r#""No input.""#, r#"["No input","No file"]"#)
+            .replace("true", r#""true""#)
             .replace(r#""s""#, r#"{"read":2}"#);
         let (is_blocking, text) = read(output).unwrap();
         assert!(is_blocking && text.contains("When: No input; No file\n"));

@@ -5,6 +5,7 @@
 
 mod answer;
 mod briefing;
+pub(crate) mod conclusion;
 pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;

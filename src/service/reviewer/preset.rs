@@ -48,6 +48,11 @@ impl ReviewerSettings {
         }
     }
 
+    /// Returns the variables of which each replaces a login.
+    pub fn key_variables(&self) -> Vec<&String> {
+        Vec::from_iter(self.api_key_variable.iter().chain(&self.token_variable))
+    }
+
     /// Takes the shell from a Codex without a sandbox, because a command could ask systemd or Docker
     /// to start a program outside the confinement. Codex has no other tool that reads files.
     pub(super) fn remove_shell(&mut self) {
@@ -66,8 +71,8 @@ pub(super) struct Output<'a> {
     settings: &'a ReviewerSettings,
     /// The lines of its standard output that have a wanted field, the last one first.
     values: Vec<Value>,
-    /// Its standard error, and any plain text that it has printed in place of JSON.
-    plain: String,
+    stdout: String,
+    stderr: String,
 }
 
 impl<'a> Output<'a> {
@@ -94,14 +99,11 @@ impl<'a> Output<'a> {
                 }
             }
         }
-        let mut plain = String::from_utf8_lossy(stderr).into_owned();
-        if settings.error_at.is_some() && !stdout.contains(&b'{') {
-            plain += &String::from_utf8_lossy(stdout);
-        }
         Self {
             settings,
             values,
-            plain,
+            stdout: String::from_utf8_lossy(stdout).into(),
+            stderr: String::from_utf8_lossy(stderr).into(),
         }
     }
 
@@ -155,7 +157,11 @@ impl<'a> Output<'a> {
         let messages = pointers.filter_map(|pointer| self.at(Some(pointer))?.as_str());
         let mut errors = Vec::from_iter(messages).join("\n");
         if errors.trim().is_empty() {
-            errors.clone_from(&self.plain);
+            errors.clone_from(&self.stderr);
+            // Plain text in place of JSON comes from the program, and not from its model.
+            if self.settings.error_at.is_some() && !self.stdout.contains('{') {
+                errors += &self.stdout;
+            }
         }
         let says =
             |texts: &Option<Vec<String>>| texts.iter().flatten().any(|it| errors.contains(it));
@@ -179,6 +185,9 @@ impl<'a> Output<'a> {
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
             Ending::Killed => NoResult::retry("a signal ended it"),
         };
+        if errors.trim().is_empty() {
+            errors.clone_from(&self.stdout);
+        }
         let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
         failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
     }
@@ -241,6 +250,9 @@ mod tests {
     fn plain_text_in_place_of_json_is_an_error_and_a_cost_needs_no_tokens() {
         let plain = failure("codex", b"You've hit your usage limit.", "");
         assert_eq!(plain.reaction, Reaction::WaitForQuota);
+        let of_model = failure("copilot", b"You've run out of luck.", "");
+        assert_eq!(of_model.reaction, Reaction::RetrySoon);
+        assert_eq!(of_model.detail, "You've run out of luck.");
         let settings = preset("claude");
         let output = Output::new(&settings, br#"{"total_cost_usd":2}"#, b"");
         assert_eq!(output.usage(), Some(json!({"cost_usd": 2})));

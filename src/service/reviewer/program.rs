@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::answer::{ANSWER_BYTES, Answer, one_line, schema, signed_text};
+use super::answer::{ANSWER_BYTES, Answer, one_line, schema};
+use super::conclusion::conclusion;
 use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
@@ -37,9 +38,6 @@ const PATCH_BYTES: usize = 300_000;
 
 /// The most bytes that a program may print. Agent programs print what their tools read.
 const OUTPUT_BYTES: usize = 8 << 20;
-
-/// How many findings are compared with the files. More than these never fit into a review.
-const LOCATED: usize = 1000;
 
 /// What programs print when the confinement denies a file, on Linux and on macOS.
 const DENIALS: [&str; 3] = ["Permission denied", "EACCES", "Operation not permitted"];
@@ -402,50 +400,6 @@ impl Program {
 fn may_be_denied(failure: &NoResult) -> bool {
     failure.cause == NoResult::cannot_start().cause
         || DENIALS.iter().any(|it| failure.detail.contains(it))
-}
-
-/// Returns whether an answer objects, and the text to sign. Compares each finding with the files.
-///
-/// A reviewer that cites what is not there may not have read the change, so it approves nothing.
-/// Its objection stays: a wrong line number does not make a fault go away.
-fn conclusion(
-    answer: &Answer,
-    assignment: &Assignment,
-    material: &Material,
-    files: &Path,
-) -> RunResult<(bool, String)> {
-    let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
-    if assignment.is_dispute {
-        return answer.on_dispute(&ids);
-    }
-    if !answer.is_blocking() && ids.iter().any(|id| answer.upholds(id)) {
-        let cause = "it upholds a blocking finding, and does not report it";
-        return Err(NoResult::retry(cause));
-    }
-    let mut findings = answer.findings();
-    for finding in findings.iter_mut().take(LOCATED) {
-        if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
-            finding.file = inside.to_string_lossy().into_owned();
-        }
-        // A remark on a whole file may ask for a new one, such as a test.
-        if material.locate(finding)? || (finding.line.is_none() && !finding.blocking) {
-            continue;
-        }
-        if !answer.is_blocking() {
-            let failure = NoResult::retry("it cites a line that does not exist");
-            return Err(failure.with_detail(finding.to_string()));
-        }
-        finding.what.insert_str(0, "(no such line) ");
-    }
-    for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
-        if !findings.iter().any(|it| it.may_repeat(&earlier.finding)) {
-            findings.insert(0, earlier.finding.clone());
-        }
-    }
-    // The start of the text is shown as the reason of a rejection.
-    let start = signed_text(&findings, &answer.summary);
-    let text = format!("{start}\n{}", answer.fixed(&ids));
-    Ok((answer.is_blocking(), text.trim_end().to_owned()))
 }
 
 impl Workspace {

@@ -53,6 +53,8 @@ pub(crate) struct Assignment {
     briefing: String,
     /// The findings on which the reviewer's judgement counts.
     pub(super) asked: Vec<TrackedFinding>,
+    /// The findings that the reviewer is told not to report.
+    pub(super) dismissed: Vec<TrackedFinding>,
     pub(super) is_dispute: bool,
 }
 
@@ -74,6 +76,7 @@ impl Assignment {
             background: Vec::new(),
             briefing: String::new(),
             asked: Vec::new(),
+            dismissed: Vec::new(),
             is_dispute: false,
         })
     }
@@ -94,7 +97,7 @@ impl Assignment {
                 .flat_map(|it| findings_of(tally, charter, *it)),
         );
         open.retain(|it| it.state == FindingState::Open);
-        let dismissed = assignment.dismissed(session, earlier)?;
+        let dismissed = assignment.find_dismissed(session, earlier)?;
         // A change that comes again has the same findings, perhaps at other lines.
         let gist = |it: &TrackedFinding| {
             (
@@ -129,6 +132,7 @@ impl Assignment {
         }
         assignment.briefing = text;
         assignment.asked = open;
+        assignment.dismissed = dismissed;
         Ok(assignment)
     }
 
@@ -144,7 +148,11 @@ impl Assignment {
 
     /// Returns the dismissed findings in the files of the change and in `earlier` changes, if their
     /// lines are as they were.
-    fn dismissed(&self, session: &Session, earlier: &[EntryId]) -> Result<Vec<TrackedFinding>> {
+    fn find_dismissed(
+        &self,
+        session: &Session,
+        earlier: &[EntryId],
+    ) -> Result<Vec<TrackedFinding>> {
         let paths = session
             .loaded
             .objects()
@@ -193,6 +201,7 @@ impl Assignment {
             background,
             briefing: String::new(),
             asked: Vec::new(),
+            dismissed: Vec::new(),
             is_dispute: false,
         })
     }

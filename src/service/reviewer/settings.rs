@@ -100,6 +100,8 @@ reviewer_settings! {
     api_key_variable: String,
     /// The variable whose value `start` offers if that one is not set.
     api_key_fallback: String,
+    /// The variable with a token of a subscription, which also replaces a login.
+    token_variable: String,
     /// More paths that the confined program may read.
     read: Vec<PathBuf>,
     /// What `{sandbox}` stands for.

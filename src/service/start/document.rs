@@ -118,7 +118,7 @@ impl Document {
     fn set_reviewer(&mut self, site: &Site<'_>, text: &str, directory: &Path) -> Result<()> {
         let (name, line) = text.split_once('=').unzip();
         let name = parse_name(name.unwrap_or(text))?;
-        let old_key = self.preset_of(name.as_str())?.api_key_variable;
+        let old = self.preset_of(name.as_str())?;
         let table = self.table(&["reviewers", name.as_str()])?;
         let is_new = table.is_empty();
         table.entry("key").or_insert(value(format!("keys/{name}")));
@@ -134,9 +134,9 @@ impl Document {
                 table.remove("model");
             }
         }
-        let has_other_key = self.preset_of(name.as_str())?.api_key_variable != old_key;
-        if has_other_key && let Some(old_key) = old_key {
-            self.remove_secret(name.as_str(), &old_key)?;
+        let has_other_key = self.preset_of(name.as_str())?.key_variables() != old.key_variables();
+        if has_other_key {
+            self.remove_keys(name.as_str(), &old)?;
         }
         if (is_new || has_other_key) && (chosen.is_some() || line.is_none()) {
             self.offer_api_key(site, name.as_str())?;
@@ -152,10 +152,12 @@ impl Document {
         Ok(row.unwrap_or_default())
     }
 
-    fn remove_secret(&mut self, reviewer: &str, name: &str) -> Result<()> {
+    fn remove_keys(&mut self, reviewer: &str, preset: &ReviewerSettings) -> Result<()> {
         let table = self.table(&["reviewers", reviewer])?;
         if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
-            secrets.remove(name);
+            for name in preset.key_variables() {
+                secrets.remove(name);
+            }
         }
         Ok(())
     }
@@ -164,19 +166,24 @@ impl Document {
     /// it is never taken without a question.
     fn offer_api_key(&mut self, site: &Site<'_>, reviewer: &str) -> Result<()> {
         let preset = self.preset_of(reviewer)?;
-        let (Some(name), Some(person)) = (preset.api_key_variable, site.person) else {
+        let Some(person) = site.person else {
             return Ok(());
         };
-        self.remove_secret(reviewer, &name)?;
-        let source = match &preset.api_key_fallback {
-            Some(other) if site.host.variable(&name).is_none_or(|it| it.is_empty()) => other,
-            _ => &name,
-        };
-        let key = site.host.variable(source).unwrap_or_default();
-        let key = key.as_encoded_bytes().trim_ascii();
-        if key.is_empty() {
+        self.remove_keys(reviewer, &preset)?;
+        // Each variable of her shell, and the name under which the reviewer gets its value.
+        let candidates = [
+            (&preset.token_variable, &preset.token_variable),
+            (&preset.api_key_variable, &preset.api_key_variable),
+            (&preset.api_key_fallback, &preset.api_key_variable),
+        ];
+        let found = candidates.into_iter().find_map(|(source, name)| {
+            let (source, name) = (source.as_ref()?, name.as_ref()?);
+            let key = site.host.variable(source)?.as_encoded_bytes().trim_ascii();
+            (!key.is_empty()).then_some((source, name, key))
+        });
+        let Some((source, name, key)) = found else {
             return Ok(());
-        }
+        };
         let names = site.host.environment.iter().filter_map(|it| it.0.to_str());
         for address in names.filter(|it| it.ends_with("_BASE_URL")) {
             person.tell(&format!(
@@ -186,9 +193,9 @@ impl Document {
         let question =
             format!("Let {reviewer} use a copy of your {source}, in place of a login? [y/N] ");
         if require_yes(&person.ask(&[], &question)?).is_ok() {
-            let copy = copy_of_value(site, &name, key)?;
+            let copy = copy_of_value(site, name, key)?;
             let secrets = self.table(&["reviewers", reviewer, "secrets"])?;
-            secrets.insert(&name, value(copy));
+            secrets.insert(name, value(copy));
         }
         Ok(())
     }

@@ -458,6 +458,22 @@ fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix()
 
 #[test]
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_dismissed_finding_that_comes_again_in_other_words_goes_to_the_owner() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n3\n4\n");
+    solo.a_finds(true, 1, "Old.");
+    let change = solo.objected_edit("s/3/three/");
+    let dismissal = dismissal_of("blocking: code:1: Old.");
+    solo.as_owner(&["comment", &change, "-m", &dismissal]);
+    solo.a_finds(true, 1, "Reworded.");
+    solo.objected_edit("s/4/four/");
+    solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
+    assert_has(&solo.app.run(&["next"]).out, "these or similar findings");
+    assert!(!solo.has("code"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn an_approval_cannot_uphold_a_blocking_finding() {
     let solo = Solo::with_one_objector();
     solo.write("code", "bug\n1\n");

@@ -288,3 +288,24 @@ fn her_hooks_can_ask_her_a_question() {
     let shown = converse(&solo, "git quorum propose --wait", &answers);
     assert!(shown.contains("landed as"), "{shown}");
 }
+
+#[test]
+#[cfg_attr(
+    not(all(has_script, has_landlock, has_time)),
+    ignore = "takes long, and needs script and Landlock"
+)]
+fn the_token_of_a_subscription_is_offered_before_a_key_and_keeps_its_name() {
+    let solo = Solo::unstarted();
+    install_codex(&solo, REVIEWER);
+    let lengths = "echo got ${#CLAUDE_CODE_OAUTH_TOKEN} and ${#ANTHROPIC_API_KEY} >&2; exit 1";
+    solo.world.script("bin/claude", lengths);
+    let start = "env CLAUDE_CODE_OAUTH_TOKEN=made-up ANTHROPIC_API_KEY=other \
+                 git quorum start --port 0 --check true --reviewer claude || true";
+    let answers = [
+        ("OAUTH_TOKEN, in place of a login? [y/N] ", "y"),
+        ("New passphrase: ", "sesame"),
+        ("The same again: ", "sesame"),
+    ];
+    let shown = converse(&solo, start, &answers);
+    assert!(shown.contains("got 7 and 0"), "{shown}");
+}

@@ -6,7 +6,9 @@ use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{Planning, ReviewId};
 use super::situation::Situation;
 use crate::client::changes::finding_state::{FindingState, findings_of};
+use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::is_disputed;
+use crate::service::reviewer::conclusion::REPEATS_DISMISSED;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Rejection;
 
@@ -52,7 +54,11 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     if rejection.versions >= VERSIONS {
         planning.leave_to_owner(&first.member, id, &too_many_versions());
     } else if is_dismissed(planning.situation, rejection) {
-        planning.leave_to_owner(&first.member, id, "all blocking findings are dismissed");
+        planning.leave_to_owner(
+            &first.member,
+            id,
+            "the owner has dismissed these or similar findings",
+        );
     } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
         // A further rejection would make a hearing useless.
         && !(is_reading && planning.roster.hears_disputes)
@@ -62,12 +68,16 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
     }
 }
 
-/// Returns whether a change has blocking findings, and the owner has dismissed them all.
+/// Returns whether a change has blocking findings, and each is dismissed or repeats a dismissed one.
 fn is_dismissed(situation: &Situation<'_>, rejection: &Rejection) -> bool {
     let mut findings = findings_of(situation.tally, situation.charter, rejection.change);
     findings.retain(|it| it.finding.blocking);
-    !findings.is_empty()
-        && findings
-            .iter()
-            .all(|it| it.state == FindingState::Dismissed)
+    let has_any = !findings.is_empty();
+    findings.retain(|it| it.state != FindingState::Dismissed);
+    for (member, review) in latest_reviews(situation.tally, rejection.change) {
+        if review.text.lines().last() == Some(REPEATS_DISMISSED) {
+            findings.retain(|it| it.member != member);
+        }
+    }
+    has_any && findings.is_empty()
 }

@@ -1,0 +1,64 @@
+//! Turns an answer into a verdict and its text, with the files and the earlier findings at hand.
+
+use std::path::Path;
+
+use super::answer::{Answer, signed_text};
+use super::material::Material;
+use super::no_result::{NoResult, RunResult};
+use super::prompt::Assignment;
+
+/// How many findings are compared with the files. More than these never fit into a review.
+const LOCATED: usize = 1000;
+
+/// The last line of a rejection whose blocking findings all look like dismissed ones.
+pub(crate) const REPEATS_DISMISSED: &str = "repeats dismissed findings";
+
+/// Returns whether an answer objects, and the text to sign. Compares each finding with the files.
+///
+/// A reviewer that cites what is not there may not have read the change, so it approves nothing.
+/// Its objection stays: a wrong line number does not make a fault go away.
+pub(super) fn conclusion(
+    answer: &Answer,
+    assignment: &Assignment,
+    material: &Material,
+    files: &Path,
+) -> RunResult<(bool, String)> {
+    let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
+    if assignment.is_dispute {
+        return answer.on_dispute(&ids);
+    }
+    if !answer.is_blocking() && ids.iter().any(|id| answer.upholds(id)) {
+        let cause = "it upholds a blocking finding, and does not report it";
+        return Err(NoResult::retry(cause));
+    }
+    let mut findings = answer.findings();
+    for finding in findings.iter_mut().take(LOCATED) {
+        if let Ok(inside) = Path::new(&finding.file).strip_prefix(files) {
+            finding.file = inside.to_string_lossy().into_owned();
+        }
+        // A remark on a whole file may ask for a new one, such as a test.
+        if material.locate(finding)? || (finding.line.is_none() && !finding.blocking) {
+            continue;
+        }
+        if !answer.is_blocking() {
+            let failure = NoResult::retry("it cites a line that does not exist");
+            return Err(failure.with_detail(finding.to_string()));
+        }
+        finding.what.insert_str(0, "(no such line) ");
+    }
+    for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
+        if !findings.iter().any(|it| it.may_repeat(&earlier.finding)) {
+            findings.insert(0, earlier.finding.clone());
+        }
+    }
+    // The start of the text is shown as the reason of a rejection.
+    let start = signed_text(&findings, &answer.summary);
+    let mut text = format!("{start}\n{}", answer.fixed(&ids));
+    for dismissed in &assignment.dismissed {
+        findings.retain(|it| !it.may_repeat(&dismissed.finding));
+    }
+    if answer.is_blocking() && !findings.iter().any(|it| it.blocking) {
+        text += REPEATS_DISMISSED;
+    }
+    Ok((answer.is_blocking(), text.trim_end().to_owned()))
+}
