@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use super::ecosystems::Project;
+use super::links::follow;
 use super::names::REMOTE;
 use super::request::{Person, Site, Start, declined, usage};
 use crate::charter::{RefName, RefPattern};
@@ -87,7 +88,8 @@ pub(super) fn with_project<T>(
     }
     // A file that cannot be read names no tests. The owner sees what was found.
     let read = |path: &str| {
-        let file = blobs.get(path).copied().flatten();
+        let way = follow(&objects, commit, path).ok().flatten();
+        let file = way.and_then(|it| *blobs.get(&it.end)?);
         let small = file.filter(|it| objects.size_of(it.oid).is_ok_and(|size| size <= FILE_BYTES));
         let bytes = small.and_then(|it| objects.expect(it.oid, ObjectKind::Blob).ok());
         to_text_lossy(&bytes.unwrap_or_default())

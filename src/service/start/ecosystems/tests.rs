@@ -347,3 +347,29 @@ fn a_lock_file_that_is_left_over_does_not_count_and_a_wrapper_gets_its_shell() {
     ];
     assert_eq!(found(&gradle).1, "bash ./gradlew --no-daemon test");
 }
+
+#[test]
+fn a_local_package_is_copied_again_and_an_included_file_counts() {
+    let package = r#"{"scripts": {"test": "jest"}, "dependencies": {"a": "file:a"}}"#;
+    let yarn = [("package.json", package), ("yarn.lock", "")];
+    assert_eq!(found(&yarn).0, "yarn install --force");
+    let project = ("pyproject.toml", "[tool.pytest.ini_options]");
+    for (file, text, part) in [
+        (
+            "uv.lock",
+            "source = { directory = \"a\" }",
+            "--reinstall-package",
+        ),
+        (
+            "poetry.lock",
+            "develop = false\ntype = \"directory\"",
+            "rm -rf .venv && poetry",
+        ),
+        ("requirements.txt", "-r more.txt", "cmp -s - .venv/lists"),
+    ] {
+        let setup = found(&[project, (file, text)]).0;
+        assert!(setup.contains(part), "{setup}");
+    }
+    let make = [("Makefile", "include mk/a.mk"), ("mk/a.mk", "test:")];
+    assert_eq!(found(&make).1, "make -B test");
+}
