@@ -189,7 +189,10 @@ pub fn overview(session: &Session, limit: usize, mine: bool) -> Result<Answer<Ov
         match lost.shown.first() {
             Some(first) => {
                 let view = session.view(first.change_id)?;
-                Some(session.for_own_branch(first.next(), &view, author.as_ref()))
+                Some(match view.status.needs_person {
+                    Some(_) => NextStep::AskOwner(view.change_id),
+                    None => session.for_own_branch(first.next(), &view, author.as_ref()),
+                })
             }
             None => stuck.map(|it| it.step.clone()),
         }

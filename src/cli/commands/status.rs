@@ -128,6 +128,10 @@ fn reply_with_panel<V: Serialize>(
     if let Some(health) = &panel {
         lines.push(texts::health::lines(health, panel_health::now()));
         found.notes.extend(panel_health::note_on_update());
+        // No step on a change works until then.
+        if let (Some(next), Some((_, repair))) = (&mut found.next, health.state.obstacle()) {
+            *next = repair;
+        }
     }
     let answer = found.map(|view| WithPending {
         view,

@@ -487,3 +487,26 @@ fn an_approval_cannot_uphold_a_blocking_finding() {
     });
     assert!(!solo.has("code"));
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_must_act() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "bug\n1\n2\n3\n4\n");
+    for edit in ["s/1/one/", "s/2/two/", "s/3/three/"] {
+        solo.objected_edit(edit);
+    }
+    solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
+    let status = solo.works("git quorum status");
+    assert!(!status.contains("propose --wait"), "{status}");
+    solo.app.ok(&["stop"]);
+    let stopped = solo.works("git quorum status --json");
+    assert_has(&stopped, r#""next":"git quorum start""#);
+
+    solo.app.ok(&["start"]);
+    solo.objected_edit("s/4/four/");
+    assert_has(
+        &solo.app.run(&["next"]).out,
+        "It is a bug. When: Always. (finding",
+    );
+}

@@ -197,6 +197,11 @@ pub(super) fn hint(view: &Started) -> String {
         "tests run confined, on the committed files only. Correct them with `git quorum start` and \
          --check, --setup, --check-file or --env, or fix the code"
             .to_owned()
+    } else if view.tried.reviewers.values().any(|it| *it != Trial::Passed) {
+        format!(
+            "remove the cause, or edit {settings}. If you edit a script of this clone, name it again \
+             with --reviewer; then run: git quorum start"
+        )
     } else {
         format!("remove the cause, or edit {settings}; then run: git quorum start")
     }

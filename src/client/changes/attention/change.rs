@@ -228,6 +228,12 @@ impl Change<'_> {
     fn opinions(&self) -> Vec<String> {
         let (tally, id) = (&self.session.loaded.tally, self.view.change_id);
         let mut findings = findings_of(tally, self.charter, id);
+        // Nobody reads a version that follows too many rejected ones.
+        if findings.is_empty()
+            && let Some(objection) = self.view.status.objections.first()
+        {
+            findings = findings_of(tally, self.charter, objection.rejected);
+        }
         findings.retain(|it| it.state == FindingState::Open);
         let mut lines = Vec::new();
         for it in findings.iter().take(SHOWN) {
