@@ -71,6 +71,10 @@ pub fn measure_growth(form: Form) {
     start(&crew, &["--reviewer=c=sh ../review.sh"]);
     let ledger = crew.git(&crew.path(PERSON), &["config", "quorum.ledger"]);
     let panel = crew.path(&format!(".local/share/git-quorum/panels/{ledger}"));
+    let file = panel.join("panel.toml");
+    let settings = fs::read_to_string(&file).unwrap();
+    fs::write(&file, format!("reviews_per_day = 10000\n{settings}")).unwrap();
+    start(&crew, &[]);
     let parts = [".", "repo.git", "clone", "state", "reviews", "events*"];
     let bytes = |part: &str| -> f64 {
         let mut du = Command::new("sh");
