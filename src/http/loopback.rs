@@ -11,11 +11,11 @@ pub(crate) fn origin(port: u16) -> String {
 /// Returns whether a server accepts a connection, and then lets the time pass without a response.
 /// A refused connection says nothing, because a sandbox may have a loopback of its own.
 pub(crate) fn is_silent(port: u16, timeout: Duration) -> bool {
-    let ask = || -> io::Result<usize> {
+    let ask = || -> io::Result<()> {
         let mut stream = TcpStream::connect_timeout(&(Ipv4Addr::LOCALHOST, port).into(), timeout)?;
         stream.set_read_timeout(Some(timeout))?;
         stream.write_all(b"HEAD / HTTP/1.0\r\n\r\n")?;
-        stream.read(&mut [0])
+        stream.read_exact(&mut [0])
     };
     ask().is_err_and(|error| matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut))
 }

@@ -1,7 +1,6 @@
 //! All commands show the same health of a panel, also if its files are damaged.
 
 use std::fs;
-use std::process::Command;
 
 use serde_json::Value;
 
@@ -30,13 +29,6 @@ fn assert_wait_ends(solo: &Solo, timeout: &str, code: i32, words: &str) -> Strin
     let run = solo.app.run(&["propose", "--wait", "--timeout", timeout]);
     assert!(run.code == code && run.out.contains(words), "{run:?}");
     run.out
-}
-
-fn signal(solo: &Solo, signal: &str) {
-    let mut kill = Command::new("sh");
-    let process = solo.address()["process"].to_string();
-    kill.args(["-c", "kill -s $0 $1", signal, &process]);
-    assert!(kill.status().unwrap().success());
 }
 
 /// Makes the service open the panel again, and waits until that has failed.
@@ -98,11 +90,11 @@ fn the_service_answers_start_only_after_it_has_recorded_the_health() {
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn a_frozen_and_a_dead_service_are_shown_as_such() {
     let solo = Solo::new();
-    signal(&solo, "STOP");
+    solo.signal("STOP");
     let shown = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
         assert_shown(&solo, "service-frozen", "does not answer");
     }));
-    signal(&solo, "KILL");
+    solo.signal("KILL");
     shown.unwrap();
     solo.wait(|| health(&solo, "status")["state"] == "service-down");
     assert_shown(&solo, "service-down", "The service is not running");

@@ -15,17 +15,8 @@ const SYSTEMCTL: &str = "echo \"$*\" >>\"$HOME/calls\"\n\
 #[cfg(target_os = "linux")]
 const UNIT: &str = "home/.config/systemd/user/git-quorum.service";
 
-fn signal(solo: &Solo, name: &str) {
-    let process = solo.address()["process"].to_string();
-    let mut command = solo.world.command("sh", &solo.app.dir);
-    command
-        .args(["-c", "kill -s $0 $1", name, &process])
-        .status()
-        .unwrap();
-}
-
 fn kill(solo: &Solo) {
-    signal(solo, "KILL");
+    solo.signal("KILL");
     let lock = fs::File::open(solo.home().join("service.lock")).unwrap();
     solo.wait(|| lock.try_lock_shared().is_ok());
 }
@@ -247,10 +238,10 @@ fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
 #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
 fn start_replaces_a_frozen_service_and_stop_ends_one() {
     let solo = Solo::new();
-    signal(&solo, "STOP");
+    solo.signal("STOP");
     solo.app.ok(&["start"]);
     solo.lands("one");
-    signal(&solo, "STOP");
+    solo.signal("STOP");
     assert_eq!(solo.app.ok(&["stop"])["ended"], true);
 }
 

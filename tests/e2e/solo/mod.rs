@@ -133,6 +133,16 @@ impl Solo {
         serde_json::from_slice(&std::fs::read(self.home().join("service.json")).unwrap()).unwrap()
     }
 
+    /// Sends a signal to the service. After `STOP`, waits until it has taken effect.
+    pub fn signal(&self, name: &str) {
+        let process = &self.address()["process"];
+        self.sh(&format!("kill -s {name} {process}"));
+        if name == "STOP" && cfg!(target_os = "linux") {
+            let is_stopped = format!("grep -q '^State:.T' /proc/{process}/status");
+            self.wait(|| self.sh(&is_stopped).code == 0);
+        }
+    }
+
     /// Returns the value of `main` behind the gate.
     pub fn main(&self) -> String {
         let home = self.panel().join("repo.git");

@@ -215,7 +215,7 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
     let objects = solo.panel().join("clone/.git/objects");
     let object = objects.join(&tree[..2]).join(&tree[2..]);
     fs::remove_file(&object).unwrap();
-    fs::write(&object, "").unwrap();
+    fs::write(&object, "damaged").unwrap();
     // A backup of files drops empty directories.
     let home = solo.panel().join("repo.git");
     solo.works(&format!(
