@@ -169,24 +169,27 @@ impl Repo {
         Ok(output.text().lines().last().map(str::to_owned))
     }
 
-    /// Returns the subject of the latest commit in `from..to` that changes the first of these paths.
-    pub(crate) fn last_subject(
+    /// Returns the subject of the commit in `from..to` with which `from` begins to conflict in the first
+    /// of these paths.
+    pub(crate) fn subject_of_conflict(
         &self,
         (from, to): (Oid, Oid),
         paths: &[String],
     ) -> Result<Option<String>, RepoError> {
         let output = self
             .git("log")
-            .args([
-                "-1",
-                "--no-show-signature",
-                "--format=%s",
-                "--encoding=UTF-8",
-            ])
+            .args(["--no-show-signature", "--format=%H %s", "--encoding=UTF-8"])
             .args([format!("{from}..{to}"), "--".to_owned()])
             .args(paths.first().map(|it| format!(":(top,literal){it}")))
             .run()?;
-        Ok(output.text().lines().next().map(str::to_owned))
+        let text = output.text();
+        let commits = Vec::from_iter(text.lines().rev().filter_map(|it| it.split_once(' ')));
+        // This only words an error, so a merge that fails counts as a conflict.
+        let first = commits.partition_point(|(id, _)| {
+            let merged = id.parse().map(|commit| self.merge_conflicts(commit, from));
+            matches!(merged, Ok(Ok(found)) if found.iter().all(|it| Some(it) != paths.first()))
+        });
+        Ok(commits.get(first).map(|(_, subject)| subject.to_string()))
     }
 
     /// Returns the full names that a branch had before `git branch -m`, the latest first.

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::comments::statements_of_owners;
-use super::findings::Finding;
+use super::findings::{Finding, SignedFinding};
 use super::notices::Notice;
 use super::successor::{replaced_changes, revisions};
 use crate::charter::{Charter, MemberName};
@@ -241,6 +241,16 @@ fn is_unquoted(text: &str, id: &str) -> bool {
 /// Counts the places of some lines in a text. The lines of a finding may stand elsewhere too.
 fn count(text: &[&[u8]], lines: &[&[u8]]) -> usize {
     text.windows(lines.len()).filter(|it| *it == lines).count()
+}
+
+impl Session {
+    /// Returns the findings in the standing rejections of a change, without the dismissed ones.
+    pub(crate) fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
+        let dismissed = dismissed_in(&self.loaded.tally, id);
+        let mut findings = self.findings_in(id, |verdict| verdict == Verdict::Reject);
+        findings.retain(|it| !dismissed.contains(&it.finding));
+        findings
+    }
 }
 
 /// Returns the findings of one change that an owner has dismissed.

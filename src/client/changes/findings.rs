@@ -13,9 +13,6 @@ use crate::ledger::{Review, Statement, Verdict};
 const BLOCKING: &str = "blocking: ";
 const NOTE: &str = "note: ";
 
-/// How many lines apart two findings may be that describe one fault in other words.
-const NEARBY: u64 = 3;
-
 /// Something that a reviewer found in a file. Its texts are untrusted.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[non_exhaustive]
@@ -42,10 +39,9 @@ pub struct SignedFinding {
 }
 
 impl Finding {
-    /// Returns whether this finding has the file of an earlier one, and its words or its place.
+    /// Returns whether this finding has the file of an earlier one, and its words or its line.
     pub(crate) fn may_repeat(&self, earlier: &Self) -> bool {
-        let distance = self.line.unwrap_or(0).abs_diff(earlier.line.unwrap_or(0));
-        self.file == earlier.file && (self.what == earlier.what || distance <= NEARBY)
+        self.file == earlier.file && (self.what == earlier.what || self.line == earlier.line)
     }
 
     /// Parses a line that [`Display`](std::fmt::Display) wrote. Returns `None` for any other line.
@@ -112,12 +108,7 @@ impl Session {
         latest_reviews(&self.loaded.tally, id)
     }
 
-    /// Returns the findings in the standing rejections of a change, the blocking ones first.
-    pub(crate) fn findings(&self, id: EntryId) -> Vec<SignedFinding> {
-        self.findings_in(id, |verdict| verdict == Verdict::Reject)
-    }
-
-    /// The same for the latest reviews with any wanted verdict.
+    /// Returns the findings in the latest reviews with a wanted verdict, the blocking ones first.
     pub(crate) fn findings_in(
         &self,
         id: EntryId,

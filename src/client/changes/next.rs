@@ -3,7 +3,6 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::finding_state::dismissed_in;
 use super::findings::SignedFinding;
 use super::lost::MERGES_TRIED;
 use super::origins::Origins;
@@ -323,8 +322,6 @@ impl Session {
             None => (self.objection(proposal.id), step),
         };
         let mut findings = self.findings(proposal.id);
-        let dismissed = dismissed_in(&self.loaded.tally, proposal.id);
-        findings.retain(|it| !dismissed.contains(&it.finding));
         findings.truncate(SHOWN);
         Task {
             findings,

@@ -66,7 +66,7 @@ impl Merger<'_> {
             _ => format!("The commit {}", commit.short()),
         };
         let (listed, name) = (quote::paths(paths), RefName::shorten(self.name.as_str()));
-        let other = match repo.last_subject((commit, onto), paths)? {
+        let other = match repo.subject_of_conflict((commit, onto), paths)? {
             Some(subject) => format!("\"{}\" on {name}", quote::line(&subject)),
             None => name.to_owned(),
         };

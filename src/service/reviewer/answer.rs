@@ -43,6 +43,7 @@ pub(super) struct Answer {
     words: Vec<String>,
     #[serde(default, deserialize_with = "prose")]
     pub summary: String,
+    #[serde(deserialize_with = "list")]
     findings: Vec<RawFinding>,
     judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
@@ -191,6 +192,20 @@ impl Answer {
             text += &if holds { Mark::Upheld } else { Mark::Refuted }.line(id, &why);
         }
         Ok((objects, text))
+    }
+}
+
+/// Reads the findings, which models also write as JSON inside a string.
+fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error> {
+    #[derive(Deserialize)]
+    #[serde(untagged, expecting = "findings, each with `blocking` and `what`")]
+    enum Written {
+        List(Vec<RawFinding>),
+        Text(String),
+    }
+    match Written::deserialize(from)? {
+        Written::List(findings) => Ok(findings),
+        Written::Text(text) => serde_json::from_str(&text).map_err(serde::de::Error::custom),
     }
 }
 
@@ -452,6 +467,13 @@ mod tests {
         assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
         assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
         assert_eq!(judged(FINE, ""), None);
+    }
+
+    #[test]
+    fn findings_inside_a_string_count_if_they_are_a_whole_list() {
+        let list = r#"[{"blocking":true,"what":"Bad."}]"#;
+        assert!(read(FINE.replace("[]", &format!("{list:?}"))).unwrap().0);
+        assert!(read(FINE.replace("[]", r#""none""#)).is_err());
     }
 
     #[test]

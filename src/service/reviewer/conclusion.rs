@@ -47,7 +47,10 @@ pub(super) fn conclusion(
         finding.what.insert_str(0, "(no such line) ");
     }
     for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
-        if !findings.iter().any(|it| it.may_repeat(&earlier.finding)) {
+        if !findings
+            .iter()
+            .any(|it| it.blocking && it.may_repeat(&earlier.finding))
+        {
             findings.insert(0, earlier.finding.clone());
         }
     }

@@ -93,9 +93,13 @@ impl<'a> Output<'a> {
             for line in lines.chain([stdout]) {
                 if line.len() <= super::answer::ANSWER_BYTES
                     && let Ok(value) = serde_json::from_slice::<Value>(line)
-                    && wanted.iter().any(|at| value.pointer(at).is_some())
                 {
-                    values.push(value);
+                    // In a list of events, the last one has the result.
+                    let last = value.as_array().and_then(|events| events.last());
+                    let mut candidates = [&value].into_iter().chain(last);
+                    let found =
+                        candidates.find(|it| wanted.iter().any(|at| it.pointer(at).is_some()));
+                    values.extend(found.cloned());
                 }
             }
         }
@@ -259,6 +263,12 @@ mod tests {
     }
 
     #[test]
+    fn the_last_of_a_list_of_events_has_the_answer() {
+        let events = br#"[{"type":"system"},{"structured_output":{}}]"#;
+        assert_eq!(Output::new(&preset("claude"), events, b"").answer(), b"{}");
+    }
+
+    #[test]
     fn one_value_that_spans_lines_has_answer_and_models() {
         let settings = preset("gemini");
         let value = json!({"response": "{}", "stats": {"models": {"a": {}, "b": {}}}});
@@ -290,6 +300,7 @@ mod tests {
     fn a_limit_or_an_ended_plan_of_claude_is_not_tried_again_soon() {
         for text in [
             "API Error: 400 You have reached your specified API usage limits.",
+            "Request rejected (429) - You have reached your usage limit.",
             "Claude Code can't use your Claude subscription",
             "Your usage allocation has been disabled by your admin",
             "Your seat type doesn't include usage credits",

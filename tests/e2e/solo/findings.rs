@@ -438,7 +438,9 @@ fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix()
     solo.a_finds(true, 1, "Old.");
     solo.objected_edit("s/3/three/");
     solo.put("a", "holds", "true");
-    solo.a_finds(true, 8, "New.");
+    let beside = r#"{"blocking":true,"file":"code","line":2,"what":"New."},
+        {"blocking":false,"file":"code","line":1,"what":"Style."}"#;
+    solo.put("a", "before", &format!("findings='{beside}'\n{JUDGE}"));
     let change = solo.objected_edit("s/4/four/");
     assert_has(&solo.sh("git quorum propose --wait").out, "code:1 Old.");
 
@@ -450,7 +452,7 @@ fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix()
     assert_has(&tasks, r#""what":"New.""#);
     assert!(!tasks.contains(r#""what":"Old.""#), "{tasks}");
 
-    let new = dismissal_of("blocking: code:8: New.");
+    let new = dismissal_of("blocking: code:2: New.");
     solo.as_owner(&["comment", &change, "-m", &new]);
     solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
     assert_has(&solo.app.run(&["next"]).out, "--override");
@@ -509,4 +511,19 @@ fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_m
         &solo.app.run(&["next"]).out,
         "It is a bug. When: Always. (finding",
     );
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
+    let solo = Solo::new();
+    solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n9\n");
+    solo.works("git quorum propose --wait && git branch late");
+    for (line, title) in [(1, "Before"), (5, "Cause"), (9, "After")] {
+        solo.works(&format!(
+            "sed -i s/{line}/{title}/ code && git commit -qam {title} && git quorum propose --wait"
+        ));
+    }
+    solo.works("git switch -q late && sed -i s/5/five/ code && git commit -qam Late");
+    assert_has(&solo.sh("git quorum propose --wait").err, "with \"Cause\"");
 }
