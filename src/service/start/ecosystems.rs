@@ -10,7 +10,7 @@ use crate::client::Result;
 use crate::quote;
 
 /// How many directories below the top a project may lie.
-const DEPTH: usize = 2;
+const DEPTH: usize = 5;
 
 /// The lines of the shell that prepare and run the tests.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -100,11 +100,14 @@ impl Project<'_> {
             if !ecosystem.setup.is_empty() {
                 setups.push(directory.command(&ecosystem.setup));
             }
-            // A task runs the tests at the top, and those of the directories that its file names.
+            // A task runs the tests at the top, and those of the directories that its file tests.
             let name = directory.path.trim_end_matches('/');
             if let Some(task) = task
                 && (name.is_empty()
-                    || top.holds(&format!("{}: *cd {name}*|*-C {name}*", task.file)))
+                    || top.holds(&format!(
+                        "{}: *cd {name} *test*|*-C {name} *test*",
+                        task.file
+                    )))
             {
                 continue;
             }

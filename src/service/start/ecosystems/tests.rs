@@ -373,3 +373,15 @@ fn a_local_package_is_copied_again_and_an_included_file_counts() {
     let make = [("Makefile", "include mk/a.mk"), ("mk/a.mk", "test:")];
     assert_eq!(found(&make).1, "make -B test");
 }
+
+#[test]
+fn no_project_is_left_out_for_its_depth_a_part_of_its_name_or_a_rule_that_builds_it() {
+    let make = ("Makefile", "test:\nbuild:\n\tcd web && npm run build");
+    for directory in ["a/b/c/d", "template-engine", "web"] {
+        let check = found(&[make, (&format!("{directory}/package.json"), SCRIPT)]).1;
+        assert_eq!(
+            check,
+            format!("make -B test && (cd {directory} && npm run test)")
+        );
+    }
+}
