@@ -56,7 +56,7 @@ fn after_sigkill_only_the_unfinished_review_runs_again() {
     let left = std::fs::read_dir(panel.world.path("tmp"))
         .unwrap()
         .flatten();
-    let of_jobs = left.filter(|it| it.file_name().to_string_lossy().contains("jobs"));
+    let of_jobs = left.filter(|it| it.file_name().to_string_lossy().starts_with("gq-"));
     assert_eq!(of_jobs.count(), 1, "the killed one's files are gone");
 }
 
