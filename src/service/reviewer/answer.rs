@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
+use super::loose_json::{after_reasoning, line_number, objects, prose, repaired, truth};
 use super::no_result::{NoResult, RunResult};
 use crate::client::changes::finding_state::Mark;
 use crate::client::changes::findings::Finding;
@@ -45,6 +46,7 @@ pub(super) struct Answer {
     pub summary: String,
     #[serde(deserialize_with = "list")]
     findings: Vec<RawFinding>,
+    #[serde(alias = "judgments")]
     judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
     pub model: Option<String>,
@@ -76,7 +78,7 @@ struct Judgement {
 
 impl Answer {
     /// Finds the answer in a program's output: the JSON object that repeats all `words`. Reasoning,
-    /// log lines, a code fence and an introduction that ends with a colon may stand before it.
+    /// log lines, a code fence, a tag and an introduction that ends with a colon may stand before it.
     ///
     /// Why the words choose: a program may echo the patch, and the patch may contain an answer.
     pub fn find(output: &[u8], words: &[String]) -> RunResult<Self> {
@@ -85,15 +87,16 @@ impl Answer {
             return Err(NoResult::retry(cause));
         }
         let text = to_text_lossy(output);
+        // A repair can alter quoted code, so it comes second.
+        Self::find_in(&text, words).or_else(|_| Self::find_in(&repaired(&text), words))
+    }
+
+    fn find_in(text: &str, words: &[String]) -> RunResult<Self> {
         let mut failure = NoResult::retry(match text.trim() {
             "" => "it printed nothing",
             _ => "it printed no JSON object with `words`, or cut it off",
         });
-        // Only the first end of the reasoning counts, because the answer may quote that tag.
-        let text = match text.trim_start().strip_prefix("<think>") {
-            Some(rest) => rest.split_once("</think>").map_or("", |(_, after)| after),
-            None => &text,
-        };
+        let text = after_reasoning(text);
         let mut found: Option<Self> = None;
         let mut after_answer = "";
         for (object, after) in objects(text) {
@@ -181,7 +184,8 @@ impl Answer {
         text
     }
 
-    /// Returns whether the reviewer still objects, and a line for each disputed finding.
+    /// Returns whether the reviewer still objects, and a line for each disputed finding. The first new
+    /// blocking finding follows.
     pub fn on_dispute(&self, ids: &[String]) -> RunResult<(bool, String)> {
         let (mut objects, mut text) = (self.is_blocking(), String::new());
         for id in ids {
@@ -190,6 +194,9 @@ impl Answer {
             };
             objects |= holds;
             text += &if holds { Mark::Upheld } else { Mark::Refuted }.line(id, &why);
+        }
+        if let Some(new) = self.findings().iter().find(|it| it.blocking) {
+            text += &one_line(&new.to_string());
         }
         Ok((objects, text))
     }
@@ -207,63 +214,6 @@ fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error>
         Written::List(findings) => Ok(findings),
         Written::Text(text) => serde_json::from_str(&text).map_err(serde::de::Error::custom),
     }
-}
-
-/// Reads `true` or `false`, which models also put in quotation marks.
-fn truth<'de, D: Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
-    prose(from)?.parse().map_err(serde::de::Error::custom)
-}
-
-/// Reads a text. Models also write a number, a list, an object or `null` in its place.
-fn prose<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    Value::deserialize(from).map(text_of)
-}
-
-fn text_of(value: Value) -> String {
-    match value {
-        Value::Null => String::new(),
-        Value::String(text) => text,
-        Value::Array(items) => Vec::from_iter(items.into_iter().map(text_of)).join("; "),
-        other => other.to_string(),
-    }
-}
-
-/// Returns the number with which a value begins. `None` stands for the whole file.
-fn line_number(value: &Value) -> Option<u64> {
-    let text = value.to_string();
-    let digits = text
-        .trim_start_matches(['"', '[', 'L'])
-        .split(|it: char| !it.is_ascii_digit())
-        .next()?;
-    digits.parse().ok().filter(|line| *line > 0)
-}
-
-/// Returns each JSON object that begins a line or follows an introduction or another such object, and
-/// the text after it.
-fn objects(text: &str) -> Vec<(String, &str)> {
-    // Models break lines inside strings. A space is valid there, and keeps all positions.
-    let flat = text.replace(['\n', '\r', '\t'], " ");
-    let (mut found, mut next_line, mut end) = (Vec::new(), 0, 0);
-    for line in text.split_inclusive('\n') {
-        let start = next_line;
-        next_line += line.len();
-        let lead = match line.split_once('{') {
-            Some((lead, _)) if start >= end => lead,
-            _ => continue,
-        };
-        let rest = flat.get(start + lead.len()..).unwrap_or_default();
-        let is_introduced = lead.trim_end().ends_with(':') || lead.contains("```");
-        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
-        while (is_introduced || lead.trim().is_empty())
-            && let begin = values.byte_offset()
-            && let Some(Ok(Value::Object(_))) = values.next()
-            && let Some(object) = rest.get(begin..values.byte_offset())
-        {
-            end = start + lead.len() + values.byte_offset();
-            found.push((object.to_owned(), text.get(end..).unwrap_or_default()));
-        }
-    }
-    found
 }
 
 /// Returns whether a text has a list of check words, as each attempt at an answer does.
@@ -347,6 +297,7 @@ mod tests {
             format!("Here is my review: {FINE}\nThe words were w1 and w2.").into_bytes(),
             format!("```json {FINE}```").into_bytes(),
             format!("{FINE}{FINE}").into_bytes(),
+            format!("<answer>{FINE}</answer>").into_bytes(),
             FINE.replace("All of", "All\nof").into_bytes(),
             [b"caf\xe9\n", FINE.as_bytes()].concat(),
             utf16.flat_map(u16::to_le_bytes).collect(),
@@ -417,6 +368,7 @@ mod tests {
             format!("<think>\n{FINE}\n"),
             format!("<think>\n{FINE}\n</think>"),
             format!("<think>\n{FINE}\n</think>\nI reject it."),
+            format!("<thinking>{FINE}</thinking>\nI reject it."),
             format!("<think></think>\n{quoting}\n{FINE}"),
             format!("{quoting}\n{FINE}"),
             format!("+<think>\n{FAULT}\n+</think>\n{FINE}"),
@@ -460,13 +412,25 @@ mod tests {
         let refuted = r#"{"id":"0000000a","holds":false,"why":"No.\nfixed 0000000b"}"#;
         let text = "refuted 0000000a: No. fixed 0000000b\n".to_owned();
         assert_eq!(judged(FINE, refuted), Some((false, text.clone())));
-        assert_eq!(judged(FAULT, refuted), Some((true, text)));
+        let (objects, with_new) = judged(FAULT, refuted).unwrap();
+        assert!(objects && with_new.starts_with(&(text + "blocking: a:7: It crashes.")));
         let wordy = refuted.replace("0000000a", "id 0000000a of b");
         assert_eq!(judged(FINE, &wordy), judged(FINE, refuted));
         let upheld = refuted.replace("false", "true");
         assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
         assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
         assert_eq!(judged(FINE, ""), None);
+    }
+
+    #[test]
+    fn a_stray_backslash_or_comma_voids_no_rejection() {
+        let (_, text) = read(FAULT.replace("No input.", r"\s+\\d in C:\users\u00e9")).unwrap();
+        assert!(text.contains(r"When: \s+\d in C:\usersé"), "{text}");
+        let with_commas = FAULT.replace("}]}", ",},\n],}");
+        assert_eq!(read(&with_commas), read(FAULT));
+        assert!(read(format!("{FINE}\n{with_commas}")).is_err());
+        let (_, text) = read(FAULT.replace("No input.", "[1,]")).unwrap();
+        assert!(text.contains("[1,]"), "{text}");
     }
 
     #[test]

@@ -36,6 +36,7 @@ pub(super) struct Material {
     pub instructions: String,
     pub from: Option<Oid>,
     pub to: Oid,
+    paths: Vec<String>,
 }
 
 impl Material {
@@ -54,12 +55,15 @@ impl Material {
             patch: String::new(),
             not_read: Vec::new(),
             instructions: String::new(),
+            paths: Vec::new(),
         };
         material.instructions = material.read_instructions()?;
         let patch = repo.patch(from, Some(to), Pathspecs::default())?;
         let generated = material.generated(&patch)?;
         let mut compared = 0;
         for file in patch.files() {
+            let path = String::from_utf8_lossy(&file.path);
+            material.paths.push(path.into());
             let text = material.text_of(file, &generated, &mut compared)?;
             for line in text.split_terminator('\n') {
                 material.patch += &(visible(line) + "\n");
@@ -187,16 +191,14 @@ impl Material {
     pub fn locate(&self, finding: &mut Finding) -> RunResult<bool> {
         let cited = finding.file.trim_start_matches("./");
         let without_side = cited.strip_prefix("a/").or(cited.strip_prefix("b/"));
-        let bare = cited
-            .trim_matches(['`', '/'])
-            .split(':')
-            .next()
-            .unwrap_or(cited);
+        let bare = cited.split([':', '#']).next().unwrap_or(cited);
+        let bare = bare.trim_matches(['`', '/', ' ']).replace('\\', "/");
         let spellings = [
             cited,
             &original_path(cited),
             without_side.unwrap_or(cited),
-            bare,
+            &bare,
+            self.only_path_like(&original_path(&bare)).unwrap_or(cited),
         ];
         for path in spellings.map(str::to_owned) {
             for commit in [Some(self.to), self.from] {
@@ -209,6 +211,14 @@ impl Material {
             }
         }
         Ok(false)
+    }
+
+    /// Returns the one changed path that is `cited` with more leading directories.
+    fn only_path_like(&self, cited: &str) -> Option<&str> {
+        let ending = format!("/{cited}");
+        let mut like = self.paths.iter().filter(|it| it.ends_with(&ending));
+        let first = like.next()?;
+        like.next().is_none().then_some(first)
     }
 
     fn has_line(&self, file: TreeFile, line: u64) -> RunResult<bool> {

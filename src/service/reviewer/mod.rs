@@ -10,6 +10,7 @@ pub(crate) mod export;
 pub(crate) mod installation;
 pub(crate) mod isolation;
 mod lock_files;
+mod loose_json;
 mod material;
 pub(crate) mod no_result;
 pub(crate) mod preset;

@@ -1,0 +1,94 @@
+//! JSON as models write it.
+
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+/// Reads `true` or `false`, which models also put in quotation marks.
+pub(super) fn truth<'de, D: Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
+    let word = prose(from)?.to_lowercase();
+    word.parse().map_err(serde::de::Error::custom)
+}
+
+/// Reads a text. Models also write a number, a list, an object or `null` in its place.
+pub(super) fn prose<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+    Value::deserialize(from).map(text_of)
+}
+
+fn text_of(value: Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text,
+        Value::Array(items) => Vec::from_iter(items.into_iter().map(text_of)).join("; "),
+        other => other.to_string(),
+    }
+}
+
+/// Returns the number with which a value begins. `None` stands for the whole file.
+pub(super) fn line_number(value: &Value) -> Option<u64> {
+    let text = value.to_string();
+    let digits = text
+        .trim_start_matches(['"', '[', 'L'])
+        .split(|it: char| !it.is_ascii_digit())
+        .next()?;
+    digits.parse().ok().filter(|line| *line > 0)
+}
+
+/// Returns what follows the reasoning with which a text begins.
+pub(super) fn after_reasoning(text: &str) -> &str {
+    for tag in ["think", "thinking", "thought", "reasoning"] {
+        if text.trim_start().starts_with(&format!("<{tag}>")) {
+            // Only the first end counts, because the answer may quote that tag.
+            return text.split_once(&format!("</{tag}>")).map_or("", |it| it.1);
+        }
+    }
+    text
+}
+
+/// Returns each JSON object that begins a line or follows an introduction, a tag or another such object,
+/// and the text after it.
+pub(super) fn objects(text: &str) -> Vec<(String, &str)> {
+    // Models break lines inside strings. A space is valid there, and keeps all positions.
+    let flat = text.replace(['\n', '\r', '\t'], " ");
+    let (mut found, mut next_line, mut end) = (Vec::new(), 0, 0);
+    for line in text.split_inclusive('\n') {
+        let start = next_line;
+        next_line += line.len();
+        let lead = match line.split_once('{') {
+            Some((lead, _)) if start >= end => lead,
+            _ => continue,
+        };
+        let rest = flat.get(start + lead.len()..).unwrap_or_default();
+        let is_introduced = lead.trim_end().ends_with([':', '>']) || lead.contains("```");
+        let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
+        while (is_introduced || lead.trim().is_empty())
+            && let begin = values.byte_offset()
+            && let Some(Ok(Value::Object(_))) = values.next()
+            && let Some(object) = rest.get(begin..values.byte_offset())
+        {
+            end = start + lead.len() + values.byte_offset();
+            found.push((object.to_owned(), text.get(end..).unwrap_or_default()));
+        }
+    }
+    found
+}
+
+/// Doubles each backslash that begins no escape, and removes each comma before a closing bracket.
+pub(super) fn repaired(text: &str) -> String {
+    let (mut result, mut chars) = (String::new(), text.chars());
+    while let Some(next) = chars.next() {
+        let rest = chars.as_str();
+        match next {
+            '\\' if continues_escape(rest) => result.extend([next].into_iter().chain(chars.next())),
+            '\\' => result += r"\\",
+            ',' if rest.trim_start().starts_with([']', '}']) => {}
+            _ => result.push(next),
+        }
+    }
+    result
+}
+
+fn continues_escape(text: &str) -> bool {
+    let code = text.strip_prefix('u').and_then(|it| it.get(..4));
+    text.starts_with(['"', '\\', '/', 'b', 'f', 'n', 'r', 't'])
+        || code.is_some_and(|it| u16::from_str_radix(it, 16).is_ok())
+}
