@@ -59,10 +59,13 @@ pub(crate) enum ReviewerState {
     CannotStart,
 }
 
-/// The runs of a reviewer, and what its program reports about those with a verdict.
+/// The runs of a reviewer, and what its program reports about them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Usage {
     pub runs: u32,
+    /// How many of the runs have reported a cost.
+    #[serde(default)]
+    pub priced_runs: u32,
     pub input_tokens: u64,
     pub output_tokens: u64,
     /// In US dollars. `None` if the program reports none.
@@ -123,6 +126,7 @@ impl std::iter::Sum for Usage {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, it| Self {
             runs: sum.runs.saturating_add(it.runs),
+            priced_runs: sum.priced_runs.saturating_add(it.priced_runs),
             input_tokens: sum.input_tokens.saturating_add(it.input_tokens),
             output_tokens: sum.output_tokens.saturating_add(it.output_tokens),
             cost: sum.cost.into_iter().chain(it.cost).reduce(|a, b| a + b),
@@ -145,6 +149,7 @@ impl Usage {
         self.output_tokens = self.output_tokens.saturating_add(count("output_tokens"));
         if let Some(cost) = reported.get("cost_usd").and_then(Value::as_f64) {
             *self.cost.get_or_insert(0.0) += cost;
+            self.priced_runs = self.priced_runs.saturating_add(1);
         }
     }
 }
@@ -163,6 +168,6 @@ mod tests {
         usage.add(&json!({"input_tokens": 5, "cache_read_input_tokens": 20, "cost_usd": 0.25}));
         usage.add(&json!({"output_tokens": "many", "cost_usd": 0.5}));
         assert_eq!((usage.input_tokens, usage.output_tokens), (35, 1));
-        assert_eq!(usage.cost, Some(0.75));
+        assert_eq!((usage.cost, usage.priced_runs), (Some(0.75), 2));
     }
 }
