@@ -51,7 +51,7 @@ fn has_file(path: &Path) -> bool {
 }
 
 /// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the
-/// presets whose home has no file yet, and that get no variable for an API key.
+/// presets whose home has no file yet, and that get no variable for an API key or a provider.
 pub(crate) fn log_in(
     file: &Path,
     names: &[MemberName],
@@ -76,11 +76,9 @@ pub(crate) fn log_in(
     for (name, reviewer) in &settings.reviewers {
         let home = home_in(&settings.directory, name);
         let is_new = !has_file(&home);
-        let has_key = reviewer
-            .env
-            .iter()
-            .flatten()
-            .any(|it| it.contains("_API_KEY"));
+        let copied = reviewer.secrets.iter().flatten().map(|it| it.0);
+        let mut passed = reviewer.env.iter().flatten().chain(copied);
+        let has_key = passed.any(|it| it.contains("_API_KEY") || reviewer.is_for_provider(it));
         let (Some(command), Some(args)) = (&reviewer.command, &reviewer.login_args) else {
             continue;
         };

@@ -17,6 +17,13 @@ const EX_NOPERM: i32 = 77;
 /// How many characters of a program's errors an operator sees.
 const DETAIL_CHARS: usize = 600;
 
+/// Parts of the errors of all providers, in lower case, and the cause that they show.
+const PASSING_ERRORS: [(&[&str], &str); 3] = [
+    (&[" 429", "rate limit"], "a rate limit"),
+    (&["overloaded", "at capacity"], "an overload"),
+    (&["connection", "fetch failed"], "a network error"),
+];
+
 pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {
     toml::from_str(include_str!("presets.toml")).map_err(|error| Error::internal(error.to_string()))
 }
@@ -51,6 +58,12 @@ impl ReviewerSettings {
     /// Returns the variables of which each replaces a login.
     pub fn key_variables(&self) -> Vec<&String> {
         Vec::from_iter(self.api_key_variable.iter().chain(&self.token_variable))
+    }
+
+    /// Returns whether a variable chooses the program's provider, or logs in there.
+    pub fn is_for_provider(&self, name: &str) -> bool {
+        let mut parts = self.provider_variables.iter().flatten();
+        parts.any(|part| name.contains(part))
     }
 
     /// Takes the shell from a Codex without a sandbox, because a command could ask systemd or Docker
@@ -169,7 +182,7 @@ impl<'a> Output<'a> {
         }
         let says =
             |texts: &Option<Vec<String>>| texts.iter().flatten().any(|it| errors.contains(it));
-        let failure = match ending {
+        let mut failure = match ending {
             Ending::TooLate => NoResult::retry("it did not answer in time"),
             _ if ending == Ending::Status(EX_TEMPFAIL) || says(&self.settings.quota_errors) => {
                 NoResult::new(Reaction::WaitForQuota, "its quota is used up")
@@ -189,6 +202,13 @@ impl<'a> Output<'a> {
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
             Ending::Killed => NoResult::retry("a signal ended it"),
         };
+        let lower = errors.to_lowercase();
+        let mut known = PASSING_ERRORS.iter();
+        if failure.reaction == Reaction::RetrySoon
+            && let Some((_, cause)) = known.find(|row| row.0.iter().any(|it| lower.contains(it)))
+        {
+            failure.cause += &format!(", after {cause}");
+        }
         if errors.trim().is_empty() {
             errors.clone_from(&self.stdout);
         }
@@ -339,6 +359,7 @@ mod tests {
         let log = "ERROR failed to refresh available models: unexpected status 401 Unauthorized";
         let overload = failure("codex", recorded!("codex-overload"), log);
         assert_eq!(overload.reaction, Reaction::RetrySoon);
+        assert_eq!(overload.cause, "it ended with status 1, after an overload");
         assert!(
             overload
                 .detail

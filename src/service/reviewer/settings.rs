@@ -102,6 +102,8 @@ reviewer_settings! {
     api_key_fallback: String,
     /// The variable with a token of a subscription, which also replaces a login.
     token_variable: String,
+    /// Parts of the names of variables that choose another provider, or log in there.
+    provider_variables: Vec<String>,
     /// More paths that the confined program may read.
     read: Vec<PathBuf>,
     /// What `{sandbox}` stands for.

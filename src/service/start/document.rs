@@ -170,6 +170,13 @@ impl Document {
             return Ok(());
         };
         self.remove_keys(reviewer, &preset)?;
+        for name in site.host.environment.iter().filter_map(|it| it.0.to_str()) {
+            if preset.is_for_provider(name) && preset.api_key_variable.as_deref() != Some(name) {
+                person.tell(&format!(
+                    "{reviewer} does not get your {name}. To pass it, see `env` and `secrets` in the panel's settings."
+                ));
+            }
+        }
         // Each variable of her shell, and the name under which the reviewer gets its value.
         let candidates = [
             (&preset.token_variable, &preset.token_variable),
@@ -184,12 +191,6 @@ impl Document {
         let Some((source, name, key)) = found else {
             return Ok(());
         };
-        let names = site.host.environment.iter().filter_map(|it| it.0.to_str());
-        for address in names.filter(|it| it.ends_with("_BASE_URL")) {
-            person.tell(&format!(
-                "{reviewer} does not get your {address}. For a gateway, see `env` in the panel's settings."
-            ));
-        }
         let question =
             format!("Let {reviewer} use a copy of your {source}, in place of a login? [y/N] ");
         if require_yes(&person.ask(&[], &question)?).is_ok() {

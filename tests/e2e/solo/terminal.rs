@@ -249,7 +249,7 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
     let text = fs::read_to_string(&codex).unwrap();
     fs::write(&codex, text.replace("[ -e \"$HOME/login\" ]", "true")).unwrap();
     let start = "env CODEX_API_KEY=first OPENAI_API_KEY='second ' OPENAI_BASE_URL=x \
-                 git quorum start --reviewer";
+                 AZURE_OPENAI_API_KEY=x git quorum start --reviewer";
     let key = ("in place of a login? [y/N] ", "y");
     let answers = [
         key,
@@ -262,6 +262,7 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
         &answers,
     );
     assert!(!shown.contains("\\n"), "{shown}");
+    assert!(shown.contains("not get your AZURE_OPENAI_"), "{shown}");
     let answers = [key, ("[y/N] ", "y"), ("owner's key: ", "sesame")];
     let shown = converse(&solo, &format!("{start} r=llm:m"), &answers);
     assert!(
