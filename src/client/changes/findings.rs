@@ -39,11 +39,6 @@ pub struct SignedFinding {
 }
 
 impl Finding {
-    /// Returns whether this finding has the file of an earlier one, and its words or its line.
-    pub(crate) fn may_repeat(&self, earlier: &Self) -> bool {
-        self.file == earlier.file && (self.what == earlier.what || self.line == earlier.line)
-    }
-
     /// Parses a line that [`Display`](std::fmt::Display) wrote. Returns `None` for any other line.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let blocking = text.starts_with(BLOCKING);

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use super::reading::Reading;
 use crate::client::Result;
 use crate::client::changes::diff::patch_of;
-use crate::client::changes::finding_state::TrackedFinding;
+use crate::client::changes::finding_state::{Mark, TrackedFinding};
 use crate::client::excerpt::clipped;
 use crate::client::session::Session;
 use crate::id::EntryId;
@@ -47,10 +47,16 @@ pub(super) fn section(intro: &str, text: &str) -> String {
     format!("\n# {intro}{}\n", quote::indented(&text))
 }
 
-/// Returns a section with a line for each finding.
+/// Returns a section with a line for each finding, and for each reason of a dismissal.
 pub(super) fn findings(intro: &str, findings: &[TrackedFinding]) -> String {
-    let line = |it: &TrackedFinding| format!("{}: {} (id {})\n", it.member, it.finding, it.id);
-    section(intro, &String::from_iter(findings.iter().map(line)))
+    let mut text = String::new();
+    for it in findings {
+        text += &format!("{}: {} (id {})\n", it.member, it.finding, it.id);
+        for dismissal in it.marks.iter().filter(|it| it.mark == Mark::Dismiss) {
+            text += &format!("  {dismissal}\n");
+        }
+    }
+    section(intro, &text)
 }
 
 /// Returns what a reviewer said about the last version of a change, without what is dismissed.

@@ -1,11 +1,13 @@
 //! Turns an answer into a verdict and its text, with the files and the earlier findings at hand.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::answer::{Answer, signed_text};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
+use crate::client::changes::findings::Finding;
 
 /// How many findings are compared with the files. More than these never fit into a review.
 const LOCATED: usize = 1000;
@@ -47,21 +49,32 @@ pub(super) fn conclusion(
         finding.what.insert_str(0, "(no such line) ");
     }
     for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
-        if !findings
-            .iter()
-            .any(|it| it.blocking && it.may_repeat(&earlier.finding))
-        {
+        let mut blocking = findings.iter().filter(|it| it.blocking);
+        if !blocking.any(|it| repeats(it, &earlier.finding)) {
             findings.insert(0, earlier.finding.clone());
         }
     }
     // The start of the text is shown as the reason of a rejection.
     let start = signed_text(&findings, &answer.summary);
     let mut text = format!("{start}\n{}", answer.fixed(&ids));
-    for dismissed in &assignment.dismissed {
-        findings.retain(|it| !it.may_repeat(&dismissed.finding));
-    }
-    if answer.is_blocking() && !findings.iter().any(|it| it.blocking) {
+    findings.retain(|it| it.blocking && !looks_dismissed(it, assignment));
+    if answer.is_blocking() && findings.is_empty() {
         text += REPEATS_DISMISSED;
     }
     Ok((answer.is_blocking(), text.trim_end().to_owned()))
+}
+
+/// Returns whether a finding has the words of an earlier one, or its line and half of its words.
+fn repeats(finding: &Finding, earlier: &Finding) -> bool {
+    let [new, old] = [finding, earlier].map(|it| BTreeSet::from_iter(it.what.split(' ')));
+    let is_reworded = finding.line == earlier.line && 2 * (&new & &old).len() >= old.len();
+    finding.file == earlier.file && (new == old || is_reworded)
+}
+
+/// Returns whether a finding has the words or the line of a dismissed one, and repeats no open one.
+fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
+    let mut dismissed = assignment.dismissed.iter().map(|it| &it.finding);
+    let mut open = assignment.asked.iter().map(|it| &it.finding);
+    dismissed.any(|it| repeats(finding, it) || (&it.file, it.line) == (&finding.file, finding.line))
+        && !open.any(|it| repeats(finding, it))
 }

@@ -405,7 +405,7 @@ fn a_run_without_a_result_has_its_cost() {
     solo.put("a", "before", once);
     solo.write("code", "fine\n");
     solo.sh("git quorum propose --wait --timeout 1");
-    solo.wait(|| solo.works("git quorum status").contains("$0.0040"));
+    solo.wait(|| solo.works("git quorum status").contains("at least $0.0040"));
 }
 
 #[test]
@@ -526,4 +526,53 @@ fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
     }
     solo.works("git switch -q late && sed -i s/5/five/ code && git commit -qam Late");
     assert_has(&solo.sh("git quorum propose --wait").err, "with \"Cause\"");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn two_findings_of_one_line_neither_hide_each_other_nor_share_a_dismissal() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n3\n4\n5\n");
+    solo.a_finds(true, 1, "Old.");
+    solo.objected_edit("s/3/three/");
+    solo.put("a", "holds", "true");
+    solo.a_finds(true, 1, "New.");
+    let change = solo.objected_edit("s/4/four/");
+    assert_has(&solo.sh("git quorum propose --wait").out, "code:1 Old.");
+
+    let dismissal = dismissal_of("blocking: code:1: Old.") + ": It is meant so.";
+    solo.as_owner(&["comment", &change, "-m", &dismissal]);
+    let change = solo.objected_edit("s/5/five/");
+    assert_has(&solo.prompt_of("a"), "dismissed it: It is meant so.");
+    let shown = solo.works(&format!("git quorum show --full {change}"));
+    assert_has(&shown, "code:1: New.");
+    assert!(!shown.contains("repeats dismissed"), "{shown}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn the_owner_sees_a_fault_that_is_found_at_a_hearing() {
+    let solo = Solo::with_one_objector();
+    let new = r#"findings='{"blocking":true,"file":"code","what":"It loses data."}'; esac"#;
+    solo.put("a", "before", &JUDGE.replace("findings=; esac", new));
+    for name in ["a", "b"] {
+        solo.put(name, "holds", "false");
+    }
+    solo.dispute_a_bug();
+    solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    assert_has(&solo.app.run(&["next"]).out, "It loses data.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_bare_name_finds_the_one_changed_file_that_has_it() {
+    let solo = Solo::with_one_objector();
+    solo.a_finds(true, 1, "Wrong.");
+    solo.works("git switch -qc work");
+    for (directory, shown) in [("one", "one/code:1 Wrong."), ("two", "(no such line)")] {
+        solo.works(&format!(
+            "mkdir {directory} && echo x >{directory}/code && git add . && git commit -qm Add"
+        ));
+        assert_has(&solo.sh("git quorum propose --wait").out, shown);
+    }
 }

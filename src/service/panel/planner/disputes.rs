@@ -7,7 +7,7 @@ use super::plan::{Planning, ReviewId, ReviewKind, Work};
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, TrackedFinding, findings_of};
-use crate::client::changes::findings::latest_reviews;
+use crate::client::changes::findings::{Finding, latest_reviews};
 use crate::client::changes::notices::{is_disputed, needs_person, replies};
 use crate::consensus::Opinion;
 use crate::id::EntryId;
@@ -56,7 +56,9 @@ pub(super) fn hear(
         } else if let Some(reading) = attempt.and_then(|it| it.reading.as_ref()) {
             let (proposal, text) = (change, reading.text.trim_end().to_owned());
             planning.sign(name, Statement::Comment(Comment { proposal, text }));
-            if reading.rejects() {
+            if let Some(new) = reading.text.lines().find_map(Finding::parse) {
+                obstacle = Some(format!("{name} reports this as {new}"));
+            } else if reading.rejects() {
                 obstacle = Some(format!("{name} upholds it"));
             } else if *name == objection.member {
                 own = Some(reading.clone());
