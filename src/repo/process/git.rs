@@ -2,7 +2,7 @@
 //! for.
 
 use std::ffi::OsString;
-use std::io::{self, BufReader, ErrorKind, Read as _, Write as _};
+use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::{self, Child, Command, ExitStatus, Stdio};
 use std::time::Instant;
@@ -12,7 +12,7 @@ use tracing::{debug, info};
 use super::cause::{BadSetting, Cause, lock_file, reports_failed_write};
 use super::environment::Environment;
 use super::time_limit::{TimeLimit, Timeout};
-use super::watch::{Sieve, Watcher};
+use super::watch::Watcher;
 use crate::id::{ObjectFormat, Oid};
 use crate::interrupt::{self, PromptDetector};
 use crate::quote::{shell_path, shell_word};
@@ -381,6 +381,10 @@ impl GitCommand {
     fn output_unlogged(mut self) -> Result<Output, GitError> {
         let command = self.name;
         let not_started = |source| GitError::Start { command, source };
+        if self.watcher.is_some() {
+            // Only `TimeLimit::wait` reports progress.
+            self.limit.get_or_insert_default();
+        }
         let output = match self.limit.take() {
             Some(limit) => {
                 let ended = self.finish_within(&limit).map_err(not_started)?;
@@ -446,16 +450,7 @@ impl GitCommand {
         let input = self.input.take();
         let mut child = self.command(input.is_some()).spawn()?;
         let writer = feed(&mut child, input);
-        let listener = if self.watcher.is_some() {
-            listen(&mut child, self.watcher.clone())
-        } else {
-            None
-        };
-        let mut output = child.wait_with_output()?;
-        if let Some(listener) = listener {
-            // Only the messages can be lost here. The exit status decides.
-            output.stderr = listener.join().unwrap_or_default();
-        }
+        let output = child.wait_with_output()?;
         if let Some(writer) = writer {
             // A child that exits without reading all of its input is no error: its exit status
             // decides.
@@ -498,20 +493,6 @@ fn feed(child: &mut Child, input: Option<Vec<u8>>) -> Option<std::thread::JoinHa
     Some(std::thread::spawn(move || {
         // A failed write is ignored: the exit status of the child decides.
         let _ = stdin.write_all(&input);
-    }))
-}
-
-/// Reads standard error in a separate thread. Reports progress lines to the watcher and returns
-/// the rest.
-fn listen(child: &mut Child, watcher: Watcher) -> Option<std::thread::JoinHandle<Vec<u8>>> {
-    let stderr = BufReader::new(child.stderr.take()?);
-    Some(std::thread::spawn(move || {
-        let mut sieve = Sieve::default();
-        // A failed read only loses text for a message: the exit status decides.
-        for byte in stderr.bytes().map_while(Result::ok) {
-            sieve.take(&[byte], &watcher);
-        }
-        sieve.finish()
     }))
 }
 

@@ -42,8 +42,8 @@ impl std::fmt::Display for Timeout {
     }
 }
 
-/// When a git process that talks to a remote must end.
-#[derive(Debug, Clone)]
+/// When a git process that talks to a remote must end. The default is no limit.
+#[derive(Debug, Clone, Default)]
 pub(in crate::repo) struct TimeLimit {
     /// The remote, for messages. Contains no secret.
     pub remote: String,
