@@ -2,19 +2,18 @@
 //!
 //! A request chooses among the files that are listed here. No part of it becomes a path.
 
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use super::Reader;
 use crate::charter::MemberName;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::evidence::decision_record::dossier;
-use crate::client::runtime::jobs::{Logs, without_colors};
+use crate::client::runtime::jobs::Logs;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::Record;
+use crate::service::state::directory::Tail;
 
 /// How much of a file a page has, in bytes. The end says most.
 const SHOWN_BYTES: u64 = 1 << 20;
@@ -51,35 +50,14 @@ pub(crate) struct Transcript {
     path: PathBuf,
 }
 
-/// The end of a file, without the codes for colours. It is untrusted.
-pub(crate) struct Tail {
-    pub text: String,
-    /// How many bytes come before it.
-    pub left_out: u64,
-}
-
-impl Tail {
-    fn of(path: &Path) -> Result<Self> {
-        let read = || -> io::Result<Self> {
-            let mut file = File::open(path)?;
-            let left_out = file.metadata()?.len().saturating_sub(SHOWN_BYTES);
-            file.seek(SeekFrom::Start(left_out))?;
-            let mut bytes = Vec::new();
-            file.take(SHOWN_BYTES).read_to_end(&mut bytes)?;
-            let text = without_colors(&String::from_utf8_lossy(&bytes));
-            Ok(Self { text, left_out })
-        };
-        read().map_err(|error| Error::file(path, error))
-    }
-}
-
 impl Reader {
     /// Reads one transcript of the change that begins with these digits.
     pub fn transcript(&self, typed: &str, name: &str, kind: Kind) -> Result<(ProposalView, Tail)> {
         let view = self.session.view(self.session.change(typed)?)?;
         let mut all = self.transcripts(&view)?.into_iter();
         let found = all.find(|it| it.name.as_str() == name && it.kind == kind);
-        Ok((view, Tail::of(&found.ok_or_else(|| missing(kind))?.path)?))
+        let path = found.ok_or_else(|| missing(kind))?.path;
+        Ok((view, Tail::of(&path, SHOWN_BYTES)?))
     }
 
     pub(super) fn transcripts(&self, view: &ProposalView) -> Result<Vec<Transcript>> {
@@ -116,7 +94,7 @@ impl Reader {
         let mut red = self.health.iter().flat_map(|it| it.work.red_checks());
         let check = red.find(|it| it.check.as_str() == name);
         let path = check.and_then(|it| it.log.as_ref());
-        Tail::of(path.ok_or_else(|| missing(Kind::Log))?)
+        Tail::of(path.ok_or_else(|| missing(Kind::Log))?, SHOWN_BYTES)
     }
 
     /// Returns the log of the current run, or else of the last report, or else of the last run.

@@ -1,12 +1,11 @@
 //! Reads the log of a trial, for the owner who waits for it.
 
-use std::fs::{self, File};
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use crate::client::runtime::jobs::without_colors;
 use crate::service::state::PanelHome;
+use crate::service::state::directory::Tail;
 
 /// How much of a log is read for each line that is asked for, in bytes.
 const LINE_BYTES: usize = 1 << 10;
@@ -17,18 +16,10 @@ const SILENCE: Duration = Duration::from_secs(60);
 /// Returns the last lines of a log that are not empty, the last one first. A log only explains a
 /// result, so one that cannot be read has no lines.
 pub(super) fn last_lines(log: &Path, count: usize) -> Vec<String> {
-    let end = end_of(log, count.saturating_mul(LINE_BYTES)).unwrap_or_default();
-    let text = without_colors(&String::from_utf8_lossy(&end));
+    let most_bytes = count.saturating_mul(LINE_BYTES) as u64;
+    let text = Tail::of(log, most_bytes).unwrap_or_default().text;
     let lines = text.rsplit(['\n', '\r']).filter(|it| !it.trim().is_empty());
     Vec::from_iter(lines.take(count).map(str::to_owned))
-}
-
-fn end_of(log: &Path, most: usize) -> io::Result<Vec<u8>> {
-    let (mut file, mut bytes) = (File::open(log)?, Vec::new());
-    let start = file.metadata()?.len().saturating_sub(most as u64);
-    file.seek(SeekFrom::Start(start))?;
-    file.read_to_end(&mut bytes)?;
-    Ok(bytes)
 }
 
 /// Says what the tests have printed last. `None` if none have run since `start`.

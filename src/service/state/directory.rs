@@ -13,6 +13,7 @@ use super::upkeep::Upkeep;
 use super::{StateFile, lock};
 use crate::charter::MemberName;
 use crate::client::file::create_private_directory;
+use crate::client::runtime::jobs::without_colors;
 use crate::client::session::Session;
 use crate::client::{Code, Error, NextStep, Result};
 use crate::quote;
@@ -145,6 +146,29 @@ impl Directory {
             return Err(Error::file(path, why));
         }
         Ok(())
+    }
+}
+
+/// The end of a file, without the codes for colours. It is untrusted.
+#[derive(Default)]
+pub(crate) struct Tail {
+    pub text: String,
+    /// How many bytes come before it.
+    pub left_out: u64,
+}
+
+impl Tail {
+    pub fn of(path: &Path, most_bytes: u64) -> Result<Self> {
+        let read = || -> io::Result<Self> {
+            let mut file = File::open(path)?;
+            let left_out = file.metadata()?.len().saturating_sub(most_bytes);
+            file.seek(SeekFrom::Start(left_out))?;
+            let mut bytes = Vec::new();
+            file.take(most_bytes).read_to_end(&mut bytes)?;
+            let text = without_colors(&String::from_utf8_lossy(&bytes));
+            Ok(Self { text, left_out })
+        };
+        read().map_err(|error| Error::file(path, error))
     }
 }
 

@@ -6,7 +6,8 @@ use crate::cli::dashboard::frame::{Document, Place};
 use crate::cli::dashboard::parts::{line, output};
 use crate::client::Result;
 use crate::service::dashboard::Reader;
-use crate::service::dashboard::transcript::{Kind, Tail};
+use crate::service::dashboard::transcript::Kind;
+use crate::service::state::directory::Tail;
 
 pub fn transcript(
     reader: &Reader,
