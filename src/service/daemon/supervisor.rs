@@ -150,8 +150,7 @@ impl Keeper<'_> {
                 "The signed copy of the panel's settings is missing",
             ));
         };
-        let user = self.serve.host.variable("HOME").map(Path::new);
-        let mut settings = Settings::parse(signed.text(), &self.file, user)?;
+        let mut settings = Settings::parse(signed.text(), &self.file, &self.serve.host)?;
         settings.name.clone_from(&self.name);
         self.prove(&signed, &settings, report)?;
         if PanelHome(self.directory().to_owned()).is_untried() {

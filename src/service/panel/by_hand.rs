@@ -52,7 +52,7 @@ impl ByHand {
     ) -> Result<Self> {
         let state = context.sign_state_root()?.to_owned();
         if let Some(file) = panel {
-            let panel = Settings::read(file, host.variable("HOME").map(Path::new))?;
+            let panel = Settings::read(file, host)?;
             let name = parse_name(reviewer)?;
             let Some(settings) = panel.reviewers.get(&name).cloned() else {
                 let message = format!("It has no reviewer {name}.");

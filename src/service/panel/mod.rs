@@ -37,7 +37,7 @@ mod warm_run;
 pub(crate) use by_hand::{ByHand, review_by_program};
 pub(crate) use executor::{Panel, Polling};
 pub(crate) use notify::Notifier;
-pub(crate) use preflight::{check_settings, log_in, longest_job};
+pub(crate) use preflight::{check_settings, log_in};
 pub(crate) use proof::{Proof, Trial};
 pub(crate) use publisher::Publisher;
 pub(crate) use queue::Wake;

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
 use super::settings::Settings;
 use crate::charter::MemberName;
@@ -21,13 +20,9 @@ const OWN_LOGIN: [&str; 4] = [
     "XDG_DATA_HOME",
 ];
 
-fn parse(text: &str, file: &Path, host: &Host) -> Result<Settings> {
-    Settings::parse(text, file, host.variable("HOME").map(Path::new))
-}
-
 /// Fails if settings are malformed, name a missing program, or need a confinement that this system lacks.
 pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) -> Result<()> {
-    let settings = parse(text, file, host)?;
+    let settings = Settings::parse(text, file, host)?;
     let host = settings.host(host);
     let reviewers = settings
         .reviewers
@@ -37,11 +32,6 @@ pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) 
         Installation::of(command, settings.base(), &host)?;
     }
     Isolation::probe(&host, repo, Vec::new()).map(drop)
-}
-
-/// Returns how long the slowest job of a panel with these settings may take.
-pub(crate) fn longest_job(text: &str, file: &Path, host: &Host) -> Result<Duration> {
-    Ok(parse(text, file, host)?.longest_job(host))
 }
 
 /// Returns whether there is more than directories at a path. The service creates those in a home.
@@ -61,7 +51,7 @@ pub(crate) fn log_in(
     let Some(signed) = SignedSettings::read(file)? else {
         return Ok(());
     };
-    let settings = parse(signed.text(), file, host)?;
+    let settings = Settings::parse(signed.text(), file, host)?;
     let has_login = |name| {
         settings
             .reviewers

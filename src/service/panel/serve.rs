@@ -1,7 +1,6 @@
 //! `serve` with settings files.
 
 use std::ops::ControlFlow;
-use std::path::Path;
 use std::time::Duration;
 
 use super::executor::{Panel, Polling};
@@ -21,12 +20,11 @@ pub(crate) fn serve(
     request: &Serve,
     mut report: impl FnMut(PanelNews) -> ControlFlow<()>,
 ) -> Result<()> {
-    let home = request.host.variable("HOME").map(Path::new);
     std::thread::scope(|scope| {
         let mut runner = Runner::new(scope, request, Wakers::default());
         let mut panels = Vec::new();
         for file in &request.files {
-            let settings = Settings::read(file, home)?;
+            let settings = Settings::read(file, &request.host)?;
             let panel = Panel::open(&settings, context, request, &runner.link());
             panels.push((file, panel.map_err(|error| settings.blame(error))?));
         }

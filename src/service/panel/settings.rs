@@ -156,19 +156,19 @@ fn wait_for_reviewer() -> u64 {
 
 impl Settings {
     /// Reads a settings file. `file` must be absolute. A path in it may begin with `~/`, which
-    /// stands for `home`.
-    pub fn read(file: &Path, home: Option<&Path>) -> Result<Self> {
+    /// stands for the home of `host`.
+    pub fn read(file: &Path, host: &Host) -> Result<Self> {
         if SignedSettings::exists(file) {
             let message = format!("Only the service runs the panel of {}.", quote::path(file));
             let remedy = "start the service: git quorum start".to_owned();
             return Err(Error::new(Code::BadConfig, message).remedied(Some(remedy)));
         }
         let text = read_text(file, FILE_BYTES).map_err(|it| Error::input(it, Code::BadConfig))?;
-        Self::parse(&text, file, home)
+        Self::parse(&text, file, host)
     }
 
     /// Parses the text of a settings file.
-    pub fn parse(text: &str, file: &Path, home: Option<&Path>) -> Result<Self> {
+    pub fn parse(text: &str, file: &Path, host: &Host) -> Result<Self> {
         let mut settings: Self = toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let line = text.get(..start).unwrap_or_default().split('\n').count();
@@ -213,8 +213,8 @@ impl Settings {
             paths.extend(mirror.ssh_key.iter_mut().chain(&mut mirror.token_file));
         }
         for path in paths.into_iter().chain(keys.iter_mut().map(|(_, key)| key)) {
-            *path = match (path.strip_prefix("~"), home) {
-                (Ok(rest), Some(home)) => home.join(rest),
+            *path = match (path.strip_prefix("~"), host.variable("HOME")) {
+                (Ok(rest), Some(home)) => Path::new(home).join(rest),
                 _ => directory_of(file).join(&*path),
             };
         }

@@ -114,11 +114,11 @@ impl Site<'_> {
         panel: &PanelHome,
         session: &Session,
     ) -> Result<Option<Settings>> {
-        let (file, user) = (panel.settings(), self.host.variable("HOME").map(Path::new));
+        let file = panel.settings();
         let has_owner = session.charter()?.1.may_override(&parse_name(OWNER)?);
         match for_repair(SignedSettings::read(&file))? {
             Some(signed) if signed.check(session, has_owner).is_ok() => {
-                Settings::parse(signed.text(), &file, user).map(Some)
+                Settings::parse(signed.text(), &file, self.host).map(Some)
             }
             _ => Ok(None),
         }

@@ -13,7 +13,8 @@ use crate::client::{Code, Error, NextStep, Result};
 use crate::id::EntryId;
 use crate::service::daemon::Service;
 use crate::service::mirror::MirrorState;
-use crate::service::panel::{Report, log_in, longest_job};
+use crate::service::panel::settings::Settings;
+use crate::service::panel::{Report, log_in};
 use crate::service::state::directory::Recorded;
 use crate::service::state::{PanelHome, ReviewerState, SignedSettings, StateFile};
 use crate::signer::Signer;
@@ -110,11 +111,11 @@ pub(super) fn await_report(
         site.tell("The service tries the tests and the reviewers. That can take some minutes.");
         Report::request(&panel.0)?;
     }
-    let longest_job = longest_job(&document.text(), &panel.settings(), site.host)?;
+    let settings = Settings::parse(&document.text(), &panel.settings(), site.host)?;
     wait(
         &site.service(),
         panel,
-        longest_job.saturating_add(OPENING_TIME),
+        settings.longest_job(site.host).saturating_add(OPENING_TIME),
         site.person,
     )
 }
