@@ -38,11 +38,11 @@ pub(crate) fn successor_text(mut changes: Vec<String>, earlier: Option<Need>) ->
 
 /// Returns the notice of a ledger that `start --again` has created within the last week.
 pub(crate) fn notice(session: &Session, context: &Context) -> Result<Option<Need>> {
-    let dag = session.loaded.tally.dag();
-    let (Some(succession), Some(genesis)) = (session.succession()?, dag.find(dag.ledger())) else {
+    let genesis = session.ledger();
+    let (Some(succession), Some(created)) = (session.succession()?, session.time_of(genesis))
+    else {
         return Ok(None);
     };
-    let created = dag.entry(genesis).time;
     Ok(notice_at(&succession.text, created, context.clock.now()))
 }
 

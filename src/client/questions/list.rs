@@ -146,10 +146,11 @@ impl Session {
         }
     }
 
-    /// The time that the author of an entry claims, in seconds since 1970.
-    pub(crate) fn time_of(&self, id: EntryId) -> u64 {
+    /// The time that the author of an entry claims, in seconds since 1970. `None` if the ledger
+    /// lacks the entry, as it does that of a stacked change.
+    pub(crate) fn time_of(&self, id: EntryId) -> Option<u64> {
         let dag = self.loaded.tally.dag();
-        dag.find(id).map_or(0, |index| dag.entry(index).time)
+        Some(dag.entry(dag.find(id)?).time)
     }
 
     fn question_view(&self, id: EntryId) -> Result<QuestionView> {

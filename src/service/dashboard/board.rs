@@ -55,7 +55,7 @@ impl Reader {
         let mut needs = Vec::from_iter(self.takeover.clone());
         needs.extend(attention(session, &views, self.health.as_ref())?);
         views.extend(session.waiting_for_authors(None, usize::MAX)?.shown);
-        views.sort_by_cached_key(|it| (Reverse(self.time_of(it.change_id)), it.change_id));
+        views.sort_by_cached_key(|it| (Reverse(session.time_of(it.change_id)), it.change_id));
         let Bounded { shown, more } = Bounded::first(views, CHANGES);
         let mut turns = self.own_turns(&shown)?;
         turns.retain(|turn| needs.iter().all(|it| it.change_id != Some(turn.change_id)));

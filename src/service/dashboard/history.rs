@@ -78,7 +78,7 @@ impl Reader {
                 })
                 .flat_map(|it| {
                     let newest_first = tally.parts_or_itself(it.id).into_iter().rev();
-                    newest_first.map(|change| (self.time_of(it.id), change))
+                    newest_first.map(|change| (session.time_of(it.id), change))
                 });
             // Times only interleave the chains. A wrong clock must not reorder one.
             let mut latest = u64::MAX;

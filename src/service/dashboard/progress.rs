@@ -65,7 +65,7 @@ impl Reader {
         }
         steps.sort_by_key(|step| step.kind);
         Ok(Progress {
-            proposed: self.time_of(view.change_id),
+            proposed: self.session.time_of(view.change_id),
             findings: self.session.findings(view.id),
             steps,
             view,

@@ -6,7 +6,6 @@ use crate::charter::MemberName;
 use crate::client::changes::attention::Need;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::{Context, Result, Session};
-use crate::id::EntryId;
 use crate::repo::Repo;
 use crate::service::health::PanelHealth;
 use crate::service::state::RunningJob;
@@ -44,12 +43,5 @@ impl Reader {
     ) -> Option<&RunningJob> {
         let mut jobs = self.health.as_ref()?.jobs_on(view);
         jobs.find(|job| job.check.as_ref() == Some(name))
-    }
-
-    /// Returns the time that an entry claims, in seconds since 1970. `None` if the ledger lacks the
-    /// entry, as it does that of a stacked change.
-    pub(super) fn time_of(&self, entry: EntryId) -> Option<u64> {
-        let dag = self.session.loaded.tally.dag();
-        Some(dag.entry(dag.find(entry)?).time)
     }
 }
