@@ -95,7 +95,7 @@ impl Live {
                 }
                 let mut has_news = false;
                 for sensor in &mut sensors {
-                    has_news |= sensor.take_news();
+                    has_news |= sensor();
                 }
                 if has_news {
                     to.write_all(NEWS)?;
