@@ -54,7 +54,7 @@ pub(super) fn respond(
         body: None,
     };
     if has_body {
-        let mut body = tempfile::tempfile_in(&panel).map_err(failed)?;
+        let mut body = tempfile::tempfile_in(&panel.0).map_err(failed)?;
         let limit = match service {
             GitService::Fetch => FETCH_BYTES,
             GitService::Push => PUSH_BYTES,

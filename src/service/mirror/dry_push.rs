@@ -48,7 +48,8 @@ pub(crate) enum ForgeBranch {
 /// A forge applies its rules for branches only to a push that sends something. So it stays unknown
 /// whether they admit the panel, and whether they refuse others.
 pub(crate) fn dry_push(session: &Session, settings: &MirrorSettings) -> Result<DryPush> {
-    let forge = ForgeRemote::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
+    let forge = ForgeRemote::new(&repo, settings)?;
     Ok(
         match rehearse(&forge, &LandedBranch::read(session, settings)?) {
             Ok(branch) => DryPush::Possible { branch },
@@ -76,7 +77,8 @@ fn rehearse(forge: &ForgeRemote, landed: &LandedBranch) -> ForgeResult<ForgeBran
 /// Returns whether the forge has commits that have not landed, or entries that the ledger lacks. A
 /// forge that cannot be read shows neither.
 pub(crate) fn is_forge_ahead(session: &Session, settings: &MirrorSettings) -> Result<bool> {
-    let forge = ForgeRemote::new(&session.repo, settings)?.with_deadline(Instant::now() + DEADLINE);
+    let repo = session.repo.with_deadline(Instant::now() + DEADLINE);
+    let forge = ForgeRemote::new(&repo, settings)?;
     let (landed, loaded) = (LandedBranch::read(session, settings)?, &session.loaded);
     let listed = forge.list(&landed.branch).unwrap_or_default();
     if let Some(&commit) = listed.get(landed.branch.as_str())

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::time::Instant;
 
 use super::condition::MirrorCondition;
 use super::settings::MirrorSettings;
@@ -34,11 +33,6 @@ impl ForgeRemote {
             url: settings.url.clone(),
             token_file: settings.token_file.clone(),
         })
-    }
-
-    pub fn with_deadline(self, deadline: Instant) -> Self {
-        let repo = self.repo.with_deadline(deadline);
-        Self { repo, ..self }
     }
 
     /// Returns the values of the branch and of all ledgers.

@@ -1,6 +1,6 @@
 //! Where the service and its panels keep their files (`docs/guides/service.md`).
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
@@ -204,12 +204,6 @@ impl PanelHome {
 
     pub fn retire(&self) -> Result<()> {
         StateFile::MARKER.remove(&self.0)
-    }
-}
-
-impl AsRef<Path> for PanelHome {
-    fn as_ref(&self) -> &Path {
-        &self.0
     }
 }
 
