@@ -349,7 +349,7 @@ fn gives_reason(line: &str) -> bool {
     is_error && !contains_any(line, CONNECTION_ENDED) && !contains_any(line, FOLLOW_UP_ERRORS)
 }
 
-fn contains_any(line: &str, phrases: &[&str]) -> bool {
+pub(in crate::repo) fn contains_any(line: &str, phrases: &[&str]) -> bool {
     phrases.iter().any(|phrase| line.contains(phrase))
 }
 

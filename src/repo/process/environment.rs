@@ -120,7 +120,7 @@ impl Environment {
 
     /// Sets a variable for all commands.
     pub fn set(&mut self, name: &str, value: impl Into<OsString>) {
-        self.vars.retain(|(n, _)| n != name);
+        self.unset(name);
         self.vars.push((name.into(), value.into()));
     }
 

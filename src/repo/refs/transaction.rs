@@ -8,7 +8,7 @@ use super::list::check_ref_name;
 use crate::fault;
 use crate::id::{ObjectFormat, Oid};
 use crate::quote::shell_word;
-use crate::repo::process::cause::blocked_name;
+use crate::repo::process::cause::{blocked_name, contains_any};
 use crate::repo::process::git::{self, Output};
 use crate::repo::text::quoted_lines;
 use crate::repo::{GitError, Repo, RepoError};
@@ -193,7 +193,7 @@ impl Repo {
         if let Some((name, by)) = blocked_name(&message) {
             return Ok(RefError::Blocked { name, by });
         }
-        if REFUSED.iter().any(|words| message.contains(words)) {
+        if contains_any(&message, &REFUSED) {
             return Ok(RefError::Refused {
                 message: quoted_lines(&message),
             });
@@ -241,7 +241,7 @@ impl Expect {
 /// Returns whether git's message means that another process held a lock.
 fn is_lock(message: &str) -> bool {
     let words = ["data is locked", git::TABLES_ARE_LOCKED];
-    words.iter().any(|words| message.contains(words))
+    contains_any(message, &words)
 }
 
 /// Returns whether git's message means that a ref had another value. By now it can have the
@@ -252,7 +252,7 @@ fn is_mismatch(message: &str) -> bool {
         "reference already exists",
         "unable to resolve reference",
     ];
-    words.iter().any(|words| message.contains(words))
+    contains_any(message, &words)
 }
 
 /// Returns the command of `git update-ref --stdin -z` for an edit.

@@ -30,7 +30,7 @@ impl Repo {
         if !self.keep_lfs_files(old, new)? {
             return Ok(());
         }
-        let old = old.map_or("0".repeat(new.to_string().len()), |it| it.to_string());
+        let old = old.unwrap_or(new.format().zero());
         let mut output = self
             .git("lfs")
             .limited(self.time_limit(url)?)

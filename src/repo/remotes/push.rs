@@ -111,9 +111,7 @@ impl Repo {
             "--no-verify".to_owned(),
             format!("--receive-pack={receive_pack}"),
         ];
-        if let Some(lease) = pushed.lease() {
-            options.push(lease);
-        }
+        options.extend(pushed.lease());
         if atomic {
             options.push("--atomic".to_owned());
         }
