@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::findings::{Findings, Weight, Wording};
 use crate::quote::shell_path;
 use crate::repo::{Repo, RepoError, list_directory};
-use crate::wording::duration;
+use crate::wording::{duration, with_commas};
 
 /// The most files that a finding names. The next examination names the rest.
 const MAX_NAMED: usize = 5;
@@ -138,10 +138,9 @@ fn report(
     let (state, mend) = match git_processes {
         Some([]) => ("no git process works here, so nobody holds them", remove),
         Some(processes) => {
-            let numbers: Vec<_> = processes.iter().map(u32::to_string).collect();
             let wait = format!(
                 "when the git processes that work here have ended ({}): {remove}",
-                numbers.join(", ")
+                with_commas(processes)
             );
             ("git processes work here and can hold them", wait)
         }

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::findings::{Findings, Wording};
 use crate::repo::{Repo, RepoError, Sharing};
+use crate::wording::and_more;
 
 /// How many paths a finding names.
 const MAX_NAMED: usize = 3;
@@ -36,10 +37,7 @@ pub(super) fn examine_sharing(repo: &Repo, findings: &mut Findings) -> Result<()
         .take(MAX_NAMED)
         .map(|needed| needed.path.display().to_string())
         .collect();
-    let more = match closed.len().saturating_sub(MAX_NAMED) {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
+    let more = and_more(closed.len().saturating_sub(MAX_NAMED));
     let missing = format!(
         "core.sharedRepository shares this repository, but others cannot write or run {}{more}",
         names.join(", ")

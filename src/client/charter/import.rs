@@ -20,6 +20,7 @@ use crate::quote::shell_path;
 use crate::reader::read_text;
 use crate::repo::{Repo, is_unprintable, valid_ref_name};
 use crate::store::find_ledgers;
+use crate::wording::with_commas;
 use git_quorum_owners::{
     Draft, DraftCondition, Effect, ImportedRole, Ownership, Place, Remark, SourceError,
     check_characters, compile, count_patterns, github, gitlab, prow, ruleset,
@@ -385,11 +386,10 @@ fn write(draft: &Draft, in_force: Option<(EntryId, &Charter)>) -> String {
         }
     }
     let roles = draft.roles.iter().map(|role| {
-        let names: Vec<_> = role.members.iter().map(ToString::to_string).collect();
-        let members = if names.is_empty() {
+        let members = if role.members.is_empty() {
             "nobody yet".to_owned()
         } else {
-            names.join(", ")
+            with_commas(&role.members)
         };
         format!("{}: {} ({members})", role.role, role.stands_for)
     });

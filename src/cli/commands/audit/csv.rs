@@ -8,7 +8,7 @@ use crate::client::evidence::audit::report::{DecisionRow, Question, Report};
 use crate::client::evidence::decision_record::Signer;
 use crate::ledger::Verdict;
 use crate::quote;
-use crate::wording::kind_name;
+use crate::wording::{kind_name, with_commas};
 
 /// The names of the columns.
 const COLUMNS: [&str; 30] = [
@@ -119,7 +119,7 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         .reviews
         .iter()
         .filter(|review| review.verdict == Verdict::Reject);
-    let passed: Vec<_> = dossier
+    let passed = dossier
         .checks
         .iter()
         .filter(|check| check.passed)
@@ -130,9 +130,8 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
                 check.member.name,
                 check_marks(check)
             )
-        })
-        .collect();
-    let exceptions: Vec<_> = row.exceptions.iter().map(|q| Question::code(*q)).collect();
+        });
+    let exceptions = row.exceptions.iter().map(|q| Question::code(*q));
     [
         number(row.number),
         text(&dossier.proposal),
@@ -157,9 +156,9 @@ fn cells(row: &DecisionRow) -> [Cell; COLUMNS.len()] {
         Cell::Text(decision.map_or(String::new(), |d| {
             signers(d.votes.iter().map(|vote| &vote.member))
         })),
-        Cell::Text(passed.join(", ")),
+        Cell::Text(with_commas(passed)),
         Cell::Text(row.problem.clone().unwrap_or_default()),
-        Cell::Text(exceptions.join(", ")),
+        Cell::Text(with_commas(exceptions)),
         optional(row.batch()),
         Cell::Text(signers(dossier.taken_back_by())),
         optional(dossier.renewed_by.as_ref()),
