@@ -59,7 +59,7 @@ pub const HELP: Styles = Styles::styled()
 impl Role {
     /// The role of a proposal in this state.
     pub fn of_state(state: ProposalState) -> Role {
-        if state.is_decided() || state == ProposalState::Contained {
+        if state.is_done() {
             Role::Good
         } else if state.is_open() {
             Role::Pending

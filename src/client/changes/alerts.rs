@@ -1,10 +1,11 @@
 //! The notes that every daily command adds to its output.
 
+use super::status::is_pending;
 use crate::audit::weakening::{takes_override_from, weakenings};
 use crate::charter::MemberName;
 use crate::client::session::Session;
 use crate::client::{Answer, NextStep, Note};
-use crate::consensus::{State, Subject, own_tips};
+use crate::consensus::{Subject, own_tips};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
@@ -50,10 +51,7 @@ impl Session {
         ids.reverse();
         if let Some(slot) = tally.next_slot(&Subject::Charter) {
             let proposed = tally.rivals(&slot).map(|proposal| proposal.id);
-            ids.extend(
-                proposed
-                    .filter(|id| matches!(tally.state(*id), Some(State::Open | State::Approved))),
-            );
+            ids.extend(proposed.filter(|id| is_pending(tally, *id)));
         }
         ids
     }

@@ -202,7 +202,7 @@ impl<'a> Search<'a> {
         };
         let is_own = if view.proposer != *self.member || view.state == ProposalState::Withdrawn {
             false
-        } else if is_done(&view) {
+        } else if view.state.is_done() {
             let tips = [Some(record.tip), self.session.decided_value(view.id)];
             tips.contains(&Some(self.head.tip)) && !self.has_new_title(&view)
         } else if self.commits.contains(&record.tip) {
@@ -292,7 +292,7 @@ impl<'a> Search<'a> {
 
     /// Returns whether a change needs no new proposal: it has every commit, and can go on as it is.
     fn is_up_to_date(&self, view: &ProposalView) -> Result<bool> {
-        if is_done(view) {
+        if view.state.is_done() {
             return Ok(true);
         }
         let is_recorded = self
@@ -344,10 +344,6 @@ impl<'a> Search<'a> {
         }
         Ok(title_of(&commit))
     }
-}
-
-fn is_done(view: &ProposalView) -> bool {
-    view.state.is_decided() || view.state == ProposalState::Contained
 }
 
 impl Session {

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use super::renewable::next_move;
+use super::status::is_pending;
 use crate::charter::{RefName, RefPattern};
 use crate::client::bypass::Bypass;
 use crate::client::error::Result;
 use crate::client::session::{Session, usual_remote};
-use crate::consensus::{State, Subject};
+use crate::consensus::Subject;
 use crate::id::{EntryId, Oid};
 
 impl Session {
@@ -74,8 +75,7 @@ impl Session {
         let slot = tally.next_slot(&Subject::Ref(name.clone()))?;
         let mut ids = tally.rivals(&slot).map(|proposal| proposal.id);
         let open = ids.find(|id| {
-            matches!(tally.state(*id), Some(State::Open | State::Approved))
-                && tally.ref_change(*id).is_some_and(|it| it.from == value)
+            is_pending(tally, *id) && tally.ref_change(*id).is_some_and(|it| it.from == value)
         });
         open.map(|id| self.change_id(id))
     }

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::notices::Notice;
 use super::proposal::ProposalView;
+use super::status::is_pending;
 use crate::charter::{Charter, MemberName};
 use crate::client::excerpt::{REASON, start_of};
 use crate::client::session::Session;
-use crate::consensus::{State, Subject, Tally};
+use crate::consensus::{Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::{Entry, Statement};
 
@@ -129,6 +130,6 @@ impl Session {
         let tally = &self.loaded.tally;
         let slot = tally.next_slot(&Subject::Question(question))?;
         let mut answers = tally.rivals(&slot).map(|answer| answer.id);
-        answers.find(|id| matches!(tally.state(*id), Some(State::Open | State::Approved)))
+        answers.find(|id| is_pending(tally, *id))
     }
 }

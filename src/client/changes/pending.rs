@@ -7,12 +7,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::proposal::ProposalView;
-use super::status::Duty;
+use super::status::{Duty, is_pending};
 use crate::charter::MemberName;
 use crate::client::clock::Clock;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
-use crate::consensus::State;
 use crate::id::EntryId;
 use crate::time::rfc3339;
 
@@ -105,8 +104,7 @@ pub fn record_owed<'a>(
 
 fn can_go_on(session: &Session, change: EntryId) -> bool {
     let tally = &session.loaded.tally;
-    let state = tally.state(tally.current_version(change));
-    matches!(state, Some(State::Open | State::Approved)) || tally.slot_for_renewal(change).is_some()
+    is_pending(tally, tally.current_version(change)) || tally.slot_for_renewal(change).is_some()
 }
 
 fn actions(proposal: &ProposalView) -> impl Iterator<Item = PendingAction> {

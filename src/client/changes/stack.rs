@@ -136,7 +136,7 @@ impl Session {
             if state.is_open() {
                 return Ok(Below::Open(id));
             }
-            if state.is_decided() || state == ProposalState::Contained {
+            if state.is_done() {
                 return Ok(Below::Decided(id));
             }
             match with {

@@ -72,6 +72,11 @@ impl ProposalState {
         matches!(self, Self::Decided | Self::Landed)
     }
 
+    /// Returns whether the change is decided, or its ref has all of it already.
+    pub(crate) fn is_done(self) -> bool {
+        self.is_decided() || self == Self::Contained
+    }
+
     /// Whether it lost: members rejected it, a rival was decided, or its ref has moved on.
     pub fn is_lost(self) -> bool {
         matches!(self, Self::Rejected | Self::Superseded | Self::Stale)
@@ -409,7 +414,7 @@ impl Session {
         let tally = &self.loaded.tally;
         tally
             .batches_with(tally.first_version(id))
-            .filter(|batch| matches!(tally.state(*batch), Some(State::Open | State::Approved)))
+            .filter(|batch| is_pending(tally, *batch))
             .filter(|batch| tally.version_that_cannot_pass(*batch).is_none())
             .min_by_key(|batch| tally.has_failed(*batch))
             .and_then(|batch| tally.report(batch))
@@ -478,6 +483,11 @@ pub(crate) fn open_changes(tally: &Tally) -> impl Iterator<Item = &Proposal> {
         let state = tally.state(proposal.id);
         matches!(state, Some(State::Open | State::Approved | State::Queued))
     })
+}
+
+/// Returns whether a proposal is open or approved, so that it can still be decided as it is.
+pub(crate) fn is_pending(tally: &Tally, id: EntryId) -> bool {
+    matches!(tally.state(id), Some(State::Open | State::Approved))
 }
 
 /// Returns the members whose latest review rejects a proposal.

@@ -15,12 +15,13 @@ use crate::charter::{Charter, Member, Policy, ProposedCharter, Removal, Threshol
 use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
+use crate::client::changes::status::is_pending;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::missing_refs::missing_refs;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep, Note};
-use crate::consensus::{State, own_tips};
+use crate::consensus::own_tips;
 use crate::id::EntryId;
 use crate::ledger::{CharterProposal, Statement};
 use crate::wording::charter_changes;
@@ -217,10 +218,7 @@ fn find_existing(writer: &Writer, wanted: &CharterProposal) -> Option<EntryId> {
             && let Some(change) = tally.charter_change(proposal.id)
             && change.base == wanted.base
             && change.charter == wanted.charter
-            && matches!(
-                tally.state(proposal.id),
-                Some(State::Open | State::Approved)
-            )
+            && is_pending(tally, proposal.id)
         {
             return Some(proposal.id);
         }

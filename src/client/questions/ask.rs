@@ -9,12 +9,12 @@ use crate::client::answer::Answer;
 use crate::client::changes::draft::approve;
 use crate::client::changes::propose::{Proposed, check_title};
 use crate::client::changes::response::ProposalAnswer;
-use crate::client::changes::status::open_changes;
+use crate::client::changes::status::{is_pending, open_changes};
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::client::{Code, NextStep};
-use crate::consensus::{Slot, State, Subject};
+use crate::consensus::{Slot, Subject};
 use crate::id::EntryId;
 use crate::ledger::{AnswerProposal, Ask, Statement};
 
@@ -246,7 +246,7 @@ fn find_answer(writer: &Writer, slot: &Slot, wanted: &AnswerProposal) -> Option<
         if rival.proposer == *writer.member()
             && let Some(content) = tally.content_of(rival.id)
             && content.as_answer() == Some(wanted)
-            && matches!(tally.state(rival.id), Some(State::Open | State::Approved))
+            && is_pending(tally, rival.id)
         {
             return Some(rival.id);
         }

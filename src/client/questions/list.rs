@@ -9,11 +9,12 @@ use crate::audit::grounds::grounds;
 use crate::charter::{Charter, MemberName};
 use crate::client::answer::Answer;
 pub use crate::client::changes::cited_answers::CitedAnswer;
+use crate::client::changes::status::is_pending;
 use crate::client::error::{Error, Result};
 use crate::client::list::Bounded;
 use crate::client::session::{Session, find_id};
 use crate::client::{Code, NextStep};
-use crate::consensus::{State, Subject};
+use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::time::rfc3339;
 use crate::wording::with_commas;
@@ -162,8 +163,7 @@ impl Session {
         let withdrawal = self.question_withdrawal(id);
         let mut proposed = Vec::new();
         for answer in tally.rivals(&chain.next) {
-            let is_open = matches!(tally.state(answer.id), Some(State::Open | State::Approved));
-            if is_open && Some(answer.id) != withdrawal {
+            if is_pending(tally, answer.id) && Some(answer.id) != withdrawal {
                 proposed.push(answer.id);
             }
         }

@@ -11,7 +11,7 @@ use super::sync::WaitingView;
 use crate::charter::MemberName;
 use crate::client::answer::Answer;
 use crate::client::changes::lost::LostProposal;
-use crate::client::changes::proposal::{ProposalState, ProposalView};
+use crate::client::changes::proposal::ProposalView;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::{Code, Context, NextStep, WriteOptions};
@@ -123,7 +123,7 @@ pub fn wait(
             return Ok(ControlFlow::Continue(()));
         }
         let next = session.next_step(proposal, member);
-        let answer = if state.is_decided() || state == ProposalState::Contained {
+        let answer = if state.is_done() {
             Answer::yes(view).next(next)
         } else if goes_on {
             Answer::no(Code::Timeout, view).next(next)

@@ -16,6 +16,7 @@ use crate::backoff::Backoff;
 use crate::client::Retry;
 use crate::client::changes::check::{CheckOutcome, check};
 use crate::client::changes::no_result::announce_no_result;
+use crate::client::changes::status::is_pending;
 use crate::client::error::{Error, Result};
 use crate::client::session::Session;
 use crate::client::session::timer_file::TimerFile;
@@ -312,8 +313,7 @@ impl Run {
     /// Whether the member's report can still matter.
     fn is_wanted(&self, writer: &Writer) -> bool {
         let tally = &writer.session().loaded.tally;
-        let state = tally.state(self.id.proposal);
-        matches!(state, Some(State::Open | State::Approved)) && self.id.is_wanted(tally)
+        is_pending(tally, self.id.proposal) && self.id.is_wanted(tally)
     }
 }
 
