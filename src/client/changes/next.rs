@@ -310,8 +310,7 @@ impl Session {
     }
 
     fn answer_task(&self, id: EntryId) -> Option<Task> {
-        let (tally, dag) = (&self.loaded.tally, self.loaded.tally.dag());
-        let (title, asker) = (&tally.question(id)?.title, &dag.entry(dag.find(id)?).member);
+        let (title, asker) = (&self.loaded.tally.question(id)?.title, self.asker(id)?);
         let step = NextStep::Answer(id);
         Some(Task::new(TaskKind::Answer, id, title, asker, step))
     }

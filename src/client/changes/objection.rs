@@ -160,8 +160,7 @@ impl Session {
     /// Who rejects a proposal, and the start of the latest reason that was given. Empty if nobody
     /// does.
     fn why_rejected(&self, id: EntryId) -> String {
-        let dag = self.loaded.tally.dag();
-        let time_of = |member| Some(dag.entry(dag.find(self.last_review(id, member)?)?).time);
+        let time_of = |member| self.time_of(self.last_review(id, member)?);
         let reviews = self.latest_reviews(id);
         let latest = reviews
             .iter()

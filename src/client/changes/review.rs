@@ -198,9 +198,8 @@ pub(crate) fn repeats_latest_review(writer: &Writer, review: &Review) -> Result<
     let session = writer.session();
     let tally = &session.loaded.tally;
     let (charter, _) = session.charter()?;
-    let opinions = tally.opinions(review.proposal);
-    let latest = opinions.iter().find(|o| o.member == *writer.member());
-    let Some(index) = latest.and_then(|opinion| tally.dag().find(opinion.entry)) else {
+    let latest = session.last_review(review.proposal, writer.member());
+    let Some(index) = latest.and_then(|entry| tally.dag().find(entry)) else {
         return Ok(false);
     };
     let entry = tally.dag().entry(index);
