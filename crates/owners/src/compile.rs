@@ -140,15 +140,14 @@ impl Section {
 impl Group<'_> {
     /// Returns the patterns in the order that a charter needs, without those that others cover.
     fn patterns(&self) -> Vec<PathPattern> {
-        let mut patterns = BTreeMap::new();
+        let mut patterns = BTreeSet::new();
         for (at, line) in self.lines.iter().enumerate() {
             let mut earlier = self.lines.iter().take(at);
             if !earlier.any(|earlier| earlier.paths.cover(&line.paths)) {
-                let pattern = line.paths.pattern();
-                patterns.insert(pattern.as_str(), pattern.clone());
+                patterns.insert(line.paths.pattern().clone());
             }
         }
-        patterns.into_values().collect()
+        patterns.into_iter().collect()
     }
 }
 

@@ -32,7 +32,7 @@ pub(crate) fn parse_kind(text: &str) -> Option<MemberKind> {
 /// Returns the policy in its only valid form: sorted, and without repetitions.
 pub(super) fn sorted_policy(mut policy: Policy) -> Policy {
     for patterns in [&mut policy.lines_except, &mut policy.lists] {
-        patterns.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        patterns.sort();
         patterns.dedup();
     }
     policy

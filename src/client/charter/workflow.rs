@@ -21,7 +21,7 @@ pub fn parse_names(texts: &[String]) -> Result<Vec<MemberName>> {
 
 /// Returns the workflow in its only valid form: sorted, without repetitions and empty steps.
 pub(crate) fn normalized(mut workflow: Workflow) -> Workflow {
-    workflow.lines.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+    workflow.lines.sort();
     workflow.lines.dedup();
     workflow.review_after.sort();
     workflow.review_after.dedup();

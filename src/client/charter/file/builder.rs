@@ -59,7 +59,7 @@ pub fn assemble(
 pub(crate) fn assemble_in(
     version: Version,
     (mut members, mut protect, mut removed): (Vec<Member>, Vec<RefPattern>, Vec<Removal>),
-    (rules, workflow, policy): (RulesInput, Workflow, Policy),
+    (mut rules, workflow, policy): (RulesInput, Workflow, Policy),
 ) -> std::result::Result<Charter, CharterError> {
     for member in &mut members {
         member.roles.sort();
@@ -70,22 +70,17 @@ pub(crate) fn assemble_in(
     protect.dedup();
     removed.sort_by(|a, b| a.name.cmp(&b.name));
     let n = members.iter().filter(|member| member.vote).count();
-    let RulesInput {
-        mut requirements,
-        mut checks,
-        ..
-    } = rules;
-    for list in [&mut requirements, &mut checks] {
+    for list in [&mut rules.requirements, &mut rules.checks] {
         list.sort_by(|a, b| a.name.cmp(&b.name));
     }
     let rules = CharterRules {
         allow_concentrated_domains: rules.allow_concentrated_domains,
         carry_over: rules.carry_over,
-        checks,
+        checks: rules.checks,
         own_approval_counts: rules.own_approval_counts,
         patience_seconds: rules.patience_seconds,
         quorum: rules.quorum.unwrap_or(Threshold::of(n).q),
-        requirements,
+        requirements: rules.requirements,
     };
     Charter::in_version(
         version,

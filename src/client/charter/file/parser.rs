@@ -184,7 +184,7 @@ impl ConditionTable {
         for text in &self.refs {
             refs.push(parse_pattern(text).map_err(Mistake::at("refs"))?);
         }
-        paths.sort_by(|a, b| a.as_str().cmp(b.as_str()));
+        paths.sort();
         paths.dedup();
         refs.sort();
         refs.dedup();
