@@ -36,18 +36,26 @@ pub(super) fn is_ours(path: &Path) -> bool {
         .any(|line| line.starts_with(MARK))
 }
 
+/// Returns what follows `assignment` in a script of ours. `None` for other files.
+pub(super) fn variable(path: &Path, assignment: &str) -> Option<String> {
+    if !is_ours(path) {
+        return None;
+    }
+    let start = start_of(path);
+    let text = String::from_utf8_lossy(&start);
+    let value = text
+        .lines()
+        .find_map(|line| line.strip_prefix(assignment))?;
+    Some(value.to_owned())
+}
+
 /// Returns the program that a script of ours calls, if the system cannot run that program.
 ///
 /// `None` if the program is there, or if the file is no script of ours.
 pub fn lost_program(path: &Path) -> Option<PathBuf> {
-    let start = String::from_utf8_lossy(&start_of(path)).into_owned();
-    let ours = start.lines().any(|line| line.starts_with(MARK));
-    let mut values = start.lines().filter_map(|line| {
-        let quoted = line.strip_prefix("git_quorum='")?;
-        quoted.strip_suffix('\'')
-    });
-    let program = PathBuf::from(values.next()?.replace(r"'\''", "'"));
-    if !ours || is_executable(&program) {
+    let value = variable(path, "git_quorum='")?;
+    let program = PathBuf::from(value.strip_suffix('\'')?.replace(r"'\''", "'"));
+    if is_executable(&program) {
         return None;
     }
     Some(program)

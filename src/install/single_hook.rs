@@ -8,7 +8,7 @@ use super::error::InstallError;
 use super::forge::Forge;
 use super::hook_file::HookFile;
 use super::layout::InstallLayout;
-use super::script::{self, Filling};
+use super::script::{self, Filling, variable};
 use super::uninstall::remove_empty;
 use crate::id::EntryId;
 
@@ -112,17 +112,4 @@ pub(super) fn remove_from_forge(
 
 fn is_foreign(path: &Path) -> bool {
     script::exists(path) && variable(path, "ledger=").is_none()
-}
-
-/// Returns what follows `assignment` in a script of ours. `None` for other files.
-fn variable(path: &Path, assignment: &str) -> Option<String> {
-    if !script::is_ours(path) {
-        return None;
-    }
-    let start = script::start_of(path);
-    let text = String::from_utf8_lossy(&start);
-    let value = text
-        .lines()
-        .find_map(|line| line.strip_prefix(assignment))?;
-    Some(value.to_owned())
 }
