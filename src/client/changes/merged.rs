@@ -87,9 +87,9 @@ fn merge_of(
     Some(MergeFact {
         change_id,
         result,
-        files: shown(&paths),
-        lists: shown(&lists).shown,
-        left_out: (!left_out.is_empty()).then(|| shown(&left_out)),
+        files: shown_paths(&paths),
+        lists: shown_paths(&lists).shown,
+        left_out: (!left_out.is_empty()).then(|| shown_paths(&left_out)),
         approvals: grounds.approvers,
         overridden_by: grounds.overriders,
         checks,
@@ -115,7 +115,7 @@ fn left_out_paths(
     Some(paths)
 }
 
-fn shown(paths: &[Vec<u8>]) -> Bounded<String> {
+pub(crate) fn shown_paths(paths: &[Vec<u8>]) -> Bounded<String> {
     let texts = paths
         .iter()
         .map(|path| String::from_utf8_lossy(path).into_owned());

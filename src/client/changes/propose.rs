@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::branch::Branch;
 use super::draft::Wanted;
+use super::merged::shown_paths;
 use super::overruling::check_may_override;
 use super::proposal::{ProposalState, ProposalView};
 pub use super::propose_request::{Propose, ProposeOptions, Target};
@@ -22,7 +23,7 @@ use crate::client::error::{Error, Result};
 use crate::client::has_service;
 use crate::client::session::Session;
 use crate::client::session::writer::Writer;
-use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement, SHOWN};
+use crate::client::{Bounded, Code, Context, NextStep, Note, Repeat, Replacement};
 use crate::consensus::Subject;
 use crate::id::EntryId;
 use crate::ledger::RefProposal;
@@ -60,7 +61,7 @@ impl Proposed {
     fn of(
         writer: &Writer,
         proposal: ProposalView,
-        files: Vec<String>,
+        files: Bounded<String>,
         existing: bool,
     ) -> Answer<Self> {
         let (session, member) = (writer.session(), Some(writer.member()));
@@ -70,7 +71,7 @@ impl Proposed {
             existing,
             replaces: None,
             changes: Vec::new(),
-            files: Bounded::first(files, SHOWN),
+            files,
             entries: writer.appended().to_vec(),
             proposal,
         };
@@ -94,8 +95,7 @@ impl Proposed {
         };
         let objects = session.loaded.objects();
         let paths = objects.changed_paths(proposal.from, proposal.to)?;
-        let names = paths.iter().map(|it| String::from_utf8_lossy(it).into());
-        Ok(Self::of(writer, proposal, names.collect(), existing))
+        Ok(Self::of(writer, proposal, shown_paths(&paths), existing))
     }
 }
 

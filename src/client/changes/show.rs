@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::background::{Background, review_base};
 use super::cited_answers::CitedAnswer;
+use super::merged::shown_paths;
 use super::proposal::ProposalView;
 use crate::audit::judgements::said_about;
 use crate::charter::{MemberName, ProposedCharter};
@@ -188,14 +189,9 @@ fn parts(tally: &Tally, batch: EntryId) -> Vec<PartView> {
 }
 
 /// The changed paths. Empty if the commits are not here: a proposal can be shown without them.
-pub(super) fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Vec<String> {
+pub(super) fn paths(session: &Session, from: Option<Oid>, to: Option<Oid>) -> Bounded<String> {
     let objects = session.loaded.objects();
-    objects
-        .changed_paths(from, to)
-        .unwrap_or_default()
-        .into_iter()
-        .map(|path| String::from_utf8_lossy(&path).into_owned())
-        .collect()
+    shown_paths(&objects.changed_paths(from, to).unwrap_or_default())
 }
 
 /// What a charter proposal changes. A charter of a newer format version cannot be compared.
@@ -230,7 +226,7 @@ fn about(session: &Session, id: EntryId) -> Result<AboutProposal> {
         judgements: Bounded::last(judgements(tally, id), SHOWN),
         because: cited.filter_map(|id| session.cited_answer(*id)).collect(),
         parts: parts(tally, id),
-        files: Bounded::first(files, SHOWN),
+        files,
         charter_changes: charter_difference(tally, id),
         decision: decision.map(|decision| DecisionView {
             charter: decision.charter,

@@ -5,6 +5,7 @@ use serde::Serialize;
 
 use crate::audit::decisions_about;
 use crate::charter::RefName;
+use crate::client::changes::merged::shown_paths;
 use crate::client::error::Result;
 use crate::client::list::{Bounded, SHOWN};
 use crate::client::session::Session;
@@ -63,10 +64,9 @@ impl MoveContent {
         let paths = objects.changed_paths(decided, found);
         let error = commits.as_ref().err().or(paths.as_ref().err());
         let unreadable = error.map(RepoError::to_string);
-        let files = paths.iter().flatten().map(|it| String::from_utf8_lossy(it));
         Self {
             commits: commits.unwrap_or_default(),
-            files: Bounded::first(files.map(String::from).collect(), SHOWN),
+            files: shown_paths(&paths.unwrap_or_default()),
             unreadable,
         }
     }
