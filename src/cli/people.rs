@@ -6,6 +6,7 @@ use std::io;
 
 use super::{environment, shell};
 use crate::charter::MemberName;
+use crate::wording::with_commas;
 
 /// Asks which of these members are people. Returns an empty set if no prompt is possible, so that
 /// scripts never wait for input.
@@ -13,10 +14,10 @@ pub fn ask(members: &[MemberName]) -> BTreeSet<MemberName> {
     if members.is_empty() || shell::is_json() || !may_ask() {
         return BTreeSet::new();
     }
-    let names: Vec<_> = members.iter().map(MemberName::as_str).collect();
+    let names = with_commas(members);
     eprintln!("Which members are people, not programs? The audit tells them apart.");
     loop {
-        eprint!("Names of {}, or \"all\", or nothing: ", names.join(", "));
+        eprint!("Names of {names}, or \"all\", or nothing: ");
         let mut answer = String::new();
         // A closed terminal counts as an empty answer.
         if io::stdin().read_line(&mut answer).is_err() {

@@ -189,13 +189,12 @@ pub fn run(args: CheckArgs) -> CommandResult {
     // Fetches again: the author may have withdrawn the proposal while the command ran.
     let mut writer = Writer::open(session, &context, &options)?;
     let mut answer = sign(&mut writer, report)?.notes(renewal);
-    if passed {
-        return reply(answer, |view| text_of(view, &name, true), never);
+    if !passed {
+        answer.outcome = Outcome::No(Code::CheckFailed);
     }
-    answer.outcome = Outcome::No(Code::CheckFailed);
     reply(
         answer,
-        |view| text_of(view, &name, false),
+        |view| text_of(view, &name, passed),
         |answer| failure(answer, &name),
     )
 }

@@ -10,7 +10,8 @@ use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, Failure, shell};
 use crate::client::changes::next::{TASKS_SHOWN, next};
-use crate::client::{Answer, Bounded, NextStep, Session, usual_remote};
+use crate::client::setup::install::configured_remote;
+use crate::client::{Answer, Bounded, NextStep, Session};
 use crate::quote;
 
 const GUIDE: &str = include_str!("prime.txt");
@@ -123,10 +124,7 @@ fn start_point(session: &Session) -> Result<String, Failure> {
         _ if branches.contains(&"main") => "main",
         _ => "BRANCH",
     };
-    let remote = match usual_remote(&session.repo)? {
-        Some(name) if session.repo.remote_exists(&name)? => name,
-        _ => "origin".to_owned(),
-    };
+    let remote = configured_remote(&session.repo, None)?.unwrap_or("origin".to_owned());
     Ok(quote::shell_word(&format!("{remote}/{branch}")))
 }
 

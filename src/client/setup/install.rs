@@ -162,7 +162,7 @@ pub fn uninstall(repo: &Repo, request: Uninstall) -> Result<Answer<Uninstalled>>
 
 /// The remote to fetch from. It needs a name, because an address has no settings. `None` if none
 /// is chosen.
-fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
+pub(crate) fn configured_remote(repo: &Repo, asked: Option<&str>) -> Result<Option<String>> {
     match asked {
         Some(name) if repo.remote_exists(name)? => Ok(Some(name.to_owned())),
         Some(name) => {

@@ -17,10 +17,10 @@ use crate::cli::reply::{never, reply};
 use crate::cli::style::Text;
 use crate::cli::table::{Data, Examples};
 use crate::cli::{CommandResult, shell};
+use crate::client::Error;
 use crate::client::evidence::audit::report::Report;
 use crate::client::evidence::audit::{Audit, audit, audit_reviewers};
 use crate::client::evidence::export::{Document, Evidence};
-use crate::client::{Code, Error};
 
 /// The format of the report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
@@ -171,8 +171,8 @@ fn document(format: Format, report: &Report) -> Result<Option<String>, Error> {
 
 /// Returns JSON in several lines, clean for a terminal. Its texts contain no line ends.
 fn json_text(data: &impl Serialize) -> Result<String, Error> {
-    let json = serde_json::to_string_pretty(data)
-        .map_err(|error| Error::new(Code::Internal, error.to_string()))?;
+    let json =
+        serde_json::to_string_pretty(data).map_err(|error| Error::internal(error.to_string()))?;
     let lines = json.lines().map(|line| clean_json(line) + "\n");
     Ok(lines.collect())
 }
