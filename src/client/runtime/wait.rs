@@ -42,7 +42,6 @@ pub struct Waited {
     /// Who rejects the proposal or reports a failed check, and the start of the reason. Empty if
     /// nobody does.
     #[serde(skip_serializing_if = "String::is_empty")]
-    #[schemars(default)]
     pub objection: String,
     /// Why the proposal cannot go on. Absent unless it is the member's own, and has lost.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -359,23 +359,25 @@ fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> 
     rests.next().unwrap_or_default().to_owned()
 }
 
-/// Removes the sequences `ESC [ ... letter`, with which programs color their output.
+/// Removes the escape sequences with which programs color their output, or set a window's title.
 pub(crate) fn without_colors(text: &str) -> String {
-    let mut parts = text.split("\x1b[");
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let rest = part.trim_start_matches(|c: char| c.is_ascii_digit() || matches!(c, ';' | '?'));
-        plain.push_str(
-            rest.strip_prefix(|c: char| c.is_ascii_alphabetic())
-                .unwrap_or(rest),
-        );
-    }
-    plain
+    // A sequence without an end must not hide the following lines.
+    let lines = text.split('\n').map(|line| match line.contains('\x1b') {
+        true => anstream::adapter::strip_str(line).to_string(),
+        false => line.to_owned(),
+    });
+    Vec::from_iter(lines).join("\n")
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_title_and_a_link_go_and_a_broken_sequence_hides_no_later_line() {
+        let text = "\x1b]0;title\x07{é}\x1b]8;;address\x1b\\link\r\n\x1b]0;open\nnext\n";
+        assert_eq!(without_colors(text), "{é}link\r\n\nnext\n");
+    }
 
     #[test]
     fn the_end_has_no_colors_control_characters_or_secrets() {
