@@ -1,5 +1,7 @@
 //! Everything about one change: how far it is, what members said, and its patch.
 
+use std::collections::BTreeSet;
+
 use super::Reader;
 use super::progress::Progress;
 use super::transcript::Transcript;
@@ -70,9 +72,11 @@ impl Reader {
         };
         let (charter, id) = (session.charter()?.1, view.change_id);
         let versions = [id].into_iter().chain(replaced_changes(tally, id));
+        let mut ids = BTreeSet::new();
         Ok(Change {
             tracked: versions
                 .flat_map(|it| findings_of(tally, charter, it))
+                .filter(|it| ids.insert(it.id.clone()))
                 .collect(),
             usage: self.health.as_ref().and_then(|it| it.usage_of(tally, id)),
             record,

@@ -64,11 +64,18 @@ pub(super) fn conclusion(
     Ok((answer.is_blocking(), text.trim_end().to_owned()))
 }
 
-/// Returns whether a finding has the words of an earlier one, or its line and half of its words.
+/// Returns whether two findings have one file, and share half of the shorter one's words. Their lines
+/// do not count, because a revision moves them.
 fn repeats(finding: &Finding, earlier: &Finding) -> bool {
-    let [new, old] = [finding, earlier].map(|it| BTreeSet::from_iter(it.what.split(' ')));
-    let is_reworded = finding.line == earlier.line && 2 * (&new & &old).len() >= old.len();
-    finding.file == earlier.file && (new == old || is_reworded)
+    let (new, old) = (long_words(finding), long_words(earlier));
+    let is_reworded = 2 * (&new & &old).len() >= new.len().min(old.len()).max(1);
+    finding.file == earlier.file && (finding.what == earlier.what || is_reworded)
+}
+
+/// Leaves out the situation, which different faults often share.
+fn long_words(finding: &Finding) -> BTreeSet<String> {
+    let fault = finding.what.split(' ').take_while(|it| *it != "When:");
+    BTreeSet::from_iter(fault.filter(|it| it.len() > 3).map(str::to_lowercase))
 }
 
 /// Returns whether a finding has the words or the line of a dismissed one, and repeats no open one.

@@ -576,3 +576,18 @@ fn a_bare_name_finds_the_one_changed_file_that_has_it() {
         assert_has(&solo.sh("git quorum propose --wait").out, shown);
     }
 }
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_upheld_finding_that_is_reworded_and_moved_reaches_the_author_once() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "eval\n");
+    solo.a_finds(true, 1, "Eval of user input");
+    solo.objected_edit("1a more");
+    solo.put("a", "holds", "true");
+    solo.a_finds(true, 2, "User input reaches eval");
+    solo.objected_edit("1i first");
+    let objected = solo.sh("git quorum propose --wait").out;
+    assert_has(&objected, "code:2 User input");
+    assert!(!objected.contains("code:1"), "{objected}");
+}
