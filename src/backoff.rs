@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Failures in a row. Times are in milliseconds since 1970.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Backoff {
-    failures: u32,
+    pub failures: u32,
     last_failure: i64,
     pause: Duration,
 }

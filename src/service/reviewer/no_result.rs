@@ -13,6 +13,8 @@ pub(crate) type RunResult<T> = Result<T, NoResult>;
 pub(crate) enum Reaction {
     /// Another run may succeed.
     RetrySoon,
+    /// The same, and the error was one of its provider or of the network.
+    RetryProvider,
     /// No run of this reviewer succeeds until its quota is back.
     WaitForQuota,
     /// No run of this reviewer succeeds until somebody logs in or fixes its settings.

@@ -207,6 +207,7 @@ impl<'a> Output<'a> {
         if failure.reaction == Reaction::RetrySoon
             && let Some((_, cause)) = known.find(|row| row.0.iter().any(|it| lower.contains(it)))
         {
+            failure.reaction = Reaction::RetryProvider;
             failure.cause += &format!(", after {cause}");
         }
         if errors.trim().is_empty() {
@@ -299,15 +300,15 @@ mod tests {
 
     #[test]
     fn each_recorded_error_gets_its_reaction() {
-        use Reaction::{LeaveToPerson, RetrySoon, TellPerson, WaitForQuota};
+        use Reaction::{LeaveToPerson, RetryProvider, TellPerson, WaitForQuota};
         for (name, stdout, reaction) in [
             ("claude", recorded!("claude-quota"), WaitForQuota),
             ("claude", recorded!("claude-login"), TellPerson),
-            ("claude", recorded!("claude-overload"), RetrySoon),
+            ("claude", recorded!("claude-overload"), RetryProvider),
             ("codex", recorded!("codex-quota"), WaitForQuota),
             ("codex", recorded!("codex-login"), TellPerson),
             ("codex", recorded!("codex-credit"), TellPerson),
-            ("codex", recorded!("codex-overload"), RetrySoon),
+            ("codex", recorded!("codex-overload"), RetryProvider),
             ("codex", recorded!("codex-too-long"), LeaveToPerson),
         ] {
             let failure = failure(name, stdout, "");
@@ -358,7 +359,7 @@ mod tests {
     fn standard_error_counts_only_without_a_message() {
         let log = "ERROR failed to refresh available models: unexpected status 401 Unauthorized";
         let overload = failure("codex", recorded!("codex-overload"), log);
-        assert_eq!(overload.reaction, Reaction::RetrySoon);
+        assert_eq!(overload.reaction, Reaction::RetryProvider);
         assert_eq!(overload.cause, "it ended with status 1, after an overload");
         assert!(
             overload

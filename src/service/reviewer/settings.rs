@@ -78,7 +78,7 @@ reviewer_settings! {
     preset: String,
     command: Words,
     model: String,
-    /// The program that reads while this one is paused or has no quota.
+    /// The program that reads while this one is paused or cannot run.
     stand_in: Box<ReviewerSettings>,
     /// Whether the answer must repeat a word from a file.
     reads_files: bool,

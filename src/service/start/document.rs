@@ -170,7 +170,8 @@ impl Document {
             return Ok(());
         };
         self.remove_keys(reviewer, &preset)?;
-        for name in site.host.environment.iter().filter_map(|it| it.0.to_str()) {
+        let set = site.host.environment.iter().filter(|it| !it.1.is_empty());
+        for name in set.filter_map(|it| it.0.to_str()) {
             if preset.is_for_provider(name) && preset.api_key_variable.as_deref() != Some(name) {
                 person.tell(&format!(
                     "{reviewer} does not get your {name}. To pass it, see `env` and `secrets` in the panel's settings."

@@ -60,6 +60,12 @@ pub(super) struct Failure {
     pub backoff: Backoff,
 }
 
+impl Failure {
+    pub fn is_first_of_provider(&self) -> bool {
+        self.last.reaction == Reaction::RetryProvider && self.backoff.failures == 1
+    }
+}
+
 /// Returns the key of the runs that judge the findings of a rejection.
 pub(super) fn hearing_key(rejection: &Opinion) -> Digest {
     Digest::of(format!("dispute {}", rejection.entry).as_bytes())
@@ -84,11 +90,10 @@ impl Attempts {
         self.outages.get(&id.reviewer).into_iter().chain(own)
     }
 
-    /// Returns whether a reviewer waits for its quota.
-    pub fn lacks_quota(&self, name: &MemberName, now: i64) -> bool {
-        self.outages.get(name).is_some_and(|it| {
-            it.last.reaction == Reaction::WaitForQuota && !it.backoff.left(now).is_zero()
-        })
+    /// Returns whether a reviewer waits for its quota or for the owner.
+    pub fn has_outage(&self, name: &MemberName, now: i64) -> bool {
+        let outage = self.outages.get(name);
+        outage.is_some_and(|it| !it.backoff.left(now).is_zero())
     }
 
     pub fn finish(
@@ -124,7 +129,7 @@ impl Attempts {
         let (earlier, first) = match last.reaction {
             Reaction::WaitForQuota => (self.outages.remove(name), unit * QUOTA_PAUSE),
             Reaction::TellPerson => (self.outages.remove(name), unit * LOGIN_PAUSE),
-            Reaction::RetrySoon | Reaction::LeaveToPerson => (attempt.failure.take(), unit),
+            _ => (attempt.failure.take(), unit),
         };
         let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
         let now = planning.situation.now;

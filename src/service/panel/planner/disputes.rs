@@ -29,7 +29,7 @@ pub(super) fn hear(
     rejection: &Rejection,
     objection: &Opinion,
 ) -> Option<String> {
-    let (tally, change) = (planning.tally, rejection.change);
+    let (tally, change, now) = (planning.tally, rejection.change, planning.situation.now);
     if needs_person(tally, change).is_some() {
         return None;
     }
@@ -50,6 +50,8 @@ pub(super) fn hear(
         };
         let mut marks = findings.iter().flat_map(|it| &it.marks);
         let attempt = attempts.get(&id);
+        let failure = attempts.failures(&id).next();
+        let retry = failure.filter(|it| it.is_first_of_provider());
         // The ledger remembers this after a restart.
         if marks.any(|it| it.member == *name && it.mark == Mark::Upheld) {
             obstacle = Some(format!("{name} upholds it"));
@@ -67,8 +69,11 @@ pub(super) fn hear(
             is_complete = false;
         } else if planning.situation.paused.contains(name) {
             obstacle.get_or_insert(format!("{name} is paused"));
-        } else if attempt.is_some() {
-            obstacle.get_or_insert(format!("{name} gave no judgement"));
+        } else if attempt.is_some() && retry.is_none() {
+            let cause = failure.map_or(String::new(), |it| format!(" ({})", it.last.cause));
+            obstacle.get_or_insert(format!("{name} gave no judgement{cause}"));
+        } else if retry.is_some_and(|it| planning.waits_for(it.backoff.left(now))) {
+            is_complete = false;
         } else {
             is_complete = false;
             let mut reply = String::new();

@@ -200,7 +200,7 @@ impl<'a> Standing<'a> {
     ) -> bool {
         let (situation, attempt) = (planning.situation, attempts.get(&self.review_by(name)));
         planning.roster.with_stand_in.contains(name)
-            && (situation.paused.contains(name) || attempts.lacks_quota(name, situation.now))
+            && (situation.paused.contains(name) || attempts.has_outage(name, situation.now))
             && attempt.is_none_or(|it| it.stand_in == StandInRun::NotStarted && !it.is_running)
             && !self.has_objected(planning, name)
     }

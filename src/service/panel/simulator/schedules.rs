@@ -25,7 +25,7 @@ const QUALITIES: [Quality; 10] = [
     Quality::SlowTests,
 ];
 
-const HABITS: [Habit; 12] = [
+const HABITS: [Habit; 13] = [
     Habit::Honest,
     Habit::Slow,
     Habit::ApprovesAll,
@@ -35,6 +35,7 @@ const HABITS: [Habit; 12] = [
     Habit::GivesIn,
     Habit::Hangs,
     Habit::Crashes,
+    Habit::Overloaded,
     Habit::NoQuota,
     Habit::NoLogin,
     Habit::SmallContext,

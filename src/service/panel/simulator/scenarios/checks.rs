@@ -212,3 +212,31 @@ fn a_report_on_one_check_says_nothing_about_another() {
         &name(TESTS)
     ));
 }
+
+#[test]
+fn a_batch_that_loses_an_approval_gets_no_early_test() {
+    let mut world = usual_panel();
+    let ids = ["ann", "bob", "ann", "bob"].map(|author| world.propose(author, Quality::Good));
+    let batch_of = |world: &World| {
+        let tally = world.tally();
+        let slots = tally.next_ref_slots().into_iter();
+        let mut open = slots.flat_map(|slot| Vec::from_iter(tally.rivals(&slot).map(|it| it.id)));
+        open.find(|id| tally.ref_change(*id).is_some_and(|it| it.is_batch()))
+    };
+    while batch_of(&world).is_none() {
+        assert!(ids.iter().any(|id| world.fate(*id) != Fate::Landed));
+        world.run_for(MOMENT);
+    }
+    let batch = batch_of(&world).unwrap();
+    let part = world.tally().parts_or_itself(batch)[0];
+    world.say("r1", vec![review(part, Verdict::Reject)]);
+    world.say("r2", vec![review(part, Verdict::Reject)]);
+    world.restart();
+    world.run_for(minutes(5));
+    assert!(
+        world
+            .checks(batch)
+            .iter()
+            .all(|it| it.priority == Priority::Landing)
+    );
+}

@@ -132,7 +132,7 @@ fn a_reviewer_without_quota_or_on_pause_leaves_the_dispute_to_the_owner_and_not_
     world.set_habit("r1", Habit::NoQuota);
     assert_eq!(
         dispute(&mut world, id),
-        owner(&format!("{DISPUTED}, and r1 gave no judgement"))
+        owner(&format!("{DISPUTED}, and r1 gave no judgement (no quota)"))
     );
     world.run_for(minutes(120));
     assert_eq!(hearings(&world), 3);
@@ -187,4 +187,21 @@ fn a_hearing_waits_for_a_reviewer_that_still_reads() {
     world.comment("ann", id, "That is no bug.");
     world.run_for(minutes(15));
     assert_eq!((world.fate(id), hearings(&world)), (owner(DISPUTED), 0));
+}
+
+#[test]
+fn a_hearing_repeats_a_run_once_and_only_after_an_error_of_the_provider() {
+    for (first, then, runs, lands) in [
+        (Habit::Overloaded, Habit::Honest, 4, true),
+        (Habit::Overloaded, Habit::Overloaded, 4, false),
+        (Habit::Crashes, Habit::Honest, 3, false),
+    ] {
+        let (mut world, id) = rejected(Habit::Mistaken, Quality::Good);
+        world.set_habit("r2", first);
+        world.comment("ann", id, "That is no bug.");
+        world.run_for(MOMENT);
+        world.set_habit("r2", then);
+        assert_eq!(world.settle(id) == Fate::Landed, lands, "{first:?}");
+        assert_eq!(hearings(&world), runs, "{first:?}");
+    }
 }

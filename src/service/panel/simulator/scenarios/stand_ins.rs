@@ -25,12 +25,12 @@ fn stand_in_runs(world: &World) -> usize {
 }
 
 #[test]
-fn it_reads_only_while_its_reviewer_has_no_quota_or_is_paused() {
+fn it_reads_only_while_its_reviewer_cannot_run_or_is_paused() {
     for (habit, is_paused, runs) in [
         (Habit::NoQuota, false, 1),
         (Habit::Honest, true, 1),
         (Habit::Honest, false, 0),
-        (Habit::NoLogin, false, 0),
+        (Habit::NoLogin, false, 1),
         (Habit::Crashes, false, 0),
     ] {
         let mut world = with_stand_in();
