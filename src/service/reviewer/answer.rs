@@ -87,14 +87,20 @@ impl Answer {
             return Err(NoResult::retry(cause));
         }
         let text = to_text_lossy(output);
-        // A repair can alter quoted code, so it comes second.
-        Self::find_in(&text, words).or_else(|_| Self::find_in(&repaired(&text), words))
+        Self::find_in(&text, words).or_else(|failure| {
+            // A repair is a guess, so it must not turn a `true` into a part of a text.
+            let may_object = text.to_lowercase().contains("true");
+            match Self::find_in(&repaired(&text), words) {
+                Ok(answer) if answer.is_blocking() || !may_object => Ok(answer),
+                _ => Err(failure),
+            }
+        })
     }
 
     fn find_in(text: &str, words: &[String]) -> RunResult<Self> {
         let mut failure = NoResult::retry(match text.trim() {
             "" => "it printed nothing",
-            _ => "it printed no JSON object with `words`, or cut it off",
+            _ => "it printed no JSON object with `words`, broke it, or cut it off",
         });
         let text = after_reasoning(text);
         let mut found: Option<Self> = None;
@@ -431,6 +437,18 @@ mod tests {
         assert!(read(format!("{FINE}\n{with_commas}")).is_err());
         let (_, text) = read(FAULT.replace("No input.", "[1,]")).unwrap();
         assert!(text.contains("[1,]"), "{text}");
+    }
+
+    #[test]
+    fn comments_and_stray_quotation_marks_void_no_rejection_and_make_no_approval() {
+        for comment in ["7, # \"the\" line\n", "7, // a line\n"] {
+            assert_eq!(read(FAULT.replace("7,", comment)), read(FAULT));
+        }
+        let quoting = r#"It is "admin", or #1 "x""#;
+        let (_, text) = read(FAULT.replace("No input.", quoting)).unwrap();
+        assert!(text.contains(quoting), "{text}");
+        let hidden = FINE.replace("[]", "[ # {\"blocking\":true,\"what\":\"Bad.\"}\n]");
+        assert!(read(hidden).is_err());
     }
 
     #[test]

@@ -72,19 +72,34 @@ pub(super) fn objects(text: &str) -> Vec<(String, &str)> {
     found
 }
 
-/// Doubles each backslash that begins no escape, and removes each comma before a closing bracket.
+/// Escapes stray backslashes and quotation marks in strings. Removes comments and trailing commas.
 pub(super) fn repaired(text: &str) -> String {
-    let (mut result, mut chars) = (String::new(), text.chars());
+    let (mut result, mut chars, mut is_quoted) = (String::new(), text.chars(), false);
     while let Some(next) = chars.next() {
         let rest = chars.as_str();
-        match next {
-            '\\' if continues_escape(rest) => result.extend([next].into_iter().chain(chars.next())),
-            '\\' => result += r"\\",
-            ',' if rest.trim_start().starts_with([']', '}']) => {}
+        match (next, is_quoted) {
+            ('\\', true) if continues_escape(rest) => {
+                result.extend([next].into_iter().chain(chars.next()));
+            }
+            ('\\', true) => result += r"\\",
+            ('"', true) if !follows_string(rest) => result += "\\\"",
+            ('"', _) => {
+                is_quoted = !is_quoted && result.trim_end().ends_with(['{', '[', ',', ':']);
+                result.push(next);
+            }
+            ('#' | '/', false) if next == '#' || rest.starts_with('/') => {
+                chars = rest.trim_start_matches(|it| it != '\n').chars();
+            }
+            (',', false) if rest.trim_start().starts_with([']', '}']) => {}
             _ => result.push(next),
         }
     }
     result
+}
+
+fn follows_string(text: &str) -> bool {
+    let next = text.strip_prefix(',').unwrap_or(text).trim_start();
+    !text.starts_with('"') && next.starts_with(['"', ':', ']', '}', '#', '/'])
 }
 
 fn continues_escape(text: &str) -> bool {

@@ -17,6 +17,9 @@ const EX_NOPERM: i32 = 77;
 /// How many characters of a program's errors an operator sees.
 const DETAIL_CHARS: usize = 600;
 
+/// Parts of the errors with which many providers name a lack of quota.
+const QUOTA_ERRORS: [&str; 3] = ["insufficient_quota", "usage limit", "Quota exceeded."];
+
 /// Parts of the errors of all providers, in lower case, and the cause that they show.
 const PASSING_ERRORS: [(&[&str], &str); 3] = [
     (&[" 429", "rate limit"], "a rate limit"),
@@ -182,10 +185,11 @@ impl<'a> Output<'a> {
         }
         let says =
             |texts: &Option<Vec<String>>| texts.iter().flatten().any(|it| errors.contains(it));
+        let no_quota = NoResult::new(Reaction::WaitForQuota, "its quota is used up");
         let mut failure = match ending {
             Ending::TooLate => NoResult::retry("it did not answer in time"),
             _ if ending == Ending::Status(EX_TEMPFAIL) || says(&self.settings.quota_errors) => {
-                NoResult::new(Reaction::WaitForQuota, "its quota is used up")
+                no_quota
             }
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
                 NoResult::login()
@@ -197,6 +201,7 @@ impl<'a> Output<'a> {
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
             }
+            _ if QUOTA_ERRORS.iter().any(|it| errors.contains(it)) => no_quota,
             Ending::Status(0) => NoResult::retry("its output has no answer"),
             Ending::Status(125..=127) => NoResult::cannot_start(),
             Ending::Status(status) => NoResult::retry(format!("it ended with status {status}")),
@@ -327,10 +332,11 @@ mod tests {
             "Your seat type doesn't include usage credits",
             "Your group's usage limit is set to $0",
             "Your ANTHROPIC_API_KEY belongs to a disabled organization",
+            "429 Quota exceeded. Check your plan and billing details.",
         ] {
-            assert_ne!(
-                failure("claude", b"", text).reaction,
-                Reaction::RetrySoon,
+            let lasting = [Reaction::WaitForQuota, Reaction::TellPerson];
+            assert!(
+                lasting.contains(&failure("claude", b"", text).reaction),
                 "{text}"
             );
         }
