@@ -82,6 +82,7 @@ fn long_words(finding: &Finding) -> BTreeSet<String> {
 fn looks_dismissed(finding: &Finding, assignment: &Assignment) -> bool {
     let mut dismissed = assignment.dismissed.iter().map(|it| &it.finding);
     let mut open = assignment.asked.iter().map(|it| &it.finding);
-    dismissed.any(|it| repeats(finding, it) || (&it.file, it.line) == (&finding.file, finding.line))
+    let has_place_of = |it: &Finding| it.file == finding.file && it.line == finding.line;
+    dismissed.any(|it| it.what == finding.what || repeats(finding, it) || has_place_of(it))
         && !open.any(|it| repeats(finding, it))
 }

@@ -59,6 +59,7 @@ fn goes_first(
         let is_first = match (has_turn, keeps_turn(other.id)) {
             (false, true) => true,
             (true, false) => false,
+            _ if planning.plan.waiting.contains_key(&other.id) => false,
             _ => change.conflicts.contains(&other.id),
         };
         if is_first && !is_stopped(tally, other) {
