@@ -1,14 +1,13 @@
 //! The loop of one panel: it syncs, asks the planner, does what the plan says, and waits.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use super::jobs::{Jobs, Permit, Programs, Surroundings};
+use super::jobs::{Jobs, Permit, Surroundings};
 use super::keys::CloneKeys;
 use super::members::Members;
 use super::notify::Notifier;
-use super::opening::{check_members, fetched_session, open_clone};
+use super::opening::{check_members, fetched_session, open_clone, open_programs};
 use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands};
 use super::publisher::Publisher;
 use super::queue::Wake;
@@ -25,11 +24,8 @@ use crate::client::runtime::tick::{Tick, Ticker};
 use crate::client::{Context, Error, Result, Session, WriteOptions};
 use crate::id::Oid;
 use crate::service::mirror::Mirror;
-use crate::service::reviewer::export::Exports;
-use crate::service::reviewer::program::Program;
-use crate::service::reviewer::settings::ReviewerSettings;
 use crate::service::state::Health;
-use crate::service::state::directory::{Directory, home_in};
+use crate::service::state::directory::Directory;
 use crate::service::state::memory::Memory;
 use crate::store::LedgerStamps;
 
@@ -93,24 +89,7 @@ impl<'a> Panel<'a> {
         check_members(settings, &session, context)?;
         let directory = Directory::open(&settings.directory, &host.options.scratch)?;
         host.options.scratch = directory.scratch().to_owned();
-        let (mut programs, mut stand_ins) = (Programs::new(), Programs::new());
-        let exports = Exports::default();
-        let open = |reviewer: &ReviewerSettings, home| {
-            let paths = (settings.base(), home);
-            let mut program = Program::new(reviewer.clone(), paths, &host, &isolation)?;
-            program.exports = exports.clone();
-            Ok::<_, Error>(Arc::new(program))
-        };
-        for (name, reviewer) in &settings.reviewers {
-            programs.insert(
-                name.clone(),
-                open(reviewer, home_in(&settings.directory, name))?,
-            );
-            if let Some(other) = &reviewer.stand_in {
-                let home = home_in(&settings.directory.join("stand-ins"), name);
-                stand_ins.insert(name.clone(), open(other, home)?);
-            }
-        }
+        let (programs, stand_ins) = open_programs(settings, &host, &isolation)?;
         let mut first_export = None;
         if let Some(program) = programs.values().find(|it| it.shares_exports()).cloned()
             && let Some(main) = main_branch(&session)?

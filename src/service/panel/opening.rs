@@ -1,5 +1,8 @@
 //! What is opened and checked before a panel runs.
 
+use std::sync::Arc;
+
+use super::jobs::Programs;
 use super::settings::Settings;
 use crate::client::session::Session;
 use crate::client::{
@@ -7,7 +10,10 @@ use crate::client::{
 };
 use crate::repo::{Environment, Repo};
 use crate::service::restore::known_clones;
+use crate::service::reviewer::export::Exports;
 use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::program::Program;
+use crate::service::state::directory::home_in;
 
 /// Opens the clone of a panel, and finds out what confines its jobs.
 pub(crate) fn open_clone(
@@ -57,4 +63,27 @@ pub(super) fn check_members(
         })?;
     }
     Ok(())
+}
+
+/// Returns the programs of the reviewers, and those of their stand-ins.
+pub(super) fn open_programs(
+    settings: &Settings,
+    host: &Host,
+    isolation: &Isolation,
+) -> Result<(Programs, Programs)> {
+    let (mut programs, mut stand_ins) = (Programs::new(), Programs::new());
+    let exports = Exports::default();
+    for (name, reviewer) in &settings.reviewers {
+        let open = |reviewer, directory| {
+            let home = home_in(&settings.directory.join(directory), name);
+            let mut program = Program::new(reviewer, (settings.base(), home), host, isolation)?;
+            program.exports = exports.clone();
+            Ok::<_, Error>(Arc::new(program))
+        };
+        programs.insert(name.clone(), open(reviewer.clone(), "")?);
+        if let Some(other) = reviewer.stand_in.clone() {
+            stand_ins.insert(name.clone(), open(*other, "stand-ins")?);
+        }
+    }
+    Ok((programs, stand_ins))
 }

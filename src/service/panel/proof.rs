@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::main_branch::check_main;
+use super::opening::open_programs;
 use super::settings::Settings;
 use super::testers::Testers;
 use crate::charter::MemberName;
@@ -16,9 +17,10 @@ use crate::client::session::Session;
 use crate::quote;
 use crate::service::mirror::{DryPush, dry_push};
 use crate::service::reviewer::isolation::{Host, Isolation};
+use crate::service::reviewer::no_result::Reaction;
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
-use crate::service::state::directory::{home_in, new_scratch};
+use crate::service::state::directory::new_scratch;
 
 /// What was tried, and how it ended.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -74,25 +76,18 @@ impl Proof {
             settings, session, ..
         } = bench;
         let assignment = Assignment::trial(&session.repo)?;
-        let mut due = Vec::new();
-        for (name, reviewer) in &settings.reviewers {
-            let paths = (settings.base(), home_in(&settings.directory, name));
-            let program = Program::new(reviewer.clone(), paths, bench.host, bench.isolation)?;
-            let mut keys = settings.keys.values();
-            self.reads_keys |= keys.any(|key| program.can_read(key));
-            if self.reviewers.get(name) != Some(&Trial::Passed) {
-                let kept = settings.directory.join("trials").join(name.as_str());
-                due.push((name, program, kept));
-            }
-        }
-        let stop = bench.stop;
+        let (programs, stand_ins) = open_programs(settings, bench.host, bench.isolation)?;
         std::thread::scope(|scope| {
-            let reviews = Vec::from_iter(due.iter().map(|(name, program, kept)| {
-                (
-                    *name,
-                    scope.spawn(|| review(program, &assignment, kept, stop)),
-                )
-            }));
+            let (mut reviews, assignment, stop) = (Vec::new(), &assignment, bench.stop);
+            for (name, program) in &programs {
+                self.reads_keys |= settings.keys.values().any(|key| program.can_read(key));
+                if self.reviewers.get(name) != Some(&Trial::Passed) {
+                    let kept = settings.directory.join("trials").join(name.as_str());
+                    let stand_in = stand_ins.get(name).map(AsRef::as_ref);
+                    let trial = move || review(program, stand_in, assignment, &kept, stop);
+                    reviews.push((name, scope.spawn(trial)));
+                }
+            }
             if self.checks.is_empty() || self.checks.values().any(|it| *it != Trial::Passed) {
                 self.run_checks(bench)?;
             }
@@ -130,9 +125,20 @@ impl Proof {
     }
 }
 
-fn review(program: &Program, assignment: &Assignment, kept: &Path, stop: &AtomicBool) -> Trial {
-    let Err(failure) = program.review(assignment, kept, stop) else {
-        return Trial::Passed;
+fn review(
+    program: &Program,
+    stand_in: Option<&Program>,
+    assignment: &Assignment,
+    kept: &Path,
+    stop: &AtomicBool,
+) -> Trial {
+    if let Some(Err(failure)) = stand_in.map(|it| it.review(assignment, kept, stop)) {
+        let words = format!("its stand-in: {failure}");
+        return Trial::Failed { words };
+    }
+    let failure = match program.review(assignment, kept, stop) {
+        Err(it) if stand_in.is_none() || it.reaction != Reaction::WaitForQuota => it,
+        _ => return Trial::Passed,
     };
     let mut words = failure.to_string();
     if failure.needs_login() && program.has_login() {

@@ -35,7 +35,8 @@ pub(super) fn ensure(
     if let Ok(session) = session
         && session.ledger() == ledger
         // Reading all objects takes long, so it needs a reason.
-        && ((last_record(panel)?.failures.is_empty() && !session.repo.has_empty_object()) || session.repo.passes_fsck()?)
+        && ((last_record(panel)?.failures.is_empty() && !session.repo.has_empty_object())
+            || session.repo.passes_fsck()?)
     {
         return configure(site, panel, &session.repo);
     }

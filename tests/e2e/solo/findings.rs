@@ -381,8 +381,17 @@ fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
     );
     let table = format!("\n[reviewers.a.stand_in]\ncommand = [{script:?}]\n");
     fs::write(&file, fs::read_to_string(&file).unwrap() + &table).unwrap();
-    solo.start(&[]);
     solo.put("a", "before", "exit 75");
+    let home = solo.panel().join("stand-ins/homes/a");
+    fs::create_dir_all(&home).unwrap();
+    fs::write(home.join("before"), "exit 77").unwrap();
+    let failed = solo.app.run(&solo.start_args(&[]));
+    assert_has(
+        &(failed.out + &failed.err),
+        "its stand-in: it needs a login",
+    );
+    fs::remove_file(home.join("before")).unwrap();
+    solo.start(&[]);
     solo.write("code", "fine\n");
     assert_has(
         &solo.works("git quorum propose --wait"),
@@ -590,4 +599,19 @@ fn an_upheld_finding_that_is_reworded_and_moved_reaches_the_author_once() {
     let objected = solo.sh("git quorum propose --wait").out;
     assert_has(&objected, "code:2 User input");
     assert!(!objected.contains("code:1"), "{objected}");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_change_that_waits_holds_no_other_one_up() {
+    let solo = Solo::new();
+    solo.put("a", "before", "case $prompt in *+first*) sleep 600; esac");
+    for (name, files) in [("first", "x"), ("second", "x y"), ("third", "y")] {
+        solo.works(&format!(
+            "git switch -qc {name} quorum/main && echo {name} | tee {files} && git add . && git commit -qm {name}"
+        ));
+        solo.sh("git quorum propose --wait --timeout 2");
+    }
+    solo.works("git quorum propose --wait");
+    assert!(solo.has("y") && !solo.has("x"));
 }
