@@ -1,31 +1,18 @@
 //! Times as text. Views show every time as a string.
 
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The calendar repeats after 400 years, which have this many seconds.
+const ERA: u64 = 146_097 * 86_400;
+
 /// Writes a time, in seconds since 1970, in UTC as RFC 3339 has it.
-///
-/// The date follows Hinnant's algorithm for days of the civil calendar.
 pub fn rfc3339(seconds: u64) -> String {
-    let (days, rest) = (seconds / 86_400, seconds % 86_400);
-    // Count from 1 March of the year 0, so that a leap day ends its year. An era has 400 years.
-    let shifted = days + 719_468;
-    let era = shifted / 146_097;
-    let day_of_era = shifted % 146_097;
-    let year_of_era =
-        (day_of_era - day_of_era / 1460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let shifted_month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
-    let month = if shifted_month < 10 {
-        shifted_month + 3
-    } else {
-        shifted_month - 9
-    };
-    let year = year_of_era + era * 400 + u64::from(month <= 2);
-    format!(
-        "{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}Z",
-        rest / 3600,
-        rest / 60 % 60,
-        rest % 60
-    )
+    // An entry can claim any time, and `humantime` ends with the year 9999.
+    let in_first_era = UNIX_EPOCH + Duration::from_secs(seconds % ERA);
+    let text = humantime::format_rfc3339_seconds(in_first_era).to_string();
+    let (year, rest) = text.split_at(4);
+    let year = year.parse().unwrap_or(0) + seconds / ERA * 400;
+    format!("{year}{rest}")
 }
 
 /// Writes a reading of the clock, in milliseconds since 1970. An earlier time counts as 1970.
@@ -36,52 +23,15 @@ pub(crate) fn rfc3339_of_millis(millis: i64) -> String {
 /// Reads a day such as `2026-01-31`, or a time such as `2026-01-31T12:00:00Z`. Returns its first
 /// and its last second since 1970. `None` for any other text, and for years before 1970.
 pub fn parse_date(text: &str) -> Option<(u64, u64)> {
-    let (date, clock) = match text.split_once('T') {
-        Some((date, clock)) => (date, Some(clock.strip_suffix('Z')?)),
-        None => (text, None),
-    };
-    let [year, month, day] = numbers(date, '-')?;
-    if !(1970..=9999).contains(&year) {
-        return None;
-    }
-    // The number of days, from the first of March of the year 0.
-    let (years, months) = if month > 2 {
-        (year, month.checked_sub(3)?)
+    let (start, length) = if text.contains('T') {
+        (text.to_owned(), 1)
     } else {
-        (year.checked_sub(1)?, month.checked_add(9)?)
+        (format!("{text}T00:00:00Z"), 86_400)
     };
-    let days = 365 * years + years / 4 - years / 100 + years / 400 + (153 * months + 2) / 5;
-    let start = days
-        .checked_add(day)?
-        .checked_sub(719_469)?
-        .checked_mul(86_400)?;
-    let (first, last) = match clock {
-        None => (start, start.checked_add(86_399)?),
-        Some(clock) => {
-            let [hour, minute, second] = numbers(clock, ':')?;
-            let time = start.checked_add(3600 * hour + 60 * minute + second)?;
-            (time, time)
-        }
-    };
-    // A day or an hour that does not exist, such as 30 February, fails this round trip.
-    let written = rfc3339(first);
-    let is_exact = match clock {
-        None => written.starts_with(date),
-        Some(_) => written == text,
-    };
-    if is_exact { Some((first, last)) } else { None }
-}
-
-/// Reads three numbers of at most four digits.
-fn numbers(text: &str, separator: char) -> Option<[u64; 3]> {
-    let mut numbers = Vec::new();
-    for part in text.split(separator) {
-        if part.len() > 4 || !part.bytes().all(|byte| byte.is_ascii_digit()) {
-            return None;
-        }
-        numbers.push(part.parse().ok()?);
-    }
-    numbers.try_into().ok()
+    let time = humantime::parse_rfc3339(&start).ok()?;
+    let first = time.duration_since(UNIX_EPOCH).ok()?.as_secs();
+    // Fractions and leap seconds fail this round trip.
+    (rfc3339(first) == start).then_some((first, first + length - 1))
 }
 
 #[cfg(test)]
@@ -105,6 +55,9 @@ mod tests {
             "1969-12-31",
             "2023-01-01T24:00:00Z",
             "2023-01-01T00:00:00",
+            "2023-01-01T23:59:60Z",
+            "2023-01-01T00:00:00.5Z",
+            "2023-01-01T00:00:0éZ",
             "2023",
             "abcd",
             "",
@@ -122,6 +75,8 @@ mod tests {
             (951_782_400, "2000-02-29T00:00:00Z"),
             (1_700_000_000, "2023-11-14T22:13:20Z"),
             (253_402_300_799, "9999-12-31T23:59:59Z"),
+            (253_402_300_800, "10000-01-01T00:00:00Z"),
+            (u64::MAX, "584554051223-11-09T07:00:15Z"),
         ];
         for (seconds, text) in known {
             assert_eq!(rfc3339(seconds), text);
