@@ -7,7 +7,7 @@ use std::fmt::Debug;
 use std::io::Write as _;
 use std::time::Instant;
 
-use tracing::field::{Field, Visit};
+use tracing::field::Field;
 use tracing::level_filters::LevelFilter;
 use tracing::{Event, Metadata, Subscriber, span};
 
@@ -83,14 +83,13 @@ impl Subscriber for Logger {
 
     fn event(&self, event: &Event<'_>) {
         let metadata = event.metadata();
-        let mut fields = Fields::default();
-        event.record(&mut fields);
+        let mut fields = String::new();
+        event.record(&mut |it: &Field, value: &dyn Debug| fields += &field_text(it.name(), value));
         let line = format!(
-            "log: {:.3}s {} {}:{}\n",
+            "log: {:.3}s {} {}:{fields}\n",
             self.start.elapsed().as_secs_f64(),
             metadata.level(),
             metadata.target().trim_start_matches(TARGET_PREFIX),
-            fields.0
         );
         progress::clear();
         // A closed standard error must not stop the command.
@@ -110,23 +109,12 @@ impl Subscriber for Logger {
     fn exit(&self, _: &span::Id) {}
 }
 
-/// The message of an event, and its other fields as `name=value`.
-#[derive(Default)]
-struct Fields(String);
-
-impl Visit for Fields {
-    fn record_debug(&mut self, field: &Field, value: &dyn Debug) {
-        self.push(field.name(), value);
-    }
-}
-
-impl Fields {
-    fn push(&mut self, name: &str, value: &dyn Debug) {
-        let quoted = quote::line(&format!("{value:?}"));
-        self.0 += &match name {
-            "message" => format!(" {quoted}"),
-            _ => format!(" {name}={quoted}"),
-        };
+/// Returns the message of an event, or another field as `name=value`.
+fn field_text(name: &str, value: &dyn Debug) -> String {
+    let quoted = quote::line(&format!("{value:?}"));
+    match name {
+        "message" => format!(" {quoted}"),
+        _ => format!(" {name}={quoted}"),
     }
 }
 
@@ -136,9 +124,8 @@ mod tests {
 
     #[test]
     fn untrusted_text_stays_in_its_line() {
-        let mut fields = Fields::default();
-        fields.push("title", &format_args!("a\nerror: \u{1b}[2J"));
-        assert_eq!(fields.0, r" title=a\nerror: \u{1b}[2J");
+        let text = field_text("title", &format_args!("a\nerror: \u{1b}[2J"));
+        assert_eq!(text, r" title=a\nerror: \u{1b}[2J");
     }
 
     #[test]

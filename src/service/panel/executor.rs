@@ -94,7 +94,6 @@ impl<'a> Panel<'a> {
         if let Some(program) = programs.values().find(|it| it.shares_exports()).cloned()
             && let Some(main) = main_branch(&session)?
         {
-            let repo = repo.clone();
             first_export = Some(Job::start(move |stop| {
                 program.prepare_export(&repo, main.commit, stop)
             }));
