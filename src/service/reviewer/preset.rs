@@ -101,12 +101,14 @@ impl<'a> Output<'a> {
             &settings.usage_at,
             &settings.cost_at,
         ];
-        let errors = settings.error_at.iter().flatten();
-        let wanted: Vec<_> = pointers.into_iter().flatten().chain(errors).collect();
+        let sums = settings.sums_at.iter().flat_map(BTreeMap::values);
+        let listed = sums.chain(&settings.error_at).flatten();
+        let wanted: Vec<_> = pointers.into_iter().flatten().chain(listed).collect();
         if !wanted.is_empty() {
             let lines = stdout.split(|byte| *byte == b'\n').rev().take(1000);
             // The whole output can also be one value that spans lines.
-            for line in lines.chain([stdout]) {
+            let whole = stdout.trim_ascii().contains(&b'\n').then_some(stdout);
+            for line in lines.chain(whole) {
                 if line.len() <= super::answer::ANSWER_BYTES
                     && let Ok(value) = serde_json::from_slice::<Value>(line)
                 {
@@ -153,13 +155,24 @@ impl<'a> Output<'a> {
 
     /// Returns the tokens as the program reports them, and its cost as `cost_usd`.
     pub fn usage(&self) -> Option<Value> {
-        let mut usage = self.at(self.settings.usage_at.as_ref()).cloned();
-        if let Some(cost) = self.at(self.settings.cost_at.as_ref())
-            && let Value::Object(fields) = usage.get_or_insert(serde_json::json!({}))
-        {
-            fields.insert("cost_usd".to_owned(), cost.clone());
+        let reported = self.at(self.settings.usage_at.as_ref());
+        let mut usage = reported
+            .and_then(Value::as_object)
+            .cloned()
+            .unwrap_or_default();
+        if let Some(cost) = self.at(self.settings.cost_at.as_ref()) {
+            usage.insert("cost_usd".to_owned(), cost.clone());
         }
-        usage
+        for (field, pointers) in self.settings.sums_at.iter().flatten() {
+            let at = |pointer| {
+                self.values
+                    .iter()
+                    .filter_map(move |it| it.pointer(pointer)?.as_f64())
+            };
+            let sum = pointers.iter().flat_map(|it| at(it)).reduce(|a, b| a + b);
+            usage.extend(sum.map(|sum| (field.clone(), sum.into())));
+        }
+        (!usage.is_empty()).then_some(usage.into())
     }
 
     /// Returns whether the program says that it has failed. Some do so with the status 0.
@@ -179,7 +192,8 @@ impl<'a> Output<'a> {
         if errors.trim().is_empty() {
             errors.clone_from(&self.stderr);
             // Plain text in place of JSON comes from the program, and not from its model.
-            if self.settings.error_at.is_some() && !self.stdout.contains('{') {
+            let prints_json = self.settings.error_at.is_some() || self.settings.answer_at.is_some();
+            if prints_json && !self.stdout.contains('{') {
                 errors += &self.stdout;
             }
         }
@@ -381,6 +395,25 @@ mod tests {
         let quoting = stdout.replace("fileword", "You’ve hit your usage limit");
         let failure = failure("codex", quoting.as_bytes(), "");
         assert_eq!(failure.reaction, Reaction::RetrySoon);
+    }
+
+    #[test]
+    fn the_steps_of_opencode_add_up() {
+        let step = r#"{"part":{"cost":0.25,"tokens":{"input":9,"cache":{"read":1}}}}"#;
+        for steps in [1_u8, 3] {
+            let stdout = format!("{step}\n").repeat(steps.into());
+            let usage = Output::new(&preset("opencode"), stdout.as_bytes(), b"")
+                .usage()
+                .unwrap();
+            assert_eq!(usage["input_tokens"], 10.0 * f64::from(steps));
+            assert_eq!(usage["cost_usd"], 0.25 * f64::from(steps));
+        }
+    }
+
+    #[test]
+    fn a_log_line_hides_no_error_that_stands_in_place_of_json() {
+        let failure = failure("gemini", b"API key expired", "Loaded cached credentials.");
+        assert!(failure.needs_login());
     }
 
     #[test]

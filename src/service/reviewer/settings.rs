@@ -119,6 +119,8 @@ reviewer_settings! {
     usage_at: String,
     cost_at: String,
     error_at: Vec<String>,
+    /// For each field of the usage, the numbers that are summed over all objects.
+    sums_at: BTreeMap<String, Vec<String>>,
     /// Parts of error messages.
     quota_errors: Vec<String>,
     login_errors: Vec<String>,

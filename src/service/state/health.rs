@@ -137,7 +137,7 @@ impl std::iter::Sum for Usage {
 impl Usage {
     /// Adds what a program reports about one run.
     pub(crate) fn add(&mut self, reported: &Value) {
-        let count = |field| reported.get(field).and_then(Value::as_u64).unwrap_or(0);
+        let count = |field| reported.get(field).and_then(Value::as_f64).unwrap_or(0.0) as u64;
         // Claude Code leaves cached tokens out of `input_tokens`.
         for field in [
             "input_tokens",
