@@ -169,14 +169,16 @@ impl Answer {
     fn judgement(&self, id: &str) -> Option<(bool, String)> {
         let all = self.judgements.iter().flatten();
         let own = all
-            .filter(|it| it.id.contains(id))
+            .filter(|it| it.id.to_lowercase().contains(id))
             .max_by_key(|it| it.holds)?;
         Some((own.holds, one_line(&own.why)))
     }
 
-    /// Returns whether the answer says that an earlier finding still holds.
+    /// Returns whether the answer says that an earlier finding still holds. If it names no such id, any
+    /// judgement may mean that finding.
     pub fn upholds(&self, id: &str) -> bool {
-        self.judgement(id).is_some_and(|(holds, _)| holds)
+        let upholds_any = self.judgements.iter().flatten().any(|it| it.holds);
+        self.judgement(id).map_or(upholds_any, |(holds, _)| holds)
     }
 
     /// Returns a line for each of these findings that no longer holds.
@@ -449,6 +451,16 @@ mod tests {
         assert!(text.contains(quoting), "{text}");
         let hidden = FINE.replace("[]", "[ # {\"blocking\":true,\"what\":\"Bad.\"}\n]");
         assert!(read(hidden).is_err());
+    }
+
+    #[test]
+    fn a_mangled_id_loses_no_objection() {
+        for (id, holds) in [("0000000A", false), ("0000000A", true), ("1", true)] {
+            let field = format!(r#"{{"judgments":[{{"id":"{id}","holds":{holds}}}],"#);
+            let answer = Answer::find(FINE.replace('{', &field).as_bytes(), &[]).unwrap();
+            assert_eq!(answer.upholds("0000000a"), holds);
+            assert_eq!(answer.fixed(&["0000000a".to_owned()]).is_empty(), holds);
+        }
     }
 
     #[test]

@@ -25,7 +25,7 @@ pub(super) fn conclusion(
     material: &Material,
     files: &Path,
 ) -> RunResult<(bool, String)> {
-    let ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
+    let mut ids = Vec::from_iter(assignment.asked.iter().map(|it| it.id.clone()));
     if assignment.is_dispute {
         return answer.on_dispute(&ids);
     }
@@ -48,11 +48,16 @@ pub(super) fn conclusion(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
-    for earlier in assignment.asked.iter().filter(|it| answer.upholds(&it.id)) {
+    for earlier in &assignment.asked {
         let mut blocking = findings.iter().filter(|it| it.blocking);
-        if !blocking.any(|it| repeats(it, &earlier.finding)) {
-            findings.insert(0, earlier.finding.clone());
+        match blocking.find(|it| repeats(it, &earlier.finding)) {
+            Some(again) if again.what == earlier.finding.what => ids.retain(|it| *it != earlier.id),
+            None if answer.upholds(&earlier.id) => findings.insert(0, earlier.finding.clone()),
+            _ => {}
         }
+    }
+    for dismissed in &assignment.dismissed {
+        findings.retain(|it| it.blocking || !repeats(it, &dismissed.finding));
     }
     // The start of the text is shown as the reason of a rejection.
     let start = signed_text(&findings, &answer.summary);

@@ -479,7 +479,10 @@ fn a_dismissed_finding_that_comes_again_in_other_words_goes_to_the_owner() {
     solo.a_finds(true, 1, "Reworded.");
     solo.objected_edit("s/4/four/");
     solo.wait(|| solo.sh("git quorum propose --wait").code == 9);
-    assert_has(&solo.app.run(&["next"]).out, "these or similar findings");
+    assert_has(
+        &solo.app.run(&["next"]).out,
+        "findings with these words or lines",
+    );
     assert!(!solo.has("code"));
 }
 
@@ -614,4 +617,23 @@ fn a_change_that_waits_holds_no_other_one_up() {
     }
     solo.works("git quorum propose --wait");
     assert!(solo.has("y") && !solo.has("x"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn a_dismissed_note_does_not_come_back() {
+    let solo = Solo::with_one_objector();
+    solo.a_finds(false, 1, "A typo.");
+    solo.write("code", "1\n2\n3\n");
+    let change = id(&solo.app.ok(&["propose", "-m", "Count"]));
+    solo.wait(|| solo.has("code"));
+    solo.as_owner(&[
+        "comment",
+        &change,
+        "-m",
+        &dismissal_of("note: code:1: A typo."),
+    ]);
+    solo.write("code", "1\n2\n3\n4\n");
+    let landed = solo.works("git quorum propose --wait");
+    assert!(!landed.contains("A typo."), "{landed}");
 }

@@ -57,7 +57,7 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
         planning.leave_to_owner(
             &first.member,
             id,
-            "the owner has dismissed these or similar findings",
+            "the owner has dismissed findings with these words or lines",
         );
     } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
         // A further rejection would make a hearing useless.

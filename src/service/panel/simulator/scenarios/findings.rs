@@ -76,7 +76,7 @@ fn a_change_goes_to_the_owner_once_she_has_dismissed_each_blocking_finding() {
         world.comment(OWNER, id, &format!("dismiss {}", finding.id));
         world.run_for(MOMENT);
     }
-    let why = "r1: the owner has dismissed these or similar findings";
+    let why = "r1: the owner has dismissed findings with these words or lines";
     assert_eq!(world.settle(id), owner(why));
 }
 
