@@ -631,6 +631,15 @@ class Opencode(ToolCases):
             ("write", {"filePath": str(self.home / "mark-write"), "content": "mark"}),
         ]
 
+    def test_the_tokens_of_all_steps_count(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        self.signed_review(self.propose())
+        [verdict] = self.root.glob("panel.d/reviews/*/opencode/verdict.json")
+        steps = len(api.requests)
+        self.assertGreater(steps, 1)
+        self.assertEqual(json.loads(verdict.read_text())["usage"]["input_tokens"], steps * api.input_tokens)
+
     def test_without_a_provider_it_takes_no_free_model(self) -> None:
         self.write_panel(self.mock(), with_key=False)
         (self.home / ".config/opencode/opencode.json").unlink()

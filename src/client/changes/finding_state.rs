@@ -160,10 +160,11 @@ impl TrackedFinding {
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
         let approves =
             |it: &Said<'_>| *it.member == self.member && it.verdict == Some(Verdict::Approve);
+        let repeats = |it: &Said<'_>| it.text.contains(&self.finding.to_string());
         let mut state = FindingState::Open;
         if self.finding.blocking && own.iter().any(approves) {
             state = FindingState::Retracted;
-        } else if later.iter().any(approves) {
+        } else if later.iter().any(|it| approves(it) && !repeats(it)) {
             state = FindingState::Fixed;
         }
         for signed in &self.marks {

@@ -197,8 +197,9 @@ impl Answer {
     pub fn on_dispute(&self, ids: &[String]) -> RunResult<(bool, String)> {
         let (mut objects, mut text) = (self.is_blocking(), String::new());
         for id in ids {
-            let Some((holds, why)) = self.judgement(id) else {
-                return Err(NoResult::retry("it does not judge findings"));
+            let Some((holds, why)) = self.judgement(id).filter(|it| it.0 || !it.1.is_empty())
+            else {
+                return Err(NoResult::retry("it does not judge findings, with reasons"));
             };
             objects |= holds;
             text += &if holds { Mark::Upheld } else { Mark::Refuted }.line(id, &why);
@@ -428,6 +429,7 @@ mod tests {
         assert!(judged(FINE, &format!("{upheld},{refuted}")).unwrap().0);
         assert_eq!(judged(FINE, &refuted.replace("0a", "0c")), None);
         assert_eq!(judged(FINE, ""), None);
+        assert_eq!(judged(FINE, r#"{"id":"0000000a","holds":false}"#), None);
     }
 
     #[test]

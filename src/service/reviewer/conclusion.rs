@@ -48,16 +48,25 @@ pub(super) fn conclusion(
         }
         finding.what.insert_str(0, "(no such line) ");
     }
-    for earlier in &assignment.asked {
-        let mut blocking = findings.iter().filter(|it| it.blocking);
-        match blocking.find(|it| repeats(it, &earlier.finding)) {
-            Some(again) if again.what == earlier.finding.what => ids.retain(|it| *it != earlier.id),
-            None if answer.upholds(&earlier.id) => findings.insert(0, earlier.finding.clone()),
-            _ => {}
+    for version in assignment.asked.chunk_by(|a, b| a.change == b.change) {
+        // A reworded finding stands for only one finding of each earlier version.
+        let mut new = findings.clone();
+        new.retain(|it| it.blocking && !version.iter().any(|old| is_same(it, &old.finding)));
+        for old in version {
+            if findings
+                .iter()
+                .any(|it| it.blocking && is_same(it, &old.finding))
+            {
+                ids.retain(|it| *it != old.id);
+            } else if let Some(index) = new.iter().position(|it| repeats(it, &old.finding)) {
+                new.remove(index);
+            } else if answer.upholds(&old.id) {
+                findings.insert(0, old.finding.clone());
+            }
         }
     }
     for dismissed in &assignment.dismissed {
-        findings.retain(|it| it.blocking || !repeats(it, &dismissed.finding));
+        findings.retain(|it| it.blocking || !is_same(it, &dismissed.finding));
     }
     // The start of the text is shown as the reason of a rejection.
     let start = signed_text(&findings, &answer.summary);
@@ -69,12 +78,16 @@ pub(super) fn conclusion(
     Ok((answer.is_blocking(), text.trim_end().to_owned()))
 }
 
-/// Returns whether two findings have one file, and share half of the shorter one's words. Their lines
-/// do not count, because a revision moves them.
+/// Lines do not count, because a revision moves them.
+fn is_same(finding: &Finding, earlier: &Finding) -> bool {
+    finding.file == earlier.file && finding.what == earlier.what
+}
+
+/// Returns whether two findings have one file, and share half of the shorter one's words.
 fn repeats(finding: &Finding, earlier: &Finding) -> bool {
     let (new, old) = (long_words(finding), long_words(earlier));
     let is_reworded = 2 * (&new & &old).len() >= new.len().min(old.len()).max(1);
-    finding.file == earlier.file && (finding.what == earlier.what || is_reworded)
+    is_same(finding, earlier) || (finding.file == earlier.file && is_reworded)
 }
 
 /// Leaves out the situation, which different faults often share.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::loose_json::text_of;
 use super::no_result::{NoResult, Reaction};
 use super::settings::ReviewerSettings;
 use crate::client::{Code, Error, Result};
@@ -18,7 +19,12 @@ const EX_NOPERM: i32 = 77;
 const DETAIL_CHARS: usize = 600;
 
 /// Parts of the errors with which many providers name a lack of quota.
-const QUOTA_ERRORS: [&str; 3] = ["insufficient_quota", "usage limit", "Quota exceeded."];
+const QUOTA_ERRORS: [&str; 4] = [
+    "insufficient_quota",
+    "usage limit",
+    "no quota",
+    "Quota exceeded.",
+];
 
 /// Parts of the errors of all providers, in lower case, and the cause that they show.
 const PASSING_ERRORS: [(&[&str], &str); 3] = [
@@ -135,13 +141,17 @@ impl<'a> Output<'a> {
         self.values.iter().find_map(|value| value.pointer(pointer))
     }
 
-    /// Returns the answer inside the program's own JSON. Empty if it is not there.
+    /// Returns the answer inside the program's own JSON, and the parts that follow it.
     pub fn answer(&self) -> Vec<u8> {
-        match self.at(self.settings.answer_at.as_ref()) {
-            None | Some(Value::Null) => Vec::new(),
-            Some(Value::String(text)) => text.clone().into_bytes(),
-            Some(value) => value.to_string().into_bytes(),
-        }
+        let pointer = self.settings.answer_at.as_deref().unwrap_or_default();
+        let values = self
+            .values
+            .iter()
+            .rev()
+            .filter_map(|it| it.pointer(pointer));
+        let mut parts = Vec::from_iter(values.cloned().map(text_of));
+        let first = parts.iter().rposition(|it| it.contains(r#""words""#));
+        parts.split_off(first.unwrap_or(0)).join("\n").into_bytes()
     }
 
     /// Returns the model that the program names: a string, or the keys of an object.
@@ -347,6 +357,7 @@ mod tests {
             "Your group's usage limit is set to $0",
             "Your ANTHROPIC_API_KEY belongs to a disabled organization",
             "429 Quota exceeded. Check your plan and billing details.",
+            "402 You have no quota",
         ] {
             let lasting = [Reaction::WaitForQuota, Reaction::TellPerson];
             assert!(
@@ -395,6 +406,14 @@ mod tests {
         let quoting = stdout.replace("fileword", "You’ve hit your usage limit");
         let failure = failure("codex", quoting.as_bytes(), "");
         assert_eq!(failure.reaction, Reaction::RetrySoon);
+    }
+
+    #[test]
+    fn an_answer_in_parts_is_joined_without_its_draft() {
+        let parts = [r#"{"words":1}"#, r#"{"words":"#, "2}", "Done."];
+        let lines = parts.map(|text| serde_json::json!({"part": {"text": text}}).to_string());
+        let answer = Output::new(&preset("opencode"), lines.join("\n").as_bytes(), b"").answer();
+        assert_eq!(answer, b"{\"words\":\n2}\nDone.");
     }
 
     #[test]

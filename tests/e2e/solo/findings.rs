@@ -636,4 +636,22 @@ fn a_dismissed_note_does_not_come_back() {
     solo.write("code", "1\n2\n3\n4\n");
     let landed = solo.works("git quorum propose --wait");
     assert!(!landed.contains("A typo."), "{landed}");
+    solo.a_finds(false, 5, "Another typo.");
+    solo.write("code", "1\n2\n3\n4\n5\n");
+    assert_has(&solo.works("git quorum propose --wait"), "Another typo.");
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn an_upheld_finding_does_not_merge_with_its_similar_sibling() {
+    let solo = Solo::with_one_objector();
+    solo.write("code", "1\n2\n");
+    let both = r#"findings='{"blocking":true,"file":"code","line":1,"what":"Unchecked open"},
+        {"blocking":true,"file":"code","line":2,"what":"Unchecked close"}'"#;
+    solo.put("a", "before", both);
+    solo.objected_edit("2a 3");
+    solo.put("a", "holds", "true");
+    solo.a_finds(true, 2, "Unchecked close");
+    solo.objected_edit("3a 4");
+    assert_has(&solo.sh("git quorum propose --wait").out, "Unchecked open");
 }

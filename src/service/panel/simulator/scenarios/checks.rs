@@ -219,7 +219,7 @@ fn a_batch_that_loses_an_approval_gets_no_early_test() {
     let ids = ["ann", "bob", "ann", "bob"].map(|author| world.propose(author, Quality::Good));
     let batch_of = |world: &World| {
         let tally = world.tally();
-        let slots = tally.next_ref_slots().into_iter();
+        let slots = tally.next_ref_slots();
         let mut open = slots.flat_map(|slot| Vec::from_iter(tally.rivals(&slot).map(|it| it.id)));
         open.find(|id| tally.ref_change(*id).is_some_and(|it| it.is_batch()))
     };

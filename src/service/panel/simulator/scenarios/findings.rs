@@ -142,3 +142,18 @@ fn a_dispute_reaches_the_owner_also_after_a_week() {
     world.comment("ann", id, "That is no bug.");
     assert!(matches!(world.settle(id), Fate::Owner(_)));
 }
+
+#[test]
+fn a_note_that_the_approval_of_a_revision_repeats_stays_open() {
+    let mut world = panel_without_tests(2);
+    let first = world.propose("ann", Quality::Good);
+    let second = world.revise(first, Quality::Good);
+    for (id, text) in [
+        (first, "note: f: One.\nnote: f: Two."),
+        (second, "note: f: One."),
+    ] {
+        world.comment("r1", id, &Notice::HoldsApproval(text).text());
+    }
+    let states = Vec::from_iter(world.findings(first).iter().map(|it| it.state));
+    assert_eq!(states, [FindingState::Open, FindingState::Fixed]);
+}
