@@ -25,7 +25,7 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 use signal_hook::iterator::Signals;
 use signal_hook::low_level::emulate_default_handler;
 
-pub(crate) use processes::{end_tree, tree_usage};
+pub(crate) use processes::{end_tree, running, tree_usage};
 pub(crate) use usage::Usage;
 
 /// How long the process may take to remove its files after its children have ended.

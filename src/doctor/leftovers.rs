@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::findings::{Findings, Weight, Wording};
+use crate::interrupt::running;
 use crate::quote::shell_path;
 use crate::repo::{Repo, RepoError, list_directory};
 use crate::wording::{duration, with_commas};
@@ -204,34 +205,17 @@ fn git_processes_in(git_dir: &Path) -> Option<Vec<u32>> {
         return None;
     }
     let git_dir = git_dir.canonicalize().ok()?;
-    let mut found = Vec::new();
-    for entry in fs::read_dir("/proc").ok()?.flatten() {
-        let Ok(process) = entry.file_name().to_string_lossy().parse::<u32>() else {
-            continue;
-        };
+    let mut others = running();
+    let mut own = std::process::id();
+    while let Some(index) = others.iter().position(|it| it.id == own) {
+        own = others.remove(index).parent;
+    }
+    others.retain(|process| {
         // A process that cannot be read has ended, or belongs to another user.
-        let command = fs::read_to_string(entry.path().join("comm")).unwrap_or_default();
-        let directory = fs::read_link(entry.path().join("cwd"));
-        let is_git = command.starts_with("git");
-        if is_git && directory.is_ok_and(|directory| directory.starts_with(&git_dir)) {
-            found.push(process);
-        }
-    }
-    let ours = with_ancestors(std::process::id());
-    found.retain(|process| !ours.contains(process));
-    Some(found)
-}
-
-/// Returns a process, its parent, the parent's parent, and so on, as far as they can be read.
-fn with_ancestors(mut process: u32) -> Vec<u32> {
-    let mut found = Vec::new();
-    while process > 0 && !found.contains(&process) {
-        found.push(process);
-        let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
-        let parent = status.lines().find_map(|line| line.strip_prefix("PPid:"));
-        process = parent.and_then(|it| it.trim().parse().ok()).unwrap_or(0);
-    }
-    found
+        let directory = fs::read_link(format!("/proc/{}/cwd", process.id));
+        process.name.starts_with("git") && directory.is_ok_and(|it| it.starts_with(&git_dir))
+    });
+    Some(others.iter().map(|process| process.id).collect())
 }
 
 #[cfg(test)]

@@ -19,16 +19,16 @@ const TICK_MILLIS: u64 = 10;
 
 /// A running process.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Process {
+pub(crate) struct Process {
     pub id: u32,
     pub parent: u32,
     pub group: u32,
     processor_time: Duration,
-    name: String,
+    pub name: String,
 }
 
 /// Returns the running processes, without zombies.
-pub(super) fn running() -> Vec<Process> {
+pub(crate) fn running() -> Vec<Process> {
     if let Ok(directory) = fs::read_dir("/proc")
         && fs::exists("/proc/self/stat").unwrap_or(false)
     {
