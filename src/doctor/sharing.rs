@@ -80,21 +80,11 @@ fn needed_paths(git_dir: &Path) -> Vec<NeededPath> {
 /// Returns a directory and everything below it. Follows no links. Empty if there is no such
 /// directory.
 fn paths_below(directory: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    let mut open = vec![directory.to_owned()];
-    while let Some(path) = open.pop() {
-        if path.is_symlink() || !path.exists() {
-            continue;
-        }
-        if path.is_dir() {
-            // A directory that cannot be listed is still examined itself.
-            let entries = std::fs::read_dir(&path).into_iter().flatten().flatten();
-            open.extend(entries.map(|entry| entry.path()));
-        }
-        found.push(path);
-    }
-    found.sort();
-    found
+    let walk = walkdir::WalkDir::new(directory).follow_root_links(false);
+    // A directory that cannot be listed is still examined itself.
+    let entries = walk.sort_by_file_name().into_iter().flatten();
+    let own = entries.filter(|entry| !entry.path_is_symlink());
+    own.map(walkdir::DirEntry::into_path).collect()
 }
 
 /// Returns the commands that give all files their permissions and their group.

@@ -98,21 +98,18 @@ impl CacheCopy {
 
 /// Copies directories, files and links. Follows no link, and keeps the times that builds compare.
 fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
-    let mut pending = vec![(from.to_owned(), to.to_owned())];
-    while let Some((from, to)) = pending.pop() {
-        for entry in fs::read_dir(from)? {
-            let entry = entry?;
-            let (source, target) = (entry.path(), to.join(entry.file_name()));
-            let metadata = entry.metadata()?;
-            if metadata.is_dir() {
-                fs::create_dir(&target)?;
-                pending.push((source, target));
-            } else if metadata.is_file() {
-                fs::copy(&source, &target)?;
-                File::open(&target)?.set_modified(metadata.modified()?)?;
-            } else if metadata.is_symlink() {
-                std::os::unix::fs::symlink(fs::read_link(&source)?, &target)?;
-            }
+    for entry in walkdir::WalkDir::new(from).min_depth(1) {
+        let entry = entry?;
+        let source = entry.path();
+        let target = to.join(source.strip_prefix(from).map_err(io::Error::other)?);
+        let metadata = entry.metadata()?;
+        if metadata.is_dir() {
+            fs::create_dir(&target)?;
+        } else if metadata.is_file() {
+            fs::copy(source, &target)?;
+            File::open(&target)?.set_modified(metadata.modified()?)?;
+        } else if metadata.is_symlink() {
+            std::os::unix::fs::symlink(fs::read_link(source)?, &target)?;
         }
     }
     Ok(())

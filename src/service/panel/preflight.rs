@@ -34,12 +34,6 @@ pub(crate) fn check_settings(text: &str, file: &Path, repo: &Repo, host: &Host) 
     Isolation::probe(&host, repo, Vec::new()).map(drop)
 }
 
-/// Returns whether there is more than directories at a path. The service creates those in a home.
-fn has_file(path: &Path) -> bool {
-    let mut entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-    entries.any(|it| !it.file_type().is_ok_and(|kind| kind.is_dir()) || has_file(&it.path()))
-}
-
 /// Runs logins on the terminal, each in the home of its reviewer. Without names, these are the
 /// presets whose home has no file yet, and that get no variable for an API key or a provider.
 pub(crate) fn log_in(
@@ -65,7 +59,9 @@ pub(crate) fn log_in(
     }
     for (name, reviewer) in &settings.reviewers {
         let home = home_in(&settings.directory, name);
-        let is_new = !has_file(&home);
+        // The service creates directories in a home.
+        let mut content = walkdir::WalkDir::new(&home).into_iter().flatten();
+        let is_new = content.all(|it| it.path().is_dir());
         let copied = reviewer.secrets.iter().flatten().map(|it| it.0);
         let mut passed = reviewer.env.iter().flatten().chain(copied);
         let has_key = passed.any(|it| it.contains("_API_KEY") || reviewer.is_for_provider(it));

@@ -172,9 +172,7 @@ impl Material {
             let what = format!("{path} has more than {limit} bytes");
             return Err(NoResult::too_large(what));
         }
-        let bytes = self.content(Some(file))?;
-        let text = crate::reader::to_text(path, &bytes);
-        Ok(text.unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into()))
+        Ok(crate::reader::to_text_lossy(&self.content(Some(file))?))
     }
 
     fn content(&self, file: Option<TreeFile>) -> RunResult<Vec<u8>> {
