@@ -87,7 +87,8 @@ pub fn content_lines(content: &MoveContent) -> Vec<String> {
 
 /// The same lines, each one indented below the line before.
 pub fn content(content: &MoveContent) -> String {
-    super::patch::indented(&content_lines(content))
+    let lines = content_lines(content).into_iter();
+    lines.map(|line| format!("\n    {line}")).collect()
 }
 
 /// A move with everything that is known about it.

@@ -361,12 +361,19 @@ fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> 
 
 /// Removes the escape sequences with which programs color their output, or set a window's title.
 pub(crate) fn without_colors(text: &str) -> String {
-    // A sequence without an end must not hide the following lines.
-    let lines = text.split('\n').map(|line| match line.contains('\x1b') {
-        true => anstream::adapter::strip_str(line).to_string(),
-        false => line.to_owned(),
-    });
-    Vec::from_iter(lines).join("\n")
+    let mut parts = text.split('\x1b');
+    let mut plain = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let rest = match part.split_at_checked(1) {
+            Some(("[", rest)) => rest.trim_start_matches(|c| matches!(c, '0'..='?')),
+            // A title without an end must not hide the following lines.
+            Some(("]", rest)) => rest.trim_start_matches(|c| c != '\x07' && c != '\n'),
+            _ => part,
+        };
+        let is_last = |c: char| c.is_ascii_alphabetic() || c == '\x07' || c == '\\';
+        plain.push_str(rest.strip_prefix(is_last).unwrap_or(rest));
+    }
+    plain
 }
 
 #[cfg(test)]
