@@ -41,7 +41,7 @@ pub struct Waited {
     pub waiting: Vec<WaitingView>,
     /// Who rejects the proposal or reports a failed check, and the start of the reason. Empty if
     /// nobody does.
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub objection: String,
     /// Why the proposal cannot go on. Absent unless it is the member's own, and has lost.
     #[serde(skip_serializing_if = "Option::is_none")]
