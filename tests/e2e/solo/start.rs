@@ -219,7 +219,7 @@ fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key(
     let solo = Solo::unstarted();
     // Stands in for ssh, and admits only a client that names a key.
     let ssh = "for word; do last=$word; done\n\
-        case \"$*\" in *-G*) exit 0;; *deploy-key*) [ -e \"$HOME/added\" ] && exec sh -c \"$last\";; esac\n\
+        case \"$*\" in -G*|*\" -G \"*) exit 0;; *deploy-key*) [ -e \"$HOME/added\" ] && exec sh -c \"$last\";; esac\n\
         echo 'git@forge: Permission denied (publickey).' >&2; exit 255";
     fs::create_dir(solo.world.path("bin")).unwrap();
     solo.world.script("bin/ssh", ssh);
