@@ -155,7 +155,7 @@ fn refused(place: &Place, what: &str) -> SourceError {
 }
 
 fn read(file: &str, text: &str) -> Result<Vec<Field>, SourceError> {
-    yaml::read(text).map_err(|error| refused(&Place::line(file, error.line), error.what))
+    yaml::read(text).map_err(|error| refused(&Place::line(file, error.line), &error.what))
 }
 
 /// Returns the field of this name. Prow ignores upper and lower case here, and prefers the exact
