@@ -123,6 +123,21 @@ impl TrackedFinding {
         self.state == FindingState::Open && !self.finding.blocking
     }
 
+    pub fn is_in(&self, text: &str) -> bool {
+        text.contains(&self.finding.to_string())
+    }
+
+    /// Returns the finding for its author: with the owner's dismissal, or the judgements of a hearing.
+    pub fn with_opinions(mut self) -> Finding {
+        if self.state == FindingState::Dismissed {
+            self.finding.what.insert_str(0, "(dismissed by the owner) ");
+        }
+        for mark in self.marks.iter().filter(|it| it.mark != Mark::Dismiss) {
+            self.finding.what += &format!(" ({mark})");
+        }
+        self.finding
+    }
+
     /// Returns whether a commit still has the finding's line, with the one before and the one after.
     /// A line past the end of the file is one that the change has removed. It must still be gone.
     pub fn has_lines_in(&self, session: &Session, commit: Oid) -> Result<bool> {
@@ -160,11 +175,10 @@ impl TrackedFinding {
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
         let approves =
             |it: &Said<'_>| *it.member == self.member && it.verdict == Some(Verdict::Approve);
-        let repeats = |it: &Said<'_>| it.text.contains(&self.finding.to_string());
         let mut state = FindingState::Open;
         if self.finding.blocking && own.iter().any(approves) {
             state = FindingState::Retracted;
-        } else if later.iter().any(|it| approves(it) && !repeats(it)) {
+        } else if later.iter().any(|it| approves(it) && !self.is_in(it.text)) {
             state = FindingState::Fixed;
         }
         for signed in &self.marks {
@@ -255,7 +269,7 @@ impl Session {
 }
 
 /// Returns the findings of one change that an owner has dismissed.
-pub(super) fn dismissed_in(tally: &Tally, id: EntryId) -> Vec<Finding> {
+fn dismissed_in(tally: &Tally, id: EntryId) -> Vec<Finding> {
     let mut all = charter_in_force(tally).map_or_else(Vec::new, |it| findings_of(tally, it, id));
     all.retain(|it| it.state == FindingState::Dismissed);
     all.into_iter().map(|it| it.finding).collect()

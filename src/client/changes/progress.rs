@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::attention::{NeedKind, need_of_change, owner_of};
-use super::finding_state::{TrackedFinding, dismissed_in, findings_of, held_approvals};
+use super::finding_state::{TrackedFinding, findings_of, held_approvals};
 use super::findings::Finding;
 use super::notices::is_disputed;
 use super::objection::failures;
@@ -253,12 +253,9 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
     }
     for (member, review) in reviews {
         if review.verdict == Verdict::Reject {
-            let dismissed = dismissed_in(&session.loaded.tally, review.proposal);
-            let mut findings = Vec::from_iter(review.text.lines().filter_map(Finding::parse));
-            findings.retain(|it| it.blocking);
-            for finding in findings.iter_mut().filter(|it| dismissed.contains(it)) {
-                finding.what.insert_str(0, "(dismissed by the owner) ");
-            }
+            let mut own = findings_of(&session.loaded.tally, session.charter()?.1, review.proposal);
+            own.retain(|it| it.member == member && it.finding.blocking && it.is_in(&review.text));
+            let findings = own.into_iter().map(TrackedFinding::with_opinions).collect();
             found.push(Complaint {
                 member,
                 check: None,
