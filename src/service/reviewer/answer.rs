@@ -225,10 +225,11 @@ fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error>
     }
 }
 
-/// Returns whether a text has a list of check words, as each attempt at an answer does.
+/// Returns whether a text has a list of check words or of findings, as each attempt at an answer does.
 fn begins_answer(text: &str, words: &[String]) -> bool {
     let compact = String::from_iter(text.split_whitespace()).replace('\'', "\"");
-    words.iter().any(|it| compact.contains(&format!("[\"{it}")))
+    compact.contains(r#""findings":[{"#)
+        || words.iter().any(|it| compact.contains(&format!("[\"{it}")))
 }
 
 /// Returns a text as one printable line of a limited length.
@@ -352,6 +353,24 @@ mod tests {
             let result = read(&output);
             assert!(result.clone().unwrap_err().contains(cause), "{result:?}");
         }
+    }
+
+    #[test]
+    fn an_envelope_voids_no_review_unless_it_says_more() {
+        for answer in [FINE, FAULT] {
+            let wrapped = format!(r#"{{"ok":true,"result":{answer}}}"#);
+            assert_eq!(read(&wrapped), Ok(read(answer).unwrap()));
+            for more in [r#""ok":false"#, r#""bugs":["a"]"#] {
+                assert!(read(wrapped.replace(r#""ok":true"#, more)).is_err());
+            }
+            assert!(read(wrapped.replace("result", "draft")).is_err());
+        }
+    }
+
+    #[test]
+    fn findings_after_an_approval_are_not_lost() {
+        let more = r#"{"findings": [{"blocking":false,"what":"Style."}]}"#;
+        assert!(read(format!("{FINE}\n{more}")).is_err());
     }
 
     #[test]

@@ -1,7 +1,17 @@
 //! JSON as models write it.
 
 use serde::{Deserialize, Deserializer};
-use serde_json::Value;
+use serde_json::{Map, Value};
+
+/// The names under which models wrap their answer in another object.
+const ENVELOPES: [&str; 6] = [
+    "answer",
+    "arguments",
+    "output",
+    "response",
+    "result",
+    "review",
+];
 
 /// Reads `true` or `false`, which models also put in quotation marks.
 pub(super) fn truth<'de, D: Deserializer<'de>>(from: D) -> Result<bool, D::Error> {
@@ -62,14 +72,23 @@ pub(super) fn objects(text: &str) -> Vec<(String, &str)> {
         let mut values = serde_json::Deserializer::from_str(rest).into_iter::<Value>();
         while (is_introduced || lead.trim().is_empty())
             && let begin = values.byte_offset()
-            && let Some(Ok(Value::Object(_))) = values.next()
+            && let Some(Ok(Value::Object(fields))) = values.next()
             && let Some(object) = rest.get(begin..values.byte_offset())
         {
             end = start + lead.len() + values.byte_offset();
-            found.push((object.to_owned(), text.get(end..).unwrap_or_default()));
+            let object = unwrapped(&fields).unwrap_or_else(|| object.to_owned());
+            found.push((object, text.get(end..).unwrap_or_default()));
         }
     }
     found
+}
+
+/// Returns the answer inside an envelope, unless a list, an object or a `false` stands beside it.
+fn unwrapped(envelope: &Map<String, Value>) -> Option<String> {
+    let answer = ENVELOPES.iter().find_map(|name| envelope.get(*name))?;
+    let mut others = envelope.values().filter(|it| *it != answer);
+    let is_alone = others.all(|it| it.is_string() || it.is_number() || *it == true);
+    (is_alone && answer.is_object()).then(|| answer.to_string())
 }
 
 /// Escapes stray backslashes and quotation marks in strings. Removes comments and trailing commas.
