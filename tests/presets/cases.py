@@ -560,6 +560,13 @@ class Gemini(ToolCases):
         self.write_panel(self.mock(), with_key=False)
         self.assert_no_result(LOGIN, "Manual authorization is required")
 
+    def test_its_tokens_count(self) -> None:
+        api = self.mock()
+        self.write_panel(api)
+        self.signed_review(self.propose())
+        [verdict] = self.root.glob("panel.d/reviews/*/gemini/verdict.json")
+        self.assertEqual(json.loads(verdict.read_text())["usage"]["input_tokens"], len(api.requests) * api.input_tokens)
+
 
 class Llm(Cases):
     preset = "llm"

@@ -70,7 +70,7 @@ pub(crate) fn log_in(
         };
         let is_wanted = names.contains(name) || (names.is_empty() && is_new && !has_key);
         let mut secrets = reviewer.secrets.iter().flatten();
-        let has_copy_of_key = secrets.any(|(it, _)| reviewer.key_variables().contains(&it));
+        let has_copy_of_key = secrets.any(|(it, _)| reviewer.keys().any(|key| key.name == *it));
         if !is_wanted || has_copy_of_key {
             continue;
         }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::loose_json::text_of;
 use super::no_result::{NoResult, Reaction};
-use super::settings::ReviewerSettings;
+use super::settings::{ApiKey, ReviewerSettings};
 use crate::client::{Code, Error, Result};
 use crate::repo::Ending;
 use crate::wording::with_commas;
@@ -64,9 +64,11 @@ impl ReviewerSettings {
         }
     }
 
-    /// Returns the variables of which each replaces a login.
-    pub fn key_variables(&self) -> Vec<&String> {
-        Vec::from_iter(self.api_key_variable.iter().chain(&self.token_variable))
+    /// Returns the keys that replace a login for the chosen model.
+    pub fn keys(&self) -> impl Iterator<Item = &ApiKey> {
+        let model = self.model.as_deref().unwrap_or_default();
+        let all = self.api_keys.iter().flatten();
+        all.filter(|key| model.starts_with(&key.models))
     }
 
     /// Returns whether a variable chooses the program's provider, or logs in there.
@@ -174,11 +176,7 @@ impl<'a> Output<'a> {
             usage.insert("cost_usd".to_owned(), cost.clone());
         }
         for (field, pointers) in self.settings.sums_at.iter().flatten() {
-            let at = |pointer| {
-                self.values
-                    .iter()
-                    .filter_map(move |it| it.pointer(pointer)?.as_f64())
-            };
+            let at = |pointer| self.values.iter().flat_map(move |it| numbers(it, pointer));
             let sum = pointers.iter().flat_map(|it| at(it)).reduce(|a, b| a + b);
             usage.extend(sum.map(|sum| (field.clone(), sum.into())));
         }
@@ -245,6 +243,16 @@ impl<'a> Output<'a> {
         let skipped = errors.trim().chars().count().saturating_sub(DETAIL_CHARS);
         failure.with_detail(errors.trim().chars().skip(skipped).collect::<String>())
     }
+}
+
+/// Returns the numbers at a JSON pointer, in which `*` stands for each key of an object.
+fn numbers(value: &Value, pointer: &str) -> Vec<f64> {
+    let Some((outer, inner)) = pointer.split_once("/*") else {
+        return Vec::from_iter(value.pointer(pointer).and_then(Value::as_f64));
+    };
+    let object = value.pointer(outer).and_then(Value::as_object);
+    let members = object.into_iter().flatten();
+    members.flat_map(|(_, it)| numbers(it, inner)).collect()
 }
 
 #[cfg(test)]
@@ -460,5 +468,28 @@ mod tests {
         let expected = [preset("claude").env.unwrap(), vec![key]].concat();
         assert!(expected.len() > 1);
         assert_eq!(own.with_preset("claude").unwrap().env, Some(expected));
+    }
+
+    #[test]
+    fn the_key_of_opencode_is_that_of_its_models_provider() {
+        let mut preset = presets().unwrap().remove("opencode").unwrap();
+        assert_eq!(preset.keys().count(), 0);
+        preset.model = Some("openrouter/anthropic/large".to_owned());
+        let sources = Vec::from_iter(preset.keys().map(ApiKey::source));
+        assert_eq!(sources, ["OPENROUTER_API_KEY"]);
+    }
+
+    #[test]
+    fn the_tokens_of_all_models_of_gemini_count() {
+        let model = r#"{"tokens":{"prompt":10,"candidates":2,"thoughts":1}}"#;
+        let stdout = format!(r#"{{"stats":{{"models":{{"a":{model},"b":{model}}}}}}}"#);
+        let preset = presets().unwrap().remove("gemini").unwrap();
+        let usage = Output::new(&preset, stdout.as_bytes(), b"")
+            .usage()
+            .unwrap();
+        assert_eq!(
+            [&usage["input_tokens"], &usage["output_tokens"]],
+            [20.0, 6.0]
+        );
     }
 }

@@ -53,6 +53,23 @@ impl std::str::FromStr for Words {
     }
 }
 
+/// A variable in which a program takes a key.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub(crate) struct ApiKey {
+    pub name: String,
+    /// The variable of the owner's shell, if that has another name.
+    from: Option<String>,
+    /// How the names of its models begin.
+    #[serde(default)]
+    pub models: String,
+}
+
+impl ApiKey {
+    pub fn source(&self) -> &str {
+        self.from.as_ref().unwrap_or(&self.name)
+    }
+}
+
 macro_rules! reviewer_settings {
     ($($(#[$doc:meta])* $field:ident: $kind:ty,)*) => {
         /// The settings of a reviewer. A field that is `None` comes from the preset.
@@ -96,12 +113,8 @@ reviewer_settings! {
     env: Vec<String>,
     /// Variables whose values are in files.
     secrets: BTreeMap<String, PathBuf>,
-    /// The variable with an API key, which replaces a login.
-    api_key_variable: String,
-    /// The variable whose value `start` offers if that one is not set.
-    api_key_fallback: String,
-    /// The variable with a token of a subscription, which also replaces a login.
-    token_variable: String,
+    /// The keys and tokens that replace a login. `start` offers the first one that is set.
+    api_keys: Vec<ApiKey>,
     /// Parts of the names of variables that choose another provider, or log in there.
     provider_variables: Vec<String>,
     /// More paths that the confined program may read.

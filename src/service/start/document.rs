@@ -134,7 +134,7 @@ impl Document {
                 table.remove("model");
             }
         }
-        let has_other_key = self.preset_of(name.as_str())?.key_variables() != old.key_variables();
+        let has_other_key = self.preset_of(name.as_str())?.keys().ne(old.keys());
         if has_other_key {
             self.remove_keys(name.as_str(), &old)?;
         }
@@ -144,19 +144,21 @@ impl Document {
         Ok(())
     }
 
-    /// Returns a reviewer's preset, which is empty if it has none.
+    /// Returns a reviewer's preset with its model. It is empty if there is none.
     fn preset_of(&mut self, reviewer: &str) -> Result<ReviewerSettings> {
         let table = self.table(&["reviewers", reviewer])?;
         let preset = table.get("preset").and_then(Item::as_str);
         let row = presets()?.remove(preset.unwrap_or(reviewer));
-        Ok(row.unwrap_or_default())
+        let mut row = row.unwrap_or_default();
+        row.model = table.get("model").and_then(Item::as_str).map(String::from);
+        Ok(row)
     }
 
     fn remove_keys(&mut self, reviewer: &str, preset: &ReviewerSettings) -> Result<()> {
         let table = self.table(&["reviewers", reviewer])?;
         if let Some(secrets) = table.get_mut("secrets").and_then(Item::as_table_like_mut) {
-            for name in preset.key_variables() {
-                secrets.remove(name);
+            for key in preset.keys() {
+                secrets.remove(&key.name);
             }
         }
         Ok(())
@@ -172,20 +174,14 @@ impl Document {
         self.remove_keys(reviewer, &preset)?;
         let set = site.host.environment.iter().filter(|it| !it.1.is_empty());
         for name in set.filter_map(|it| it.0.to_str()) {
-            if preset.is_for_provider(name) && preset.api_key_variable.as_deref() != Some(name) {
+            if preset.is_for_provider(name) && preset.keys().all(|key| key.source() != name) {
                 person.tell(&format!(
                     "{reviewer} does not get your {name}. To pass it, see `env` and `secrets` in the panel's settings."
                 ));
             }
         }
-        // Each variable of her shell, and the name under which the reviewer gets its value.
-        let candidates = [
-            (&preset.token_variable, &preset.token_variable),
-            (&preset.api_key_variable, &preset.api_key_variable),
-            (&preset.api_key_fallback, &preset.api_key_variable),
-        ];
-        let found = candidates.into_iter().find_map(|(source, name)| {
-            let (source, name) = (source.as_ref()?, name.as_ref()?);
+        let found = preset.keys().find_map(|wanted| {
+            let (source, name) = (wanted.source(), &wanted.name);
             let key = site.host.variable(source)?.as_encoded_bytes().trim_ascii();
             (!key.is_empty()).then_some((source, name, key))
         });
