@@ -130,7 +130,7 @@ impl Reader<'_> {
             match self.next()? {
                 Event::SequenceEnd => return Ok(items),
                 Event::Scalar(text, TScalarStyle::Plain, ..) if text.is_empty() => {
-                    return Err(self.refused("has an empty item"));
+                    return Err(self.refused("follows an empty item"));
                 }
                 other => items.push(self.text(other)?),
             }
@@ -195,7 +195,7 @@ mod tests {
         let deep: String = (0..9).map(|n| format!("{}a:\n", " ".repeat(n))).collect();
         for (text, line) in [
             ("a: b\nc: &anchor d\n", 2),
-            ("a:\n  -", 2),
+            ("a:\n  -\n  - b\n", 3),
             ("a: !!binary QQ==\n", 1),
             ("a: *alias\n", 1),
             ("a: |\n  text\n", 2),
