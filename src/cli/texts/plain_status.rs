@@ -45,7 +45,9 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
             });
         }
         let usage = panel.and_then(|it| it.usage_of(&session.loaded.tally, change.change_id));
-        text.push_str(&format!("\n    {}", state(&Progress::of(session, change)?)));
+        let waiting = panel.and_then(|it| health::waiting(it, &change));
+        let state = state(&Progress::of(session, change)?, waiting);
+        text.push_str(&format!("\n    {state}"));
         if let Some(usage) = usage {
             text.push_str(&format!(" ({})", health::usage(&usage, "of reviewers")));
         }
@@ -57,7 +59,7 @@ pub fn lines(session: &Session, view: &Overview, panel: Option<&PanelHealth>) ->
     Ok(lines)
 }
 
-fn state(progress: &Progress) -> String {
+fn state(progress: &Progress, waiting: Option<String>) -> String {
     let who = progress
         .complaints
         .iter()
@@ -73,6 +75,6 @@ fn state(progress: &Progress) -> String {
         }
         Stage::Outdated => "its author must propose it again".to_owned(),
         Stage::Ended => "it cannot land".to_owned(),
-        Stage::Pending => "it waits for the panel".to_owned(),
+        Stage::Pending => waiting.unwrap_or("it waits for the panel".to_owned()),
     }
 }

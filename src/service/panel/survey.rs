@@ -82,7 +82,11 @@ impl Survey {
                 }
             }
         }
-        changes.sort_by_cached_key(|change| tally.age(change.version));
+        // Of two changes in one second, the one that arrived first may be under review already.
+        changes.sort_by_cached_key(|change| {
+            let (height, second, first) = tally.age(change.version);
+            (height, second, tally.dag().find(first))
+        });
         self.find_conflicts(session, &mut changes);
         if !sources.roster.testers.is_empty() {
             self.find_safe_to_check(session, errors);

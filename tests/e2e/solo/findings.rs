@@ -99,6 +99,10 @@ fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() 
     solo.put("b", "holds", "true");
     let change = solo.dispute_a_bug();
     solo.app.no(9, "NEEDS_PERSON", &["propose", "--wait"]);
+    assert_has(
+        &solo.sh("git quorum propose --wait").out,
+        "(b upheld it: I looked.)",
+    );
     let told = solo.app.run(&["next"]).out;
     for words in [
         "a refuted it: I looked.",
@@ -617,6 +621,22 @@ fn a_change_that_waits_holds_no_other_one_up() {
     }
     solo.works("git quorum propose --wait");
     assert!(solo.has("y") && !solo.has("x"));
+}
+
+#[test]
+#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
+    let solo = Solo::new();
+    solo.put("a", "before", "sleep 600");
+    let second = solo.works("date +%s");
+    let app = solo.app.with("GIT_QUORUM_TIME", second.trim());
+    let ids = ["1", "2", "3", "4"].map(|name| {
+        app.git(&["switch", "-qc", name, "quorum/main"]);
+        app.commit("code", name);
+        id(&app.ok(&["propose", "-m", name]))
+    });
+    let words = format!("at most for {}", &ids[0][..12]);
+    solo.wait(|| solo.works("git quorum status").matches(&words).count() == 3);
 }
 
 #[test]
