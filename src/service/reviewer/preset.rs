@@ -27,10 +27,19 @@ const QUOTA_ERRORS: [&str; 4] = [
 ];
 
 /// Parts of the errors of all providers, in lower case, and the cause that they show.
-const PASSING_ERRORS: [(&[&str], &str); 3] = [
-    (&[" 429", "rate limit"], "a rate limit"),
+const PASSING_ERRORS: [(&[&str], &str); 4] = [
+    (&[" 429", "rate limit", "request rate"], "a rate limit"),
     (&["overloaded", "at capacity"], "an overload"),
     (&["connection", "fetch failed"], "a network error"),
+    (
+        &[
+            "apierror",
+            "api error",
+            "provider returned",
+            "upstream error",
+        ],
+        "an error of its provider",
+    ),
 ];
 
 pub(crate) fn presets() -> Result<BTreeMap<String, ReviewerSettings>> {
@@ -347,6 +356,11 @@ mod tests {
             ("codex", recorded!("codex-credit"), TellPerson),
             ("codex", recorded!("codex-overload"), RetryProvider),
             ("codex", recorded!("codex-too-long"), LeaveToPerson),
+            (
+                "opencode",
+                br#"{"error":{"name":"APIError"}}"#,
+                RetryProvider,
+            ),
         ] {
             let failure = failure(name, stdout, "");
             assert_eq!(failure.reaction, reaction, "{name}: {failure}");
