@@ -14,6 +14,7 @@ pub(crate) mod comments;
 pub mod diff;
 pub(crate) mod draft;
 mod file_sizes;
+pub(crate) mod finding_likeness;
 pub(crate) mod finding_state;
 pub mod findings;
 pub mod land;

@@ -9,6 +9,7 @@ use crate::charter::MemberName;
 use crate::client::changes::attention::{Need, need_of_change, owner_of};
 use crate::client::changes::background::Background;
 use crate::client::changes::diff::patch_of;
+use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::findings::SignedFinding;
 use crate::client::changes::proposal::ProposalView;
@@ -73,11 +74,10 @@ impl Reader {
         let (charter, id) = (session.charter()?.1, view.change_id);
         let versions = [id].into_iter().chain(replaced_changes(tally, id));
         let mut ids = BTreeSet::new();
+        let mut tracked = Vec::from_iter(versions.flat_map(|it| findings_of(tally, charter, it)));
+        tracked.retain(|it| ids.insert(it.id.clone()));
         Ok(Change {
-            tracked: versions
-                .flat_map(|it| findings_of(tally, charter, it))
-                .filter(|it| ids.insert(it.id.clone()))
-                .collect(),
+            tracked: latest_forms(&tracked),
             usage: self.health.as_ref().and_then(|it| it.usage_of(tally, id)),
             record,
             need,

@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::Reader;
 use crate::client::Result;
+use crate::client::changes::finding_likeness::latest_forms;
 use crate::client::changes::finding_state::{TrackedFinding, findings_of};
 use crate::client::changes::status::ProposalState;
 use crate::client::evidence::decision_record::{Dossier, dossier};
@@ -41,7 +42,7 @@ impl Reader {
                 }
             }
         }
-        Ok(notes)
+        Ok(latest_forms(&notes))
     }
 
     /// Returns `count` landed changes after the `skip` newest ones. Reads no older decision.

@@ -1,12 +1,12 @@
 //! Turns an answer into a verdict and its text, with the files and the earlier findings at hand.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use super::answer::{Answer, signed_text};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
 use super::prompt::Assignment;
+use crate::client::changes::finding_likeness::{is_same, repeats};
 use crate::client::changes::findings::Finding;
 
 /// How many findings are compared with the files. More than these never fit into a review.
@@ -76,24 +76,6 @@ pub(super) fn conclusion(
         text += REPEATS_DISMISSED;
     }
     Ok((answer.is_blocking(), text.trim_end().to_owned()))
-}
-
-/// Lines do not count, because a revision moves them.
-fn is_same(finding: &Finding, earlier: &Finding) -> bool {
-    finding.file == earlier.file && finding.what == earlier.what
-}
-
-/// Returns whether two findings have one file, and share half of the shorter one's words.
-fn repeats(finding: &Finding, earlier: &Finding) -> bool {
-    let (new, old) = (long_words(finding), long_words(earlier));
-    let is_reworded = 2 * (&new & &old).len() >= new.len().min(old.len()).max(1);
-    is_same(finding, earlier) || (finding.file == earlier.file && is_reworded)
-}
-
-/// Leaves out the situation, which different faults often share.
-fn long_words(finding: &Finding) -> BTreeSet<String> {
-    let fault = finding.what.split(' ').take_while(|it| *it != "When:");
-    BTreeSet::from_iter(fault.filter(|it| it.len() > 3).map(str::to_lowercase))
 }
 
 /// Returns whether a finding has the words or the line of a dismissed one, and repeats no open one.

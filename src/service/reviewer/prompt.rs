@@ -10,6 +10,7 @@ use super::reading::Reading;
 use super::settings::ReviewerSettings;
 use crate::charter::MemberName;
 use crate::client::changes::background::Background;
+use crate::client::changes::finding_likeness::{is_same, latest_forms};
 use crate::client::changes::finding_state::{
     FindingState, TrackedFinding, dismissed_findings, findings_of,
 };
@@ -98,17 +99,13 @@ impl Assignment {
         );
         open.retain(|it| it.state == FindingState::Open);
         let dismissed = assignment.find_dismissed(session, earlier)?;
-        // A change that comes again has the same findings, perhaps at other lines.
-        let gist = |it: &TrackedFinding| {
-            (
-                it.member.clone(),
-                it.finding.file.clone(),
-                it.finding.what.clone(),
-            )
+        let is_dismissed = |it: &TrackedFinding| {
+            let mut own = dismissed.iter().filter(|old| old.member == it.member);
+            own.any(|old| is_same(&it.finding, &old.finding))
         };
-        let mut named = BTreeSet::from_iter(dismissed.iter().map(gist));
         // The newest version comes first, so a note hides the blocking finding that it has lowered.
-        open.retain(|it| named.insert(gist(it)) && it.finding.blocking);
+        let mut open = latest_forms(&open);
+        open.retain(|it| it.finding.blocking && !is_dismissed(it));
         let mut text = briefing::findings(briefing::EARLIER, &open);
         let first = session.change_id(id);
         let versions = Vec::from_iter(replaced_changes(tally, first));
