@@ -114,6 +114,7 @@ impl<'a> Output<'a> {
         // Parsed JSON takes far more memory than its text, so only values with a wanted field stay.
         let pointers = [
             &settings.answer_at,
+            &settings.text_at,
             &settings.model_at,
             &settings.usage_at,
             &settings.cost_at,
@@ -161,7 +162,12 @@ impl<'a> Output<'a> {
             .rev()
             .filter_map(|it| it.pointer(pointer));
         let mut parts = Vec::from_iter(values.cloned().map(text_of));
-        let first = parts.iter().rposition(|it| it.contains(r#""words""#));
+        let has_answer = |text: &String| text.contains(r#""words""#);
+        if parts.iter().all(String::is_empty) {
+            let text = self.at(self.settings.text_at.as_ref()).cloned();
+            parts.extend(text.map(text_of).filter(has_answer));
+        }
+        let first = parts.iter().rposition(has_answer);
         parts.split_off(first.unwrap_or(0)).join("\n").into_bytes()
     }
 
@@ -204,8 +210,9 @@ impl<'a> Output<'a> {
     /// agent programs also log errors there that they survived.
     pub fn failure(&self, ending: Ending) -> NoResult {
         let pointers = self.settings.error_at.iter().flatten();
-        let messages = pointers.filter_map(|pointer| self.at(Some(pointer))?.as_str());
-        let mut errors = Vec::from_iter(messages).join("\n");
+        let values = pointers.filter_map(|pointer| self.at(Some(pointer)));
+        let messages = values.filter(|it| it.is_string() || it.is_number());
+        let mut errors = Vec::from_iter(messages.cloned().map(text_of)).join("\n");
         if errors.trim().is_empty() {
             errors.clone_from(&self.stderr);
             // Plain text in place of JSON comes from the program, and not from its model.
@@ -405,6 +412,27 @@ mod tests {
             let failure = failure(name, b"", text);
             assert_eq!(failure.reaction, Reaction::TellPerson, "{name}");
             assert!(failure.cause.contains("model"), "{name}: {failure}");
+        }
+    }
+
+    #[test]
+    fn a_refused_token_needs_a_login_whatever_else_the_error_says() {
+        let advice = "(401): GitHub returned: Bad credentials. Check your network connection";
+        assert!(failure("copilot", b"", advice).needs_login());
+        let event = br#"{"error":{"name":"APIError","data":{"statusCode":401}}}"#;
+        assert!(failure("opencode", event, "").needs_login());
+    }
+
+    #[test]
+    fn the_text_of_claude_counts_only_as_its_one_answer() {
+        let preset = presets().unwrap().remove("claude").unwrap();
+        for (stdout, answer) in [
+            (r#"{"result":"{\"words\":1}"}"#, r#"{"words":1}"#),
+            (r#"{"result":"{\"words\":1}","structured_output":{}}"#, "{}"),
+            (r#"{"result":"You've hit your limit"}"#, ""),
+        ] {
+            let output = Output::new(&preset, stdout.as_bytes(), b"");
+            assert_eq!(output.answer(), answer.as_bytes());
         }
     }
 

@@ -132,6 +132,8 @@ reviewer_settings! {
     usage_at: String,
     cost_at: String,
     error_at: Vec<String>,
+    /// Where the answer stands if the model has ignored the schema, and `answer_at` has nothing.
+    text_at: String,
     /// For each field of the usage, the numbers that are summed over all objects.
     sums_at: BTreeMap<String, Vec<String>>,
     /// Parts of error messages.
