@@ -19,6 +19,9 @@ use crate::ledger::{Statement, Verdict};
 use crate::repo::ObjectKind;
 use crate::store::charter_in_force;
 
+/// How many judgements of a finding its author is shown.
+const OPINIONS: usize = 10;
+
 /// What has become of a finding. The later variant wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -123,16 +126,13 @@ impl TrackedFinding {
         self.state == FindingState::Open && !self.finding.blocking
     }
 
-    pub fn is_in(&self, text: &str) -> bool {
-        text.contains(&self.finding.to_string())
-    }
-
     /// Returns the finding for its author: with the owner's dismissal, or the judgements of a hearing.
     pub fn with_opinions(mut self) -> Finding {
         if self.state == FindingState::Dismissed {
             self.finding.what.insert_str(0, "(dismissed by the owner) ");
         }
-        for mark in self.marks.iter().filter(|it| it.mark != Mark::Dismiss) {
+        self.marks.retain(|it| it.mark != Mark::Dismiss);
+        for mark in self.marks.iter().take(OPINIONS) {
             self.finding.what += &format!(" ({mark})");
         }
         self.finding
@@ -175,10 +175,11 @@ impl TrackedFinding {
     fn state_after(&self, own: &[Said<'_>], later: &[Said<'_>]) -> FindingState {
         let approves =
             |it: &Said<'_>| *it.member == self.member && it.verdict == Some(Verdict::Approve);
+        let repeats = |it: &Said<'_>| it.text.contains(&self.finding.to_string());
         let mut state = FindingState::Open;
         if self.finding.blocking && own.iter().any(approves) {
             state = FindingState::Retracted;
-        } else if later.iter().any(|it| approves(it) && !self.is_in(it.text)) {
+        } else if later.iter().any(|it| approves(it) && !repeats(it)) {
             state = FindingState::Fixed;
         }
         for signed in &self.marks {

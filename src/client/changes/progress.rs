@@ -253,8 +253,11 @@ fn complaints(session: &Session, view: &ProposalView) -> Result<Vec<Complaint>> 
     }
     for (member, review) in reviews {
         if review.verdict == Verdict::Reject {
+            let listed = Vec::from_iter(review.text.lines().filter_map(Finding::parse));
             let mut own = findings_of(&session.loaded.tally, session.charter()?.1, review.proposal);
-            own.retain(|it| it.member == member && it.finding.blocking && it.is_in(&review.text));
+            own.retain(|it| {
+                it.member == member && it.finding.blocking && listed.contains(&it.finding)
+            });
             let findings = own.into_iter().map(TrackedFinding::with_opinions).collect();
             found.push(Complaint {
                 member,
