@@ -367,12 +367,14 @@ fn a_change_that_is_about_to_conflict_costs_no_review() {
     );
     assert_eq!(solo.runs("b"), before + 1);
 
-    solo.put("b", "before", JUDGE);
-    solo.works(&format!(
-        "git merge -q -X ours {} && git quorum propose --wait",
-        solo.main()
-    ));
-    assert_has(&solo.prompt_of("b"), "| readme: first");
+    // The author keeps its own file. `b` objects only if the prompt marks the lost line.
+    let undone = r#"{"blocking":true,"file":"readme","what":"Undone."}"#;
+    let objects = format!("case $prompt in *'| readme: first'*) findings='{undone}'; esac");
+    solo.put("b", "before", &objects);
+    let main = solo.main();
+    solo.app.git(&["merge", "-q", "-X", "ours", &main]);
+    solo.app.no(6, "OBJECTED", &["propose", "--wait"]);
+    assert_eq!(solo.main(), main);
 }
 
 #[test]
