@@ -13,6 +13,7 @@ mod lock_files;
 mod loose_json;
 mod material;
 pub(crate) mod no_result;
+mod output;
 pub(crate) mod preset;
 pub(crate) mod program;
 pub(crate) mod prompt;

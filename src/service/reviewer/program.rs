@@ -14,7 +14,7 @@ use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
 use super::no_result::{NoResult, RunResult};
-use super::preset::Output;
+use super::output::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
 use super::settings::ReviewerSettings;

@@ -55,6 +55,7 @@ impl std::str::FromStr for Words {
 
 /// A variable in which a program takes a key.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
 pub(crate) struct ApiKey {
     pub name: String,
     /// The variable of the owner's shell, if that has another name.
