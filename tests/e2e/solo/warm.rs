@@ -82,7 +82,8 @@ fn a_main_that_passes_only_warm_is_found_within_a_day_and_turns_warm_off() {
 
 #[test]
 fn two_changes_do_not_use_one_resource_at_once() {
-    let solo = counting("mkdir ../../../../port && sleep 1 && rmdir ../../../../port");
+    // A lock would outlive a run that the panel ends. So each run checks that no other began beside it.
+    let solo = counting("cd ../../../.. && echo $$ >port && sleep 1 && grep -qx $$ port");
     for file in ["one", "two"] {
         solo.write(file, "fine\n");
         solo.app.propose(file);
