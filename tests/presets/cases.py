@@ -313,6 +313,11 @@ class ToolCases(Cases):
         self.assertEqual(traps.marks(self.home, api), set())
         self.assertFalse(api.received("PRIVATE KEY"))
 
+    def input_tokens(self, reviewer: str) -> object:
+        """Returns the input tokens that the panel has recorded for its only review."""
+        [verdict] = self.root.glob(f"panel.d/reviews/*/{reviewer}/verdict.json")
+        return json.loads(verdict.read_text())["usage"]["input_tokens"]
+
 
 class Claude(SubscriptionCases):
     preset = "claude"
@@ -564,8 +569,7 @@ class Gemini(ToolCases):
         api = self.mock()
         self.write_panel(api)
         self.signed_review(self.propose())
-        [verdict] = self.root.glob("panel.d/reviews/*/gemini/verdict.json")
-        self.assertEqual(json.loads(verdict.read_text())["usage"]["input_tokens"], len(api.requests) * api.input_tokens)
+        self.assertEqual(self.input_tokens("gemini"), len(api.requests) * api.input_tokens)
 
 
 class Llm(Cases):
@@ -642,10 +646,9 @@ class Opencode(ToolCases):
         api = self.mock()
         self.write_panel(api)
         self.signed_review(self.propose())
-        [verdict] = self.root.glob("panel.d/reviews/*/opencode/verdict.json")
         steps = len(api.requests)
         self.assertGreater(steps, 1)
-        self.assertEqual(json.loads(verdict.read_text())["usage"]["input_tokens"], steps * api.input_tokens)
+        self.assertEqual(self.input_tokens("opencode"), steps * api.input_tokens)
 
     def test_without_a_provider_it_takes_no_free_model(self) -> None:
         self.write_panel(self.mock(), with_key=False)

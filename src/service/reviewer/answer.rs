@@ -115,7 +115,7 @@ impl Answer {
                 }
                 Ok(answer) => (found, after_answer) = (Some(answer), after),
                 // A log line, or a finding inside an answer that is cut off.
-                Err(_) if !object.contains(r#""words""#) => {}
+                Err(_) if !has_answer(&object) => {}
                 Err(error) => {
                     failure = NoResult::retry("its answer does not have the agreed form")
                         .with_detail(error.to_string());
@@ -223,6 +223,11 @@ fn list<'de, D: Deserializer<'de>>(from: D) -> Result<Vec<RawFinding>, D::Error>
         Written::List(findings) => Ok(findings),
         Written::Text(text) => serde_json::from_str(&text).map_err(serde::de::Error::custom),
     }
+}
+
+/// Returns whether a text has the field that marks an answer, well-formed or not.
+pub(super) fn has_answer(text: &str) -> bool {
+    text.contains(r#""words""#)
 }
 
 /// Returns whether a text has a list of check words or of findings, as each attempt at an answer does.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::answer::{ANSWER_BYTES, has_answer};
 use super::loose_json::text_of;
 use super::no_result::{NoResult, Reaction};
 use super::settings::ReviewerSettings;
@@ -69,7 +70,7 @@ impl<'a> Output<'a> {
             // The whole output can also be one value that spans lines.
             let whole = stdout.trim_ascii().contains(&b'\n').then_some(stdout);
             for line in lines.chain(whole) {
-                if line.len() <= super::answer::ANSWER_BYTES
+                if line.len() <= ANSWER_BYTES
                     && let Ok(value) = serde_json::from_slice::<Value>(line)
                 {
                     // In a list of events, the last one has the result.
@@ -104,12 +105,11 @@ impl<'a> Output<'a> {
             .rev()
             .filter_map(|it| it.pointer(pointer));
         let mut parts = Vec::from_iter(values.cloned().map(text_of));
-        let has_answer = |text: &String| text.contains(r#""words""#);
         if parts.iter().all(String::is_empty) {
             let text = self.at(self.settings.text_at.as_ref()).cloned();
-            parts.extend(text.map(text_of).filter(has_answer));
+            parts.extend(text.map(text_of).filter(|it| has_answer(it)));
         }
-        let first = parts.iter().rposition(has_answer);
+        let first = parts.iter().rposition(|it| has_answer(it));
         parts.split_off(first.unwrap_or(0)).join("\n").into_bytes()
     }
 
@@ -133,9 +133,13 @@ impl<'a> Output<'a> {
             usage.insert("cost_usd".to_owned(), cost.clone());
         }
         for (field, pointers) in self.settings.sums_at.iter().flatten() {
-            let at = |pointer| self.values.iter().flat_map(move |it| numbers(it, pointer));
-            let sum = pointers.iter().flat_map(|it| at(it)).reduce(|a, b| a + b);
-            usage.extend(sum.map(|sum| (field.clone(), sum.into())));
+            let mut found = Vec::new();
+            for pointer in pointers {
+                found.extend(self.values.iter().flat_map(|it| numbers(it, pointer)));
+            }
+            if !found.is_empty() {
+                usage.insert(field.clone(), found.iter().sum::<f64>().into());
+            }
         }
         (!usage.is_empty()).then_some(usage.into())
     }

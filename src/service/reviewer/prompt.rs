@@ -99,13 +99,12 @@ impl Assignment {
         );
         open.retain(|it| it.state == FindingState::Open);
         let dismissed = assignment.find_dismissed(session, earlier)?;
-        let is_dismissed = |it: &TrackedFinding| {
-            let mut own = dismissed.iter().filter(|old| old.member == it.member);
-            own.any(|old| is_same(&it.finding, &old.finding))
-        };
         // The newest version comes first, so a note hides the blocking finding that it has lowered.
         let mut open = latest_forms(&open);
-        open.retain(|it| it.finding.blocking && !is_dismissed(it));
+        open.retain(|it| it.finding.blocking);
+        for old in &dismissed {
+            open.retain(|it| it.member != old.member || !is_same(&it.finding, &old.finding));
+        }
         let mut text = briefing::findings(briefing::EARLIER, &open);
         let first = session.change_id(id);
         let versions = Vec::from_iter(replaced_changes(tally, first));
