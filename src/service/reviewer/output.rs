@@ -77,7 +77,7 @@ impl<'a> Output<'a> {
                     let last = value.as_array().and_then(|events| events.last());
                     let mut candidates = [&value].into_iter().chain(last);
                     let found =
-                        candidates.find(|it| wanted.iter().any(|at| it.pointer(at).is_some()));
+                        candidates.find(|it| wanted.iter().any(|at| !values_at(it, at).is_empty()));
                     values.extend(found.cloned());
                 }
             }
@@ -135,7 +135,8 @@ impl<'a> Output<'a> {
         for (field, pointers) in self.settings.sums_at.iter().flatten() {
             let mut found = Vec::new();
             for pointer in pointers {
-                found.extend(self.values.iter().flat_map(|it| numbers(it, pointer)));
+                let values = self.values.iter().flat_map(|it| values_at(it, pointer));
+                found.extend(values.filter_map(Value::as_f64));
             }
             if !found.is_empty() {
                 usage.insert(field.clone(), found.iter().sum::<f64>().into());
@@ -207,14 +208,14 @@ impl<'a> Output<'a> {
     }
 }
 
-/// Returns the numbers at a JSON pointer, in which `*` stands for each key of an object.
-fn numbers(value: &Value, pointer: &str) -> Vec<f64> {
+/// Returns the values at a JSON pointer, in which `*` stands for each key of an object.
+fn values_at<'a>(value: &'a Value, pointer: &str) -> Vec<&'a Value> {
     let Some((outer, inner)) = pointer.split_once("/*") else {
-        return Vec::from_iter(value.pointer(pointer).and_then(Value::as_f64));
+        return Vec::from_iter(value.pointer(pointer));
     };
     let object = value.pointer(outer).and_then(Value::as_object);
     let members = object.into_iter().flatten();
-    members.flat_map(|(_, it)| numbers(it, inner)).collect()
+    members.flat_map(|(_, it)| values_at(it, inner)).collect()
 }
 
 #[cfg(test)]
@@ -429,6 +430,13 @@ mod tests {
     fn a_log_line_hides_no_error_that_stands_in_place_of_json() {
         let failure = failure("gemini", b"API key expired", "Loaded cached credentials.");
         assert!(failure.needs_login());
+    }
+
+    #[test]
+    fn a_sum_over_all_keys_needs_no_other_pointer() {
+        let settings = toml::from_str(r#"sums_at.input_tokens = ["/models/*/in"]"#).unwrap();
+        let output = Output::new(&settings, br#"{"models":{"a":{"in":1},"b":{"in":2}}}"#, b"");
+        assert_eq!(output.usage().unwrap()["input_tokens"], 3.0);
     }
 
     #[test]
