@@ -2,122 +2,104 @@
 //! ignored, with the reason, instead of passing them.
 //!
 //! For each thing that is there, the tests get a `cfg`, such as `has_zsh`. The library and the
-//! program do not use these. If `GIT_QUORUM_REQUIRE` names the group of a thing, its tests always
-//! run, and fail if the thing is missing (see `tests/common/needs.rs`).
+//! program do not use these. `cargo test -- --include-ignored` runs the tests regardless.
 //!
-//! The script runs again if `PATH` or one of the variables below changes. After the installation
-//! of a program, run `touch build.rs`.
-//!
-//! With `GIT_QUORUM_NO_PIE`, the program is linked for fast tests: at a fixed address, and stripped.
+//! Cargo compiles the whole crate again whenever this script has run, so the script watches no
+//! environment variable. After you install a program, run `touch build.rs`.
 
 use std::ffi::OsStr;
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// A thing that only some machines have.
-struct Need {
-    /// The name of the `cfg`.
-    cfg: &'static str,
-    /// The group that `GIT_QUORUM_REQUIRE` can name.
-    group: &'static str,
-    /// Whether the thing is there.
-    found: fn() -> bool,
-}
-
-const NEEDS: &[Need] = &[
-    need("has_chromium", "browser", || program("chromium")),
-    need("has_bash_completion", "comfort", || {
-        let git = Path::new("/usr/share/bash-completion/completions/git");
-        program("bash") && git.exists()
-    }),
-    need("has_fish", "comfort", || program("fish")),
-    need("has_git_lfs", "comfort", || program("git-lfs")),
-    need("has_make", "comfort", || program("make")),
-    need("has_man", "comfort", || program("man")),
-    need("has_mandoc", "comfort", || program("mandoc")),
-    need("has_script", "comfort", || program("script")),
-    need("has_systemd", "comfort", || program("systemd-analyze")),
-    need("has_python", "comfort", || program("python3")),
-    need("has_zsh", "comfort", || program("zsh")),
-    need("has_landlock", "landlock", || landlock_version() >= 3),
-    need("has_landlock_sockets", "landlock", || {
-        landlock_version() >= 9
-    }),
-    need("has_namespaces", "landlock", || {
-        let mut mount = Command::new("unshare");
-        mount.args(["-Urmi", "mount", "-t", "tmpfs", "tmpfs", "/dev/shm"]);
-        landlock_version() >= 3 && mount.output().is_ok_and(|output| output.status.success())
-    }),
-    need("has_go", "toolchains", || program("go")),
-    need("has_npm", "toolchains", || program("npm")),
-    need("has_managers", "managers", || set("GIT_QUORUM_MANAGERS")),
-    need("has_mount", "mount", may_mount),
-    need("has_exact_names", "names", keeps_names_exact),
-    need("has_newer_git", "newer-git", || set("GIT_QUORUM_NEWER_GIT")),
-    need("has_older_git", "older-git", git_is_older),
-    need("has_openssl", "evidence", || {
-        // Older versions cannot check ed25519 signatures.
-        let help = Command::new("openssl").args(["pkeyutl", "-help"]).output();
-        let help = help.map(|output| [output.stdout, output.stderr].concat());
-        let text = String::from_utf8_lossy(&help.unwrap_or_default()).into_owned();
-        text.contains("-rawin") && program("python3")
-    }),
-    need("has_openssh", "openssh", || {
-        ["ssh-keygen", "ssh-agent", "ssh-add"]
-            .into_iter()
-            .all(program)
-    }),
-    need("has_second_verifier", "second-verifier", || {
-        let python = std::env::var_os("GIT_QUORUM_PYTHON").unwrap_or_else(|| "python3".into());
-        let mut import = Command::new(python);
-        import.args(["-c", "import nacl.bindings"]);
-        import.output().is_ok_and(|output| output.status.success())
-    }),
-    need("has_fcgiwrap", "transports", || program("fcgiwrap")),
-    need("has_gitolite", "transports", || program("gitolite")),
-    need("has_nginx", "transports", || program("nginx")),
-    need("has_sshd", "transports", || program("sshd")),
-    // Only CI has the time that some tests take.
-    need("has_time", "long", || false),
-    // The packaged crate has no files of an older release.
-    need("has_released", "released", || {
-        Path::new("tests/released/64ee9b3").is_dir()
-    }),
-    need("has_root", "root", || {
-        status("Uid:").is_some_and(|ids| ids.starts_with("0\t"))
-    }),
-];
-
-const fn need(cfg: &'static str, group: &'static str, found: fn() -> bool) -> Need {
-    Need { cfg, group, found }
-}
-
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    for variable in [
-        "PATH",
-        "GIT_QUORUM_MANAGERS",
-        "GIT_QUORUM_NEWER_GIT",
-        "GIT_QUORUM_NO_PIE",
-        "GIT_QUORUM_PYTHON",
-        "GIT_QUORUM_REQUIRE",
-    ] {
-        println!("cargo:rerun-if-env-changed={variable}");
-    }
-    // Tests start the program very often, and relocating a debug build takes a third of a short run.
-    if std::env::var_os("GIT_QUORUM_NO_PIE").is_some() {
-        println!("cargo:rustc-link-arg-bins=-no-pie");
-        println!("cargo:rustc-link-arg-bins=-s");
-    }
-    let required = std::env::var("GIT_QUORUM_REQUIRE").unwrap_or_default();
-    let is_required = |group: &str| required.split(',').any(|name| name.trim() == group);
-    for need in NEEDS {
-        println!("cargo:rustc-check-cfg=cfg({})", need.cfg);
-        if is_required(need.group) || (need.found)() {
-            println!("cargo:rustc-cfg={}", need.cfg);
+    for (cfg, is_there) in survey() {
+        println!("cargo:rustc-check-cfg=cfg({cfg})");
+        if is_there {
+            println!("cargo:rustc-cfg={cfg}");
         }
     }
+    // Tests start the program very often, and relocating a debug build takes a third of a short run.
+    if variable("PROFILE") == "debug" && variable("TARGET").ends_with("-linux-gnu") {
+        println!("cargo:rustc-link-arg-bins=-no-pie");
+    }
+}
+
+/// Returns the name of each `cfg`, and whether this machine has the thing.
+fn survey() -> Vec<(&'static str, bool)> {
+    let landlock = landlock_version();
+    vec![
+        ("has_bash_completion", has_bash_completion()),
+        ("has_chromium", program("chromium")),
+        ("has_exact_names", keeps_names_exact()),
+        ("has_fcgiwrap", program("fcgiwrap")),
+        ("has_fish", program("fish")),
+        ("has_gitolite", program("gitolite")),
+        ("has_landlock", landlock >= 3),
+        ("has_landlock_sockets", landlock >= 9),
+        ("has_make", program("make")),
+        ("has_man", program("man")),
+        ("has_mandoc", program("mandoc")),
+        ("has_mount", may_mount()),
+        ("has_namespaces", landlock >= 3 && has_namespaces()),
+        ("has_nginx", program("nginx")),
+        ("has_older_git", git_is_older()),
+        ("has_openssh", has_openssh()),
+        (
+            "has_openssl",
+            openssl_checks_ed25519() && program("python3"),
+        ),
+        ("has_python", program("python3")),
+        ("has_root", is_root()),
+        ("has_script", program("script")),
+        ("has_second_verifier", has_pynacl()),
+        ("has_sshd", program("sshd")),
+        ("has_systemd", program("systemd-analyze")),
+        ("has_zsh", program("zsh")),
+    ]
+}
+
+/// Returns a variable that Cargo sets for build scripts.
+fn variable(name: &str) -> String {
+    std::env::var(name).unwrap_or_default()
+}
+
+/// Whether a command is installed and succeeds.
+fn succeeds(name: &str, args: &[&str]) -> bool {
+    let output = Command::new(name).args(args).output();
+    output.is_ok_and(|output| output.status.success())
+}
+
+fn has_bash_completion() -> bool {
+    program("bash") && Path::new("/usr/share/bash-completion/completions/git").exists()
+}
+
+fn has_namespaces() -> bool {
+    succeeds(
+        "unshare",
+        &["-Urmi", "mount", "-t", "tmpfs", "tmpfs", "/dev/shm"],
+    )
+}
+
+fn has_openssh() -> bool {
+    program("ssh-keygen") && program("ssh-agent") && program("ssh-add")
+}
+
+fn has_pynacl() -> bool {
+    succeeds("python3", &["-c", "import nacl.bindings"])
+}
+
+fn is_root() -> bool {
+    status("Uid:").is_some_and(|ids| ids.starts_with("0\t"))
+}
+
+/// Whether OpenSSL can check ed25519 signatures. Version 3 was the first that can.
+fn openssl_checks_ed25519() -> bool {
+    let Ok(help) = Command::new("openssl").args(["pkeyutl", "-help"]).output() else {
+        return false;
+    };
+    String::from_utf8_lossy(&[help.stdout, help.stderr].concat()).contains("-rawin")
 }
 
 /// Whether a program is installed. Also looks where servers are, which `PATH` may not contain.
@@ -131,11 +113,6 @@ fn program(name: &str) -> bool {
     ];
     let mut directories = std::env::split_paths(&path).chain(servers.map(PathBuf::from));
     directories.any(|directory| directory.join(name).is_file())
-}
-
-/// Whether an environment variable is set.
-fn set(name: &str) -> bool {
-    std::env::var_os(name).is_some()
 }
 
 /// Whether Git takes no hooks from its settings. Git 2.54 was the first version that does.

@@ -11,13 +11,13 @@ use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-use tempfile::TempDir;
+use crate::test_dir::TestDir;
 
 const HELPER: &str = env!("CARGO_BIN_EXE_git-quorum");
 
 /// A directory `$TOP` with a job's directories, a secret, a readable file and another file.
 struct Site {
-    top: TempDir,
+    top: TestDir,
     /// Further options of the helper.
     options: Vec<String>,
 }
@@ -29,7 +29,7 @@ impl Site {
     }
 
     fn within(parent: &str) -> Self {
-        let top = TempDir::with_prefix_in("git-quorum-confine-", parent).unwrap();
+        let top = TestDir::within(parent);
         for directory in ["clone/.git/job", "home", "tmp", "readable", "other"] {
             fs::create_dir_all(top.path().join(directory)).unwrap();
         }
@@ -182,7 +182,7 @@ fn a_job_reaches_no_socket_and_no_process_but_its_own() {
     let connect =
         |address: &str| python(&format!("socket.socket(socket.AF_UNIX).connect({address})"));
     // The path of a socket must be short.
-    let directory = TempDir::with_prefix("git-quorum-socket-").unwrap();
+    let directory = TestDir::on_disk();
     let path = directory.path().join("socket");
     let _by_path = UnixListener::bind(&path).unwrap();
     site.blocks(&connect(&format!("{path:?}")));

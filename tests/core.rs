@@ -11,10 +11,14 @@
 mod lab;
 #[path = "common/ledger_form.rs"]
 mod ledger_form;
+#[path = "common/needs.rs"]
+mod needs;
 #[path = "common/rng.rs"]
 mod rng;
 #[path = "common/scenes.rs"]
 mod scenes;
+#[path = "common/test_dir.rs"]
+mod test_dir;
 #[path = "common/vectors/mod.rs"]
 mod vectors;
 #[path = "common/world.rs"]

@@ -9,6 +9,7 @@ use git_quorum::id::{EntryId, ObjectFormat};
 use git_quorum::ledger::{Dag, GenesisPayload, Place, encode_genesis, parse};
 
 use crate::lab::*;
+use crate::needs::has_time;
 use crate::rng::{Rng, cases};
 
 const NAMES: [&str; 5] = ["a", "b", "c", "d", "e"];
@@ -148,7 +149,7 @@ fn check_common(dag: &Dag, rng: &mut Rng, seed: u64) {
 /// `DAG_CASES=1000 cargo test --test core dag::` tries more ledgers.
 #[test]
 fn reaches_finds_exactly_the_ancestors_in_any_order_of_arrival() {
-    for seed in 0..cases("DAG_CASES", if cfg!(has_time) { 60 } else { 20 }) {
+    for seed in 0..cases("DAG_CASES", if has_time() { 60 } else { 20 }) {
         let mut rng = Rng::new(seed);
         let (lab, ancestors) = random(&mut rng);
         check(lab.tally.dag(), &ancestors, seed);

@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
+use crate::test_dir::TestDir;
+
 /// The command in an environment that must not affect it: settings, variables and keys of the user.
 fn demo(place: &Path, args: &[&str]) -> Command {
     let home = place.join("home");
@@ -76,7 +78,7 @@ fn refused(story: &Value, name: &str, codes: &[&str]) {
 
 #[test]
 fn the_demo_reports_what_happened_and_leaves_no_files() {
-    let place = tempfile::tempdir().unwrap();
+    let place = TestDir::on_disk();
     let output = demo(place.path(), &["--json"]).output().unwrap();
     let story = told(&output);
     let facts = |name| &step(&story, name)["facts"];
@@ -172,9 +174,9 @@ fn the_demo_reports_what_happened_and_leaves_no_files() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_commands_that_a_kept_demo_suggests_work() {
-    let place = tempfile::tempdir().unwrap();
+    let place = TestDir::on_disk();
     let output = demo(place.path(), &["--keep", "--json"]).output().unwrap();
     let story = told(&output);
     let directory = Path::new(story["folder"].as_str().unwrap());
@@ -205,7 +207,7 @@ fn the_commands_that_a_kept_demo_suggests_work() {
 
 #[test]
 fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
-    let place = tempfile::tempdir().unwrap();
+    let place = TestDir::on_disk();
     let mut child = demo(place.path(), &[])
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -235,7 +237,7 @@ fn the_demo_fits_a_terminal_and_leaves_no_files_when_it_is_killed() {
 
 #[test]
 fn the_demo_deletes_no_directory_that_is_not_its_own() {
-    let place = tempfile::tempdir().unwrap();
+    let place = TestDir::on_disk();
     for name in ["precious", "git-quorum-demo-precious"] {
         let directory = place.path().join(name);
         std::fs::create_dir(&directory).unwrap();
@@ -252,9 +254,9 @@ fn the_demo_deletes_no_directory_that_is_not_its_own() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_story_of_a_panel_says_that_its_reviewers_are_scripts_and_leaves_nothing() {
-    let place = tempfile::tempdir().unwrap();
+    let place = TestDir::on_disk();
     let output = demo(place.path(), &["--panel"]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(output.status.success(), "{output:?}");

@@ -6,12 +6,18 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use crate::formats::Formats;
+use crate::lab::charter;
 use crate::server;
 use crate::server::*;
 
 /// A server with the gate, and a ledger with one decision that has landed.
 fn sound() -> Site {
-    let (mut site, first) = Site::new();
+    sound_in(Formats::chosen())
+}
+
+fn sound_in(formats: Formats) -> Site {
+    let (mut site, first) = Site::in_formats(charter(&FOUR), formats);
     let second = site.commit(&[first], "second");
     let proposal = site.propose(site.lab.ledger, first, second);
     site.decide(proposal);
@@ -143,7 +149,7 @@ fn unset(site: &Site, key: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_finds_each_hole_and_its_advice_closes_it() {
     for (what, breaks, noticed) in HOLES {
         let site = sound();
@@ -179,7 +185,7 @@ fn the_doctor_finds_each_hole_and_its_advice_closes_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_required_check_that_cannot_run_is_a_finding_with_a_remedy() {
     // Without atomic pushes no member can push entries, although the gate enforces all rules.
     let site = sound();
@@ -231,7 +237,7 @@ fn a_required_check_that_cannot_run_is_a_finding_with_a_remedy() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_finds_files_that_users_of_a_shared_server_cannot_use() {
     for value in ["group", "all", "0660", "0640", "0664"] {
         let site = sound();
@@ -253,7 +259,7 @@ fn the_doctor_finds_files_that_users_of_a_shared_server_cannot_use() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_reports_a_value_that_no_decision_backs() {
     let mut site = sound();
     let stray = site.commit(&[], "nobody decided this");
@@ -268,7 +274,7 @@ fn the_doctor_reports_a_value_that_no_decision_backs() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_reports_settings_that_make_git_show_other_objects() {
     let site = sound();
     let (old, new) = (
@@ -317,7 +323,7 @@ fn the_doctor_names_refs_that_git_takes_for_guarded_ones() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_and_verify_report_a_ref_that_was_moved_back_to_an_older_decision() {
     let mut site = sound();
     let second = site.at(MAIN).unwrap();
@@ -353,12 +359,9 @@ fn the_doctor_and_verify_report_a_ref_that_was_moved_back_to_an_older_decision()
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_doctor_names_stray_files_among_the_refs_and_what_killed_pushes_left() {
-    let site = sound();
-    if site.server().join("reftable").exists() {
-        return;
-    }
+    let site = sound_in(Formats::chosen().with_files());
     let (server, lane) = (site.server(), site.refs.lane(&"a".parse().unwrap()));
     let lock = server.join(format!("{lane}.lock"));
     let left = [

@@ -91,23 +91,6 @@ fn read(raw: &[u8], beside: &Value) -> Result<(Tally, EntryId), Reject> {
 /// The command that writes the files.
 const WRITE: &str = "cargo test --test core write_the_vectors -- --ignored";
 
-/// Writes `ledger-spec/vectors/`.
-#[test]
-#[ignore = "writes files: CONTRIBUTING.md"]
-fn write_the_vectors() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors");
-    // A story that does not hold ends the test here, before anything is deleted.
-    let files = vectors::files();
-    for directory in ["valid", "invalid", "ledgers", "proofs"] {
-        // Files of vectors that are no longer generated would look like vectors.
-        let _ = fs::remove_dir_all(root.join(directory));
-        fs::create_dir_all(root.join(directory)).unwrap();
-    }
-    for (path, bytes) in files {
-        fs::write(root.join(path), bytes).unwrap();
-    }
-}
-
 #[test]
 fn the_checked_in_files_are_the_ones_that_the_generator_makes() {
     let (made, mut found) = (vectors::files(), checked_in());
@@ -259,4 +242,25 @@ fn the_page_of_reasons_lists_exactly_the_codes_there_are() {
         codes_below(&page, "Why a statement does not count"),
         discounts
     );
+}
+
+mod on_demand {
+    use super::*;
+
+    /// Writes `ledger-spec/vectors/`.
+    #[test]
+    #[ignore = "writes files: CONTRIBUTING.md"]
+    fn write_the_vectors() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec/vectors");
+        // A story that does not hold ends the test here, before anything is deleted.
+        let files = vectors::files();
+        for directory in ["valid", "invalid", "ledgers", "proofs"] {
+            // Files of vectors that are no longer generated would look like vectors.
+            let _ = fs::remove_dir_all(root.join(directory));
+            fs::create_dir_all(root.join(directory)).unwrap();
+        }
+        for (path, bytes) in files {
+            fs::write(root.join(path), bytes).unwrap();
+        }
+    }
 }

@@ -102,19 +102,19 @@ fn tell(formats: Formats) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_story_is_the_same_with_sha256() {
     tell(Formats::SHA256_FILES);
 }
 
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn the_story_is_the_same_with_reftable() {
     tell(Formats::SHA1_REFTABLE);
 }
 
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn the_story_is_the_same_with_sha256_and_reftable() {
     tell(Formats::SHA256_REFTABLE);
 }
@@ -169,7 +169,7 @@ fn a_remote_of_another_object_format_is_refused_with_an_explanation() {
 
 /// A repository with tables has one lock for all refs, and Git does not say which file that is.
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn the_lock_that_a_killed_git_left_on_the_tables_is_named() {
     let team = team(Formats::SHA256_REFTABLE);
     let [alice, bob, ..] = team.seats.as_slice() else {
@@ -210,7 +210,7 @@ fn the_lock_that_a_killed_git_left_on_the_tables_is_named() {
 
 /// `git refs migrate` changes how an existing repository stores its refs.
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn refs_can_migrate_under_a_ledger_a_gate_and_hooks() {
     let team = team(Formats::SHA1_REFTABLE);
     let alice = &team.seats[0];
@@ -236,7 +236,7 @@ fn refs_can_migrate_under_a_ledger_a_gate_and_hooks() {
 /// Reads symbolic refs out of tables of many blocks, and compares them with the files of the same
 /// refs.
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn symbolic_refs_are_the_same_in_files_and_in_tables() {
     for formats in [Formats::SHA1_REFTABLE, Formats::SHA256_REFTABLE] {
         let world = World::in_formats(formats);

@@ -15,9 +15,9 @@ use git_quorum::id::Digest;
 use git_quorum::ledger::parse;
 use git_quorum::repo::{Bundle, Environment, Repo};
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::ledger_form::{LedgerVector, faults, tally_of};
+use crate::test_dir::TestDir;
 
 fn spec() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("ledger-spec")
@@ -419,7 +419,7 @@ fn convicting() -> Vec<(String, Value)> {
 
 /// Whether stock Git can fetch everything from the file.
 fn git_takes(file: &str) -> bool {
-    let directory = TempDir::new().unwrap();
+    let directory = TestDir::on_disk();
     let run = |args: &[&str]| {
         let mut git = Command::new("git");
         git.env_remove("GIT_DIR")
@@ -471,7 +471,7 @@ fn the_program_makes_proofs_with_the_refs_and_commits_of_the_vectors() {
         let bytes = proof(&file);
         let found = check(&bytes).unwrap();
         let whole = Bundle::read(&bytes).unwrap();
-        let directory = TempDir::new().unwrap();
+        let directory = TestDir::on_disk();
         assert!(
             Command::new("git")
                 .env_remove("GIT_DIR")

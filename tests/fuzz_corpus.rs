@@ -4,6 +4,7 @@
 #[path = "../fuzz/checks/mod.rs"]
 mod checks;
 
+use crate::needs::has_time;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
@@ -40,7 +41,7 @@ fn inputs(target: &str) -> Vec<(String, Vec<u8>)> {
 #[test]
 fn no_stored_input_fails_its_fuzz_target() {
     for (target, check) in checks::TARGETS {
-        let step = if cfg!(has_time) { 1 } else { 4 };
+        let step = if has_time() { 1 } else { 4 };
         for (name, input) in inputs(target).into_iter().step_by(step) {
             let outcome = std::panic::catch_unwind(|| check(&input));
             assert!(outcome.is_ok(), "{name}");
@@ -99,7 +100,7 @@ fn the_stored_ledgers_contain_decisions_charter_changes_and_faults() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_stored_proofs_convict_of_every_kind_of_fault() {
     let proved: BTreeSet<_> = inputs("proof")
         .iter()

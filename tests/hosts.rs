@@ -295,7 +295,7 @@ fn undecided(seat: &Seat) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_check_passes_for_what_is_decided_landed_or_not() {
     let (team, landed) = site();
     passes(&team, Event::Push, &landed);
@@ -333,7 +333,7 @@ fn a_check_passes_for_what_is_decided_landed_or_not() {
 
 /// The runner's Git makes SHA-1 repositories unless it is told otherwise.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_check_works_for_a_repository_with_sha256() {
     let (team, landed) = site_in(World::in_formats(Formats::SHA256_FILES));
     let mut forgejo = run(&team, Event::Push, &landed);
@@ -343,7 +343,7 @@ fn a_check_works_for_a_repository_with_sha256() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_check_fails_for_an_undecided_head_and_an_undecided_main() {
     let (team, _) = site();
     let commit = undecided(&team.seats[0]);
@@ -355,7 +355,7 @@ fn a_check_fails_for_an_undecided_head_and_an_undecided_main() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_check_fails_if_the_server_hides_lanes_or_the_ledger() {
     let (team, landed) = site();
     team.world.git(
@@ -376,7 +376,7 @@ fn a_check_fails_if_the_server_hides_lanes_or_the_ledger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_check_fails_without_the_pin_with_another_and_in_a_shallow_clone() {
     let (team, landed) = site();
     for host in HOSTS {

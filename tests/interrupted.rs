@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use crate::test_dir::processes;
 use crate::world::{Seat, Team};
 
 const SIGNALS: [(&str, i32); 3] = [("HUP", 1), ("INT", 2), ("TERM", 15)];
@@ -46,21 +47,6 @@ fn signal(name: &str, process: u32) {
         .args([format!("-{name}"), process.to_string()])
         .status();
     assert!(done.unwrap().success());
-}
-
-/// The processes that belong to a world, by the home directory in their environment.
-fn processes(world: &Path) -> Vec<String> {
-    let home = format!("HOME={}", world.join("home").display());
-    let ids = std::fs::read_dir("/proc").unwrap().flatten();
-    let ids = ids.filter_map(|entry| entry.file_name().into_string().ok());
-    ids.filter(|id| {
-        let environment = std::fs::read(format!("/proc/{id}/environ")).unwrap_or_default();
-        let mut variables = environment.split(|byte| *byte == 0);
-        variables.any(|variable| variable == home.as_bytes())
-    })
-    .map(|id| std::fs::read_to_string(format!("/proc/{id}/cmdline")).unwrap_or(id))
-    .filter(|line| !line.is_empty())
-    .collect()
 }
 
 /// All files of a world, without objects: an object that nothing leads to is no trace that matters.
@@ -122,7 +108,7 @@ fn alice() -> (Team, Seat) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_signal_ends_a_command_that_waits_for_another_one_of_its_member() {
     let (_team, alice) = alice();
     let state = std::fs::read_dir(&alice.state).unwrap().next().unwrap();

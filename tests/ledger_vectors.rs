@@ -19,6 +19,7 @@ use git_quorum::mutation::Mutation;
 use serde_json::{Value, json};
 
 use crate::ledger_form::{LedgerVector, expected, tally_of};
+use crate::needs::has_time;
 use crate::rng::Rng;
 use crate::vectors::ledgers::rules::{self, RULES, Rule};
 use crate::{lab, rng};
@@ -81,7 +82,7 @@ fn difference<'a>(
 fn every_ledger_gives_its_expected_findings_in_any_order_of_arrival() {
     for (name, vector) in VECTORS.iter() {
         assert_eq!(difference(vector, &vector.entries), None, "{name}");
-        for seed in 0..rng::cases("LEDGER_ORDERS", if cfg!(has_time) { 3 } else { 1 }) {
+        for seed in 0..rng::cases("LEDGER_ORDERS", if has_time() { 3 } else { 1 }) {
             let order = other_order(&vector.entries, &mut Rng::new(seed));
             assert_eq!(
                 difference(vector, order),
@@ -171,7 +172,7 @@ fn ids<'a>(entries: impl IntoIterator<Item = &'a Vec<u8>>) -> BTreeSet<EntryId> 
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn more_entries_undo_no_finding() {
     for (name, vector) in VECTORS.iter() {
         let order = other_order(&vector.entries, &mut Rng::new(7));
@@ -345,7 +346,7 @@ const OF_VALIDITY: [Mutation; 18] = [
 /// Without any one of these rules, the program gives other findings for some ledger.
 #[cfg(debug_assertions)]
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_missing_rule_changes_the_findings_of_some_ledger() {
     for mutation in OF_VALIDITY {
         let _active = mutation.activate();

@@ -97,7 +97,7 @@ fn after_join_the_next_command_has_nothing_to_add_to_the_snapshot() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn callers_get_the_same_ledger_wherever_the_snapshot_is_damaged() {
     let team = talkative_team();
     let carol = join_as_carol(&team);

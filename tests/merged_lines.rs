@@ -10,9 +10,9 @@ use std::process::Command;
 
 use git_quorum::lines::{Merging, merge, merge_as};
 use serde_json::json;
-use tempfile::TempDir;
 
 use crate::rng::{Rng, cases};
+use crate::test_dir::TestDir;
 use crate::verifier::{self, VERIFIER};
 
 /// Steps 3 to 6. `contents` are O, N and S1 to Sk. Returns `None` for a conflict.
@@ -288,7 +288,7 @@ fn equal_edits_and_lists_merge_as_in_the_second_verifier() {
             }));
         }
     }
-    let directory = TempDir::new().unwrap();
+    let directory = TestDir::on_disk();
     let table = directory.path().join("merges.json");
     std::fs::write(&table, json!({"merges": merges}).to_string()).unwrap();
     let (agrees, text) = verifier::check(&verifier::python(), Path::new(VERIFIER), &[table]);
@@ -321,7 +321,7 @@ fn merged_by_git(directory: &Path, merging: Merging, contents: &[String]) -> Opt
 /// takes an empty line once if both insertions have it, so lists are compared without such lines.
 #[test]
 fn git_gives_the_same_bytes_where_both_merge() {
-    let directory = TempDir::new().unwrap();
+    let directory = TestDir::on_disk();
     let (count, mut compared) = (cases("MERGE_CASES", 1000), [0, 0]);
     for contents in (0..count).map(meeting_contents) {
         if contents.len() > 3 || !keeps_order(&contents) {

@@ -470,13 +470,13 @@ fn the_code_follows_the_model_with_one_liar_of_four() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_code_follows_the_model_with_one_liar_of_five() {
     agree("slot-n5.json");
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_code_follows_the_model_with_two_liars_of_seven() {
     agree("slot-n7.json");
 }
@@ -486,7 +486,7 @@ fn the_code_follows_the_model_with_two_liars_of_seven() {
 /// One rule is missing here: the prevotes that release a lock must be of one round. Random traces
 /// do not reach a state where it matters. TLC's searches do.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 #[cfg(debug_assertions)]
 fn the_code_without_a_rule_differs_from_the_model() {
     use git_quorum::mutation::Mutation;

@@ -24,6 +24,7 @@ use git_quorum::ledger::{
 use serde_json::json;
 
 use crate::lab::*;
+use crate::needs::has_time;
 use crate::random_ledgers::{ledger, ledger_of_version_2, ledger_of_version_3};
 use crate::rng::{Rng, cases};
 
@@ -1521,7 +1522,7 @@ fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
     // The default cases, from this seed on, contain every reason code of versions 1 and 2.
     let first = cases("ORACLE_SEED", 2000);
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    let seeds = first..first + cases("ORACLE_CASES", if cfg!(has_time) { 120 } else { 40 });
+    let seeds = first..first + cases("ORACLE_CASES", if has_time() { 120 } else { 40 });
     let of_version_1 = seeds.clone().map(|seed| (seed, ledger(seed)));
     let of_version_2 = seeds
         .step_by(5)
@@ -1535,7 +1536,7 @@ fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
         let mut rng = Rng::new(!seed);
 
         // These checks take most of the time.
-        if cfg!(has_time) || seed % 4 == 0 {
+        if has_time() || seed % 4 == 0 {
             check_order(&lab, seed, &mut rng);
             check_part(&lab, &oracle, seed, &mut rng);
             check_bytes(&lab, &oracle, seed, &mut rng);
@@ -1548,7 +1549,7 @@ fn the_tally_agrees_with_the_oracle_in_any_order_and_in_part() {
     let reasons = reasons.filter(|code| !CODES_OF_VERSION_3.contains(code));
     let missed: Vec<_> = reasons.filter(|code| !seen.contains_key(*code)).collect();
     assert!(
-        missed.is_empty() || !cfg!(has_time),
+        missed.is_empty() || !has_time(),
         "the ledgers are too tame: nothing gave {missed:?}; seen {seen:#?}"
     );
 }
@@ -1559,7 +1560,7 @@ const CODES_OF_VERSION_3: [&str; 2] = ["NO_APPROVAL", "NOT_AN_OVERRIDER"];
 fn the_tally_agrees_with_the_oracle_in_version_3() {
     let first = cases("ORACLE_SEED", 0);
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
-    for seed in first..first + cases("ORACLE_CASES", if cfg!(has_time) { 40 } else { 10 }) {
+    for seed in first..first + cases("ORACLE_CASES", if has_time() { 40 } else { 10 }) {
         let lab = ledger_of_version_3(seed);
         let oracle = Oracle::of(&lab.tally, Mutant::None);
         if let Some(difference) = disagreement(&lab.tally, &oracle) {
@@ -1580,7 +1581,7 @@ fn the_tally_agrees_with_the_oracle_in_version_3() {
     let mut missed = [&CODES_OF_VERSION_3[..], &objections::CASES].concat();
     missed.retain(|case| !seen.contains_key(*case));
     assert!(
-        missed.is_empty() || !cfg!(has_time),
+        missed.is_empty() || !has_time(),
         "the ledgers are too tame: nothing gave {missed:?}"
     );
 }
@@ -1665,7 +1666,7 @@ fn a_tally_with_changed_bytes_is_refused() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_comparison_notices_a_rule_that_the_oracle_lacks() {
     for (mutant, within) in [
         (Mutant::LowerQuorum, 10),
@@ -1690,7 +1691,7 @@ fn the_comparison_notices_a_rule_that_the_oracle_lacks() {
 
 #[cfg(debug_assertions)]
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
     use git_quorum::mutation::Mutation;
     for mutation in [
@@ -1710,7 +1711,7 @@ fn the_oracle_notices_each_rule_of_version_2_that_the_tally_lacks() {
 /// The search for each rule starts at a seed that is known to notice it, which saves time.
 #[cfg(debug_assertions)]
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_oracle_notices_each_rule_of_version_3_that_the_tally_lacks() {
     use git_quorum::mutation::Mutation;
     for (mutation, first) in [

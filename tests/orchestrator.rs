@@ -5,9 +5,11 @@ mod example;
 
 use std::process::Command;
 
+use crate::test_dir::TestDir;
+
 #[test]
 fn the_example_decides_a_change_and_moves_main_on_the_server() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = TestDir::on_disk();
     let finished = example::run(directory.path()).unwrap();
     let output = Command::new("git")
         .args(["rev-parse", "refs/heads/main"])

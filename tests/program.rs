@@ -25,6 +25,8 @@ mod rng;
 mod server;
 #[path = "common/session.rs"]
 mod session;
+#[path = "common/test_dir.rs"]
+mod test_dir;
 #[path = "common/verifier.rs"]
 mod verifier;
 #[path = "common/world.rs"]

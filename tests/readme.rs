@@ -4,7 +4,9 @@
 use std::fs;
 use std::path::Path;
 
-use crate::session::{Step, empty_folder, page, run_steps, steps};
+use crate::needs::has_time;
+use crate::session::{Step, page, run_steps, steps};
+use crate::test_dir::TestDir;
 
 /// The pages that continue the tutorial. Pages in one row continue each other.
 const SEQUELS: [&[&str]; 5] = [
@@ -28,7 +30,7 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
     let mut all = steps(&page("docs/getting-started/team.md"));
     all.push(command("cp -a . ../for-pages"));
     // Running all pages takes long.
-    let count = if cfg!(has_time) { SEQUELS.len() } else { 1 };
+    let count = if has_time() { SEQUELS.len() } else { 1 };
     for sequel in &SEQUELS[..count] {
         all.push(command(&go_back_to("for-pages")));
         all.push(command("("));
@@ -37,7 +39,7 @@ fn the_tutorial_and_the_pages_after_it_run_as_written_and_answer_as_shown() {
         }
         all.push(command(")"));
     }
-    let parent = empty_folder();
+    let parent = TestDir::new();
     let directory = parent.path().join("here");
     fs::create_dir(&directory).unwrap();
     run_steps(&directory, &all);
@@ -50,7 +52,7 @@ fn go_back_to(kept: &str) -> String {
 
 /// Runs the story of a charter to copy, in a directory that has its files as this repository does.
 fn run_story(name: &str) {
-    let directory = empty_folder();
+    let directory = TestDir::new();
     let charters = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/charters");
     let prepare = Step {
         script: format!(
@@ -65,25 +67,25 @@ fn run_story(name: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn tests_come_before_reviews() {
     run_story("tests-first");
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn design_comes_before_code_and_a_person_comes_last() {
     run_story("design-first");
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_release_needs_another_model() {
     run_story("other-model");
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn edits_of_one_file_merge_or_conflict() {
     run_story("shared-files");
 }

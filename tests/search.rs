@@ -19,6 +19,8 @@ mod needs;
 mod random_ledgers;
 #[path = "common/rng.rs"]
 mod rng;
+#[path = "common/test_dir.rs"]
+mod test_dir;
 #[path = "common/told.rs"]
 mod told;
 #[path = "common/verifier.rs"]

@@ -20,11 +20,11 @@ use git_quorum::charter::{Charter, CharterRules, ProposedCharter, Threshold};
 use git_quorum::id::EntryId;
 use git_quorum::ledger::{CharterProposal, Statement};
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::lab::*;
 use crate::ledger_form::{LedgerVector, expected};
 use crate::rng::{Rng, cases};
+use crate::test_dir::TestDir;
 use crate::verifier::{VERIFIER, check, printed, python};
 use crate::world::{Seat, Team, World, id};
 use crate::{ledger_form, random_ledgers};
@@ -292,11 +292,7 @@ fn the_vectors_notice_each_rule_that_the_second_verifier_lacks() {
 }
 
 #[test]
-#[cfg_attr(not(has_second_verifier), ignore = "Python or PyNaCl is not installed")]
-#[cfg_attr(
-    all(has_second_verifier, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs Python with PyNaCl"]
 fn the_vectors_notice_each_rule_of_version_3_that_the_second_verifier_lacks() {
     let mut files = vec![];
     for directory in ["invalid", "ledgers"] {
@@ -319,7 +315,7 @@ fn assert_noticed(rules: &[(&str, &str)], vectors: &[PathBuf]) {
     let whole = std::fs::read_to_string(VERIFIER)
         .unwrap()
         .replace(report, &format!("{report}; break"));
-    let directory = TempDir::new().unwrap();
+    let directory = TestDir::on_disk();
     let verifier = directory.path().join("verify.py");
     for (rule, instead) in rules {
         assert_eq!(whole.matches(rule).count(), 1, "{rule}");
@@ -365,7 +361,7 @@ fn the_second_verifier_notices_each_rule_that_the_program_lacks() {
         Mutation::OverrideUnderBoth,
     ] {
         let active = mutation.activate();
-        let place = TempDir::new().unwrap();
+        let place = TestDir::on_disk();
         let directory = place.path().join("ledgers");
         std::fs::create_dir(&directory).unwrap();
         let judged = ledgers
@@ -695,7 +691,7 @@ fn it_agrees_on_random_ledgers() {
     let (mut broken, mut decided, mut discounted, mut convicted, mut upgrades) = (0, 0, 0, 0, 0);
     let batches = (first..first + count).collect::<Vec<_>>();
     for seeds in batches.chunks(100) {
-        let directory = TempDir::new().unwrap();
+        let directory = TestDir::on_disk();
         for seed in seeds {
             let lie = save(directory.path(), &format!("liars-{seed}"), liars(*seed));
             let random = save(

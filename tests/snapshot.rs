@@ -13,19 +13,19 @@ use git_quorum::id::{EntryId, ObjectFormat, Oid};
 use git_quorum::ledger::{LedgerRefs, Precommit, Statement, encode, signed_data};
 use git_quorum::repo::{Environment, Expect, RefEdit, Repo};
 use git_quorum::store::{Loaded, Trust, load};
-use tempfile::TempDir;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::lab::*;
 use crate::random_ledgers::ledger_of_version_3;
 use crate::rng::{Rng, cases};
+use crate::test_dir::TestDir;
 use crate::told;
 
 const NAMES: [&str; 4] = ["a", "b", "c", "d"];
 
 /// A bare repository with all entries of a ledger. Tests move its refs.
 struct Place {
-    dir: TempDir,
+    dir: TestDir,
     repo: Repo,
     lab: Lab,
     refs: LedgerRefs,
@@ -39,13 +39,7 @@ impl Place {
     }
 
     fn holding(lab: Lab) -> Place {
-        let memory = Path::new("/dev/shm");
-        let parent = if memory.is_dir() {
-            memory.to_owned()
-        } else {
-            std::env::temp_dir()
-        };
-        let dir = TempDir::with_prefix_in("git-quorum-snapshot-", parent).unwrap();
+        let dir = TestDir::new();
         std::fs::write(dir.path().join("gitconfig"), "").unwrap();
         let created = command(dir.path(), "git", dir.path())
             .args(["init", "-q", "--bare", "r"])
@@ -287,7 +281,7 @@ fn told(loaded: &Loaded) -> String {
 
 /// `SNAPSHOT_CASES=50 cargo test --test search snapshot::` runs more cases.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_snapshot_changes_no_result_however_the_refs_move() {
     let (mut problems, mut written, mut badly_signed) = (0, 0, 0);
     for seed in 0..cases("SNAPSHOT_CASES", 3) {
@@ -608,7 +602,7 @@ fn files(place: &Place) -> BTreeMap<PathBuf, Vec<u8>> {
 /// A command notices a damaged layer in the middle of its work. It deletes the snapshot and starts
 /// again.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn commands_print_the_same_when_a_layer_is_damaged() {
     let place = Place::new(&mut Rng::new(12), 140);
     place.set_refs(&place.refs_up_to(140));
@@ -639,7 +633,7 @@ fn commands_print_the_same_when_a_layer_is_damaged() {
 
 /// Each load has enough new entries for another layer. Old layers stay as they are.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_growing_ledger_gets_new_layers_and_keeps_the_old_ones() {
     let mut rng = Rng::new(13);
     let place = Place::new(&mut rng, 470);
@@ -662,7 +656,7 @@ fn a_growing_ledger_gets_new_layers_and_keeps_the_old_ones() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn concurrent_and_killed_writers_leave_a_complete_snapshot_or_none() {
     let mut rng = Rng::new(11);
     let place = Place::new(&mut rng, 120);

@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::session::{Step, empty_folder, page, run, steps};
+use crate::session::{Step, page, run, steps};
+use crate::test_dir::TestDir;
 
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -47,7 +48,7 @@ fn start_over(joined: &[&str], gate: bool) {
     let [forget, delete, remove_with_gate] = &page[..] else {
         panic!("the page has three blocks");
     };
-    let temporary = empty_folder();
+    let temporary = TestDir::new();
     let directory = temporary.path();
     succeed(directory, ".", MISTAKE);
     let said = found(directory, "nope");

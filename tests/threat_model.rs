@@ -1,7 +1,6 @@
 //! The tables of `docs/internals/threat-model.md`: every row names tests that exist, that check something,
 //! and that CI runs; and it has one of the four outcomes.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// What is wrong with a test that a row names: `src/repo/refs/list.rs::name`, from the project's root.
@@ -11,17 +10,12 @@ fn fault_of_test(root: &Path, test: &str) -> Option<&'static str> {
     };
     let text = std::fs::read_to_string(root.join(file)).unwrap_or_default();
     let Some(body) = body_of_test(&text, name) else {
-        return Some("is not there, or is always ignored");
+        return Some("is not there, or runs only on demand");
     };
     if !checks(&text, &body) {
         return Some("checks nothing");
     }
-    let needed = conditions_of(&text, name);
-    let required = required_by_ci(root);
-    needed
-        .iter()
-        .any(|need| !required.contains(need))
-        .then_some("needs something that CI does not require")
+    None
 }
 
 /// The line of a function, and the attributes and comments above it.
@@ -38,10 +32,12 @@ fn place_of<'a>(lines: &[&'a str], name: &str) -> Option<(usize, Vec<&'a str>)> 
     Some((line, above.take_while(|line| !ends(line)).collect()))
 }
 
-/// The body of a test that is not always ignored: marked as a test, or named to a macro that makes
-/// tests. `None` if the text has no such test.
+/// The body of a test that CI runs: marked as a test, or named to a macro that makes tests. `None`
+/// if the text has no such test.
 fn body_of_test(text: &str, name: &str) -> Option<String> {
-    let lines: Vec<_> = text.lines().collect();
+    // CI runs ignored tests too, except for this module, which is the last one of its file.
+    let in_ci = text.lines().take_while(|line| *line != "mod on_demand {");
+    let lines: Vec<_> = in_ci.collect();
     let (line, above) = place_of(&lines, name)?;
     let is_named = |line: &&str| {
         let line = line.trim();
@@ -50,7 +46,7 @@ fn body_of_test(text: &str, name: &str) -> Option<String> {
             || (line.contains("each_git!(") && line.contains(name))
     };
     let is_test = above.contains(&"#[test]") || lines.iter().any(is_named);
-    if !is_test || above.iter().any(|line| line.starts_with("#[ignore")) {
+    if !is_test {
         return None;
     }
     let indent = lines
@@ -91,39 +87,6 @@ fn checks(text: &str, body: &str) -> bool {
             });
             body.is_some_and(|body| asserts(&body))
         })
-}
-
-/// The conditions without which a test is ignored, such as `has_nginx`.
-fn conditions_of(text: &str, name: &str) -> BTreeSet<String> {
-    let lines: Vec<_> = text.lines().collect();
-    let above = place_of(&lines, name).map(|(_, above)| above.join(" "));
-    conditions(&above.unwrap_or_default())
-}
-
-fn conditions(text: &str) -> BTreeSet<String> {
-    let words = text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_'));
-    words
-        .filter(|word| word.starts_with("has_"))
-        .map(str::to_owned)
-        .collect()
-}
-
-/// The conditions of the groups that `.ci/run` requires, as `build.rs` lists them.
-fn required_by_ci(root: &Path) -> BTreeSet<String> {
-    let read = |file: &str| std::fs::read_to_string(root.join(file)).unwrap();
-    let (ci, build) = (read(".ci/run"), read("build.rs"));
-    let groups = ci.split("GIT_QUORUM_REQUIRE=").nth(1).unwrap();
-    let groups: Vec<_> = groups.lines().next().unwrap().split(',').collect();
-    let needs = build.split("    need(").skip(1);
-    let is_required = |need: &&str| {
-        groups
-            .iter()
-            .any(|group| need.contains(&format!("\"{group}\"")))
-    };
-    needs
-        .filter(is_required)
-        .flat_map(|need| conditions(need.split(',').next().unwrap()))
-        .collect()
 }
 
 /// What is wrong with a row of a table.
@@ -171,12 +134,12 @@ fn every_row_names_an_existing_test() {
 }
 
 #[test]
-fn an_ignored_or_missing_test_does_not_count() {
+fn a_test_that_ci_does_not_run_does_not_count() {
     assert!(body_of_test("/// Says why.\n#[test]\nfn x() {\n", "x").is_some());
     assert!(body_of_test("with_each_git!(x, y);\nfn y(git: &Git) {\n", "y").is_some());
     for text in [
         "fn x() {",
-        "#[test]\n#[ignore]\nfn x() {",
+        "mod on_demand {\n#[test]\nfn x() {",
         "#[test]\nfn xy() {",
         "#[test]\nfn y() {}\nfn x() {",
     ] {
@@ -186,16 +149,6 @@ fn an_ignored_or_missing_test_does_not_count() {
     assert!(checks(text, &body_of_test(text, "x").unwrap()));
     let emptied = text.replace("assert!(true)", "z()");
     assert!(!checks(&emptied, &body_of_test(&emptied, "x").unwrap()));
-}
-
-/// A machine may lack what a test needs. Then only CI runs the test.
-#[test]
-fn conditions_of_tests_are_read() {
-    let text = "#[test]\n#[cfg_attr(\n    not(all(has_nginx, has_root)),\n    ignore = \"x\"\n)]\nfn x() {\n}\n";
-    let found = conditions_of(text, "x");
-    assert_eq!(found, ["has_nginx", "has_root"].map(str::to_owned).into());
-    let required = required_by_ci(Path::new(env!("CARGO_MANIFEST_DIR")));
-    assert!(required.contains("has_nginx") && !required.contains("has_older_git"));
 }
 
 #[test]

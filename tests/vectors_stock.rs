@@ -13,6 +13,8 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
 
+use crate::test_dir::TestDir;
+
 /// The versions whose answers are in the `stock_git` fields. Other versions may refuse more, but
 /// never accept more.
 const NOTED_WITH: [&str; 2] = ["git version 2.39.", "OpenSSH_9.2"];
@@ -23,7 +25,7 @@ fn root() -> PathBuf {
 
 /// A directory with an empty configuration and a bare repository.
 struct Stock {
-    home: tempfile::TempDir,
+    home: TestDir,
 }
 
 impl Stock {
@@ -33,7 +35,7 @@ impl Stock {
 
     fn in_format(format: &str) -> Stock {
         let stock = Stock {
-            home: tempfile::tempdir().unwrap(),
+            home: TestDir::on_disk(),
         };
         fs::write(stock.home.path().join("empty"), "").unwrap();
         assert!(
@@ -219,7 +221,7 @@ fn stock_git_accepts_the_entries_of_the_ledgers() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn stock_git_gives_the_noted_answer_for_every_invalid_vector() {
     let (noted, vectors) = (Stock::new().is_the_noted_one(), vectors_of("invalid"));
     let wrong: Vec<String> = std::thread::scope(|scope| {

@@ -166,7 +166,7 @@ fn stock_openssh_reads_and_signs_with_our_keys() {
 
 #[test]
 #[cfg_attr(not(has_openssh), ignore = "OpenSSH is not installed")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_key_of_another_type_is_refused_and_the_error_names_the_type() {
     let stock = Stock::new();
     for (kind, named) in [("rsa", "ssh-rsa"), ("ecdsa", "ecdsa-sha2-nistp256")] {

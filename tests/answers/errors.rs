@@ -53,7 +53,7 @@ fn an_error_names_the_next_command() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_value_that_no_decision_backs_fails_verification() {
     let mut stage = Stage::new();
     let seats = team(&stage);

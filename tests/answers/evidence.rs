@@ -11,7 +11,7 @@ use crate::answers::story::team;
 use crate::lab::{approve, review};
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_copies_are_compared_lane_by_lane() {
     let mut stage = Stage::new();
     let seats = team(&stage);
@@ -49,7 +49,7 @@ fn an_exported_directory_is_announced_with_its_digest() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_checkpoint_is_written_and_compared() {
     let mut stage = Stage::new();
     let seats = team(&stage);
@@ -66,7 +66,7 @@ fn a_checkpoint_is_written_and_compared() {
 
 /// SLSA v1.2 names these fields ("Source Verification Summary Attestation").
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_attestation_has_the_form_that_slsa_defines() {
     let mut stage = Stage::new();
     let seats = team(&stage);

@@ -31,7 +31,7 @@ fn draft(stage: &mut Stage, seat: &Seat, args: &[&str]) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_file_of_each_dialect_becomes_a_draft() {
     let (mut stage, _, elsewhere) = stage();
     let mut draft = |args: &[&str]| draft(&mut stage, &elsewhere, args);
@@ -73,7 +73,7 @@ fn a_draft_extends_the_charter_in_force_and_can_be_proposed_once_it_is_complete(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_file_that_cannot_be_imported_is_named_with_its_line() {
     let (mut stage, alice, elsewhere) = stage();
     std::fs::write(

@@ -107,7 +107,7 @@ fn an_agent_is_primed_waits_and_comments() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_revision_is_proposed_compared_and_watched() {
     let mut stage = Stage::new();
     let seats = team(&stage);
@@ -136,7 +136,7 @@ fn a_revision_is_proposed_compared_and_watched() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn charters_are_shown_and_proposed() {
     let mut stage = Stage::new();
     let seats = team(&stage);
@@ -163,7 +163,7 @@ fn charters_are_shown_and_proposed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn answers_that_depend_on_the_machine_follow_their_schema() {
     let stage = Stage::new();
     let seats = team(&stage);

@@ -10,7 +10,8 @@ use std::process::Command;
 
 use git_quorum::cli::html_page;
 use large_report::{id, report};
-use tempfile::TempDir;
+
+use crate::test_dir::TestDir;
 
 /// What the members of these reports write, wherever they may write.
 const HOSTILE: &str =
@@ -21,12 +22,12 @@ const MAKER: [&str; 2] = ["google", "gvt1.com"];
 
 /// Chromium without a window, with a directory for its settings and for pages.
 struct Browser {
-    folder: TempDir,
+    folder: TestDir,
 }
 
 impl Browser {
     fn new() -> Self {
-        let folder = TempDir::new().unwrap();
+        let folder = TestDir::on_disk();
         Self { folder }
     }
 
@@ -50,7 +51,7 @@ impl Browser {
             .args(args)
             .arg(format!("file://{}", self.path(address).display()))
             .env("HOME", self.folder.path())
-            .current_dir(&self.folder)
+            .current_dir(self.folder.path())
             .output()
             .unwrap();
         let errors = String::from_utf8_lossy(&output.stderr);
@@ -136,11 +137,7 @@ fn a_printed_report_shows_collapsed_decisions_even_without_the_script() {
 }
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
-#[cfg_attr(
-    all(has_chromium, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs chromium"]
 fn two_thousand_decisions_have_less_than_five_megabytes_and_open_within_two_seconds() {
     let page = html_page(&report(2000, HOSTILE));
     assert!(page.len() < 5_000_000, "{}", page.len());

@@ -11,7 +11,7 @@ macro_rules! with_each_git {
         mod stock_git {
             $(#[test] fn $name() { super::$name(&crate::clone::desk::Git::stock()) })*
             $(#[test]
-            #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+            #[ignore = "takes long"]
             fn $long() { super::$long(&crate::clone::desk::Git::stock()) })*
         }
         mod newer_git {
@@ -20,7 +20,7 @@ macro_rules! with_each_git {
     };
     (newer: $($name:ident)*) => {
         $(#[test]
-        #[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+        #[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
         fn $name() { super::$name(&crate::clone::desk::Git::newer()) })*
     };
 }

@@ -3,7 +3,7 @@
 use crate::world::Team;
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_log_is_filtered_cut_and_drawn() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let id = team.decide("one");
@@ -79,7 +79,7 @@ fn the_log_is_filtered_cut_and_drawn() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn concurrent_entries_are_listed_in_the_same_order_in_every_clone() {
     let team = Team::new(&["alice", "bob", "carol"]);
     let id = team.seats[0].propose("one");
@@ -101,7 +101,7 @@ fn concurrent_entries_are_listed_in_the_same_order_in_every_clone() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_long_list_of_proposals_is_cut() {
     let team = Team::new(&["alice", "bob"]);
     let alice = &team.seats[0];

@@ -3,7 +3,7 @@
 use crate::world::Team;
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_clone_without_a_member_can_land_and_wait() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let bot = team.seats[0].elsewhere("bot", &team.server, false);
@@ -49,7 +49,7 @@ fn a_clone_without_a_member_can_land_and_wait() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_shallow_clone_cannot_land() {
     let team = Team::new(&["alice", "bob"]);
     let id = team.decide("one");

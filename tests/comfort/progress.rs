@@ -73,7 +73,7 @@ fn a_transfer_shows_the_progress_that_git_reports() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn progress_is_never_written_to_a_pipe() {
     let team = Team::new(&["alice", "bob"]);
     team.decide("one");

@@ -53,6 +53,11 @@ impl Formats {
         formats
     }
 
+    /// Returns these formats with refs in files, for a test that writes such files itself.
+    pub fn with_files(self) -> Formats {
+        Formats::of(self.objects, RefFormat::Files)
+    }
+
     /// Returns the variables with which Git makes new repositories in these formats.
     ///
     /// A clone has the object format of its source, whatever these variables say.

@@ -12,8 +12,17 @@ pub fn present<T>(thing: Option<T>, name: &str) -> T {
     thing.unwrap_or_else(|| panic!("this test needs {name}, and `cargo test` ignores it without"))
 }
 
-/// Returns the directory of a newer git, for tests that run with two versions.
+/// Whether this run includes the long tests. Searches then try more cases.
+pub fn has_time() -> bool {
+    std::env::args().any(|arg| arg == "--include-ignored")
+}
+
+/// Returns the directory of a newer Git, for tests that run with two versions.
 pub fn newer_git() -> String {
-    let directory = std::env::var("GIT_QUORUM_NEWER_GIT").ok();
-    present(directory, "a newer git in the folder GIT_QUORUM_NEWER_GIT")
+    present(newer_git_if_named(), "a newer Git in GIT_QUORUM_NEWER_GIT")
+}
+
+/// Returns the directory of a newer Git, or `None` if `GIT_QUORUM_NEWER_GIT` is not set.
+pub fn newer_git_if_named() -> Option<String> {
+    std::env::var("GIT_QUORUM_NEWER_GIT").ok()
 }

@@ -12,9 +12,9 @@ use git_quorum::id::{EntryId, Oid};
 use git_quorum::ledger::{LedgerRefs, RefProposal, Statement};
 use git_quorum::repo::{Environment, Repo};
 use git_quorum::store::{ProposedMove, compute_binding};
-use tempfile::TempDir;
 
 use crate::formats::Formats;
+use crate::test_dir::TestDir;
 
 use super::lab::{Lab, Made, NONCE, charter, name};
 
@@ -43,7 +43,7 @@ pub struct Pushed {
 
 /// A server, a repository to push from (the desk), and a ledger in memory.
 pub struct Site {
-    dir: TempDir,
+    dir: TestDir,
     pub lab: Lab,
     pub refs: LedgerRefs,
     written: BTreeSet<Oid>,
@@ -96,13 +96,7 @@ impl Site {
     fn made(charter: Charter, formats: Formats) -> Site {
         let founder = charter.members()[0].name.to_string();
         let lab = Lab::found_in(formats.objects, NONCE, &founder, charter);
-        let memory = Path::new("/dev/shm");
-        let parent = if memory.is_dir() {
-            memory.to_owned()
-        } else {
-            std::env::temp_dir()
-        };
-        let dir = TempDir::with_prefix_in("git-quorum-gate-", parent).unwrap();
+        let dir = TestDir::new();
         // Git's own housekeeping would change the object database during the test.
         std::fs::write(
             dir.path().join("gitconfig"),

@@ -5,8 +5,6 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use tempfile::TempDir;
-
 /// A block of a page.
 #[derive(Debug)]
 pub enum Block {
@@ -31,17 +29,6 @@ pub struct Outcome {
 /// Returns the text of a page.
 pub fn page(path: &str) -> String {
     fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(path)).unwrap()
-}
-
-/// Creates an empty directory, in memory if the system has a place for it.
-pub fn empty_folder() -> TempDir {
-    let memory = Path::new("/dev/shm");
-    let directory = if memory.is_dir() {
-        tempfile::tempdir_in(memory)
-    } else {
-        tempfile::tempdir()
-    };
-    directory.unwrap()
 }
 
 /// Runs a script as a reader would: in the directory, with the program on the `PATH`.

@@ -11,9 +11,9 @@ use git_quorum::ledger::{Payload, Statement, encode};
 use git_quorum::repo::{Environment, Repo};
 use git_quorum::store::{Loaded, Trust, find_ledgers, load};
 use serde_json::Value;
-use tempfile::TempDir;
 
 use crate::lab;
+use crate::test_dir::TestDir;
 
 #[path = "formats.rs"]
 pub mod formats;
@@ -22,7 +22,7 @@ use formats::Formats;
 
 /// A directory for machines and servers, with settings that isolate them from the user's.
 pub struct World {
-    dir: TempDir,
+    dir: TestDir,
     path: String,
     formats: Formats,
 }
@@ -68,24 +68,16 @@ impl World {
 
     /// Creates a world in a new directory with exactly this path.
     pub fn at(dir: &Path) -> Arc<World> {
-        let mut exactly = tempfile::Builder::new();
-        exactly.prefix(dir.file_name().unwrap()).rand_bytes(0);
-        let dir = exactly.tempdir_in(dir.parent().unwrap()).unwrap();
+        let dir = TestDir::at(dir);
         World::made_in(dir, std::env::var("PATH").unwrap(), Formats::chosen())
     }
 
     fn made(path: String, formats: Formats) -> Arc<World> {
-        let memory = Path::new("/dev/shm");
-        let parent = if memory.is_dir() {
-            memory.to_owned()
-        } else {
-            std::env::temp_dir()
-        };
-        let dir = TempDir::with_prefix_in("git-quorum-e2e-", parent).unwrap();
+        let dir = TestDir::new();
         World::made_in(dir, path, formats)
     }
 
-    fn made_in(dir: TempDir, path: String, formats: Formats) -> Arc<World> {
+    fn made_in(dir: TestDir, path: String, formats: Formats) -> Arc<World> {
         let world = World {
             dir,
             path: formats.path(path),

@@ -338,7 +338,7 @@ pub const COMMANDS: [fn(Mode) -> BTreeSet<String>; 11] = [
 /// The places where the system can refuse to write, and whether a review then fails. A failure to
 /// record a signature stops the review. A failure to write a cache does not.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_failed_write_stops_a_review_only_if_the_signature_is_not_recorded() {
     let (team, proposal) = proposed();
     let bob = &team.seats[1];
@@ -386,7 +386,7 @@ fn a_failed_write_stops_a_review_only_if_the_signature_is_not_recorded() {
 /// A power cut can leave a part of a record. Its entry was never published, so another one may be
 /// signed. A record that only lacks its newline is kept.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_half_written_record_is_dropped_and_the_member_can_sign_again() {
     let (team, proposal) = proposed();
     let bob = &team.seats[1];
@@ -425,7 +425,7 @@ macro_rules! tests {
             )*
             $(
                 #[test]
-                #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+                #[ignore = "takes long"]
                 fn $long() { super::$long(Mode::Crash); }
             )*
         }
@@ -439,7 +439,7 @@ tests!(
 /// The clone lacks bob's last entry, as after a restored backup, and its lane holds an entry that
 /// bob's key has signed with another sign state. The missing entry is kept beside the lane.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_restored_entry_does_not_replace_the_end_of_the_lane() {
     let (team, proposal) = proposed();
     let bob = &team.seats[1];

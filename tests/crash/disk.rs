@@ -159,7 +159,7 @@ fn a_full_disk_under_the_sign_state_loses_nothing() {
 
 #[test]
 #[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_full_disk_under_a_clone_loses_nothing() {
     let team = Team::with_seats(&FOUR, 2);
     let disk = Mount::small(&team.seats[1].dir, 4096);
@@ -188,7 +188,7 @@ fn a_full_disk_under_the_server_loses_nothing() {
 /// A fetch without room reports that, and what was known before stays.
 #[test]
 #[cfg_attr(not(has_mount), ignore = "mounting is not allowed")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_fetch_onto_a_full_disk_fails_and_keeps_the_known_entries() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -251,7 +251,7 @@ fn a_directory_that_cannot_be_written_is_reported_and_nothing_is_lost() {
 /// A limit on the size of files, like a quota: no bytes at all, less than the sign state needs, and
 /// so on.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_limit_on_file_sizes_is_reported_and_nothing_is_lost() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

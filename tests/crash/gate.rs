@@ -145,7 +145,7 @@ pub fn install_server(mode: Mode) -> BTreeSet<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_installation_that_is_killed_is_completed_by_the_next() {
     install_server(Mode::Crash);
 }
@@ -154,13 +154,13 @@ fn an_installation_that_is_killed_is_completed_by_the_next() {
 pub const SCENES: [fn(Mode) -> BTreeSet<String>; 3] = [auto_land, land, install_server];
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_gate_that_is_killed_moves_all_or_nothing_and_holds_no_lock() {
     auto_land(Mode::Crash);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn main_can_land_again_after_the_gate_was_killed() {
     land(Mode::Crash);
 }
@@ -233,7 +233,7 @@ fn kill_by(hook: &str, body: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn killing_receive_pack_around_its_hooks_loses_nothing() {
     for hook in ["pre-receive", "proc-receive", "post-receive"] {
         kill_by(hook, "kill -9 $PPID");
@@ -242,7 +242,7 @@ fn killing_receive_pack_around_its_hooks_loses_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn killing_a_ref_transaction_before_its_commit_loses_nothing() {
     kill_by(
         "reference-transaction",
@@ -255,7 +255,7 @@ fn killing_a_ref_transaction_before_its_commit_loses_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn killing_a_ref_transaction_after_its_commit_loses_nothing() {
     kill_by(
         "reference-transaction",
@@ -270,7 +270,7 @@ fn killing_a_ref_transaction_after_its_commit_loses_nothing() {
 /// Git moves the refs of a transaction one after the other. If it is killed in between, the lanes
 /// may have moved and main not. Main never moves without the lanes that back it.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_killed_ref_transaction_never_moves_main_without_its_lanes() {
     let (team, proposal) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -340,7 +340,7 @@ fn quarantines(server: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn git_removes_the_objects_that_a_killed_push_left() {
     let (team, proposal) = nearly_decided();
     install(&team, &[]);

@@ -131,13 +131,13 @@ pub fn uninstall(mode: Mode) -> BTreeSet<String> {
 pub const SCENES: [fn(Mode) -> BTreeSet<String>; 2] = [install, uninstall];
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_killed_installation_can_be_completed_or_removed() {
     install(Mode::Crash);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_killed_removal_can_be_completed() {
     uninstall(Mode::Crash);
 }

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use crate::crash::harness::Mode;
 use crate::crash::{client, gate, install, state};
+use crate::test_dir::TestDir;
 
 fn sources(directory: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(directory)
@@ -40,7 +41,7 @@ fn declared() -> BTreeSet<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_test_crashes_at_every_fault_point() {
     let declared = declared();
     assert!(declared.len() > 20, "{declared:?}");
@@ -57,7 +58,7 @@ fn a_test_crashes_at_every_fault_point() {
 /// variable nor the name of a fault point.
 #[test]
 fn a_release_build_contains_no_fault_points() {
-    let directory = tempfile::tempdir().unwrap();
+    let directory = TestDir::on_disk();
     let module = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/fault.rs");
     let main = format!(
         "#[path = {:?}] mod fault;\nfn main() {{ fault::point(\"a.point.of.it\"); fault::check(\"a.point.of.it\").unwrap(); }}",
@@ -78,7 +79,7 @@ fn a_release_build_contains_no_fault_points() {
             "-o",
             "program",
         ]);
-        let output = rustc.current_dir(&directory).output().unwrap();
+        let output = rustc.current_dir(directory.path()).output().unwrap();
         assert!(
             output.status.success(),
             "{}",

@@ -116,7 +116,7 @@ fn assert_landed(team: &Team, proposal: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_pushes_of_one_decision_both_succeed_and_it_lands_once() {
     let (team, proposal) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -134,7 +134,7 @@ fn two_pushes_of_one_decision_both_succeed_and_it_lands_once() {
 
 /// Each of two pushes has half of the votes that decide. The gate must see both halves together.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn votes_that_arrive_in_two_pushes_at_once_are_counted_together() {
     let team = Team::with_seats(&FOUR, 3);
     let proposal = team.seats[0].propose("one");
@@ -160,7 +160,7 @@ fn votes_that_arrive_in_two_pushes_at_once_are_counted_together() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_landings_at_once_move_the_ref_once() {
     let (team, proposal) = nearly_decided();
     install(&team, &[]);
@@ -177,7 +177,7 @@ fn two_landings_at_once_move_the_ref_once() {
 /// One push contains a lane and the main that it decides, while others push main. A push of the
 /// same value finds main up to date, and a push of another value is refused.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_lane_and_main_in_one_push_compete_with_other_pushes_of_main() {
     let (team, proposal) = nearly_decided();
     install(&team, &[]);
@@ -243,7 +243,7 @@ fn a_lane_and_main_in_one_push_compete_with_other_pushes_of_main() {
 /// Two contradicting decisions (a and b vote twice), pushed at the same time. The gate accepts the
 /// first one, and the second one meets the contradiction, whatever the order.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_first_of_two_rival_decisions_is_accepted() {
     for p_first in [true, false] {
         let (mut site, first) = Site::new();
@@ -328,7 +328,7 @@ fn decide(
 /// The same member on two machines, with a sign state each. One of them loses the race. It judges
 /// again, above what the other one has pushed.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_entries_of_one_member_at_once_fork_its_lane_and_both_are_kept() {
     let team = Team::with_seats(&FOUR, 2);
     install(&team, &[]);
@@ -376,7 +376,7 @@ fn two_entries_of_one_member_at_once_fork_its_lane_and_both_are_kept() {
 
 /// The same member in two clones on one machine. One waits for the other, and nothing forks.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_clones_with_one_sign_state_take_turns() {
     let team = Team::with_seats(&FOUR, 2);
     install(&team, &[]);
@@ -394,7 +394,7 @@ fn two_clones_with_one_sign_state_take_turns() {
 
 /// Plain git pushes the same entry twice.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn pushing_the_same_entry_twice_at_once_succeeds() {
     let (team, _) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -429,7 +429,7 @@ fn pushing_the_same_entry_twice_at_once_succeeds() {
 
 /// A proposal's ref arrives while the gate judges the push that decides it.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_proposal_ref_that_arrives_during_its_decision_is_kept_until_it_lands() {
     let (team, proposal) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -459,7 +459,7 @@ fn a_proposal_ref_that_arrives_during_its_decision_is_kept_until_it_lands() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_waits_for_the_ones_before_it_as_long_as_the_server_says() {
     let (team, proposal) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -509,7 +509,7 @@ fn a_push_waits_for_the_ones_before_it_as_long_as_the_server_says() {
 
 /// Another git process locks a ref of the push, for a while or forever.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_waits_for_a_locked_ref_and_then_names_the_lock() {
     let (team, proposal) = nearly_decided();
     install(&team, &["--auto-land"]);
@@ -547,7 +547,7 @@ fn a_push_waits_for_a_locked_ref_and_then_names_the_lock() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_waits_for_locked_packed_refs_and_then_names_the_lock() {
     let (team, proposal) = nearly_decided();
     install(&team, &[]);
@@ -574,7 +574,7 @@ fn a_push_waits_for_locked_packed_refs_and_then_names_the_lock() {
 /// The lock of the settings, as a killed `git config` leaves it: on the server before the first
 /// entry, and in a clone.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_locked_configuration_is_named() {
     let (team, _) = nearly_decided();
     install(&team, &[]);
@@ -619,7 +619,7 @@ fn a_locked_configuration_is_named() {
 
 /// The ref locks that a killed git left in a clone.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_lock_left_in_a_clone_is_named_and_what_was_signed_is_published_afterwards() {
     let (team, _) = nearly_decided();
     let bob = &team.seats[1];
@@ -653,7 +653,7 @@ fn a_lock_left_in_a_clone_is_named_and_what_was_signed_is_published_afterwards()
 /// Git stores the objects of a push before a ref leads to them. Somebody who prunes at once, and
 /// not after two weeks as Git does, deletes the objects in between. The gate then moves nothing.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn objects_that_are_pruned_under_a_push_stop_it_and_harm_nothing() {
     for point in ["gate.unlocked", "gate.locked", "gate.judged", "gate.marked"] {
         let (team, proposal) = nearly_decided();
@@ -696,7 +696,7 @@ impl Drop for Sweeper {
 
 /// Housekeeping as Git does it by itself, while all members work.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn housekeeping_during_pushes_loses_nothing() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("100ms");
@@ -745,7 +745,7 @@ fn assert_landed_without_locks(team: &Team, proposal: &str) {
 
 /// All members work at the same time, and nobody waits for anybody.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn many_members_at_once_lose_nothing() {
     const SIX: [&str; 6] = ["alice", "bob", "carol", "dave", "erin", "frank"];
     let team = Team::new(&SIX);
@@ -800,7 +800,7 @@ fn the_time_in_an_entry_changes_no_decision() {
 
 /// A timer that started with a clock years ahead. The clock has been corrected since.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_clock_that_was_set_back_costs_patience_once() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("60");

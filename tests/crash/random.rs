@@ -10,7 +10,7 @@ use crate::world::Team;
 /// Kills commands at times that the seed chooses. `GIT_QUORUM_KILLS` sets the number of kills, and
 /// `GIT_QUORUM_KILLS_SEED` the seed.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn whenever_a_command_is_killed_nothing_is_lost_or_signed_twice() {
     let seed = cases("GIT_QUORUM_KILLS_SEED", 1);
     println!("GIT_QUORUM_KILLS_SEED={seed}");

@@ -42,7 +42,7 @@ pub fn verdict(mode: Mode) -> BTreeSet<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_killed_review_leaves_a_whole_verdict_or_none() {
     verdict(Mode::Crash);
 }

@@ -68,7 +68,7 @@ fn document(seat: &Seat, format: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_report_is_complete_and_names_what_is_unusual() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];
@@ -128,7 +128,7 @@ fn a_report_is_complete_and_names_what_is_unusual() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn what_members_write_stays_text_in_every_format() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];
@@ -201,7 +201,7 @@ fn column(csv: &str, row: &str, name: &str) -> String {
 /// A member rejects three changes that a quorum approves. The second and third one lose their slot,
 /// and land in a batch. The second one was renewed before.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_report_tells_who_judged_each_change_of_a_batch() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 4);
     team.patience("50ms");
@@ -275,7 +275,7 @@ fn the_report_tells_who_judged_each_change_of_a_batch() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_approval_that_was_taken_back_is_shown_as_such() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {

@@ -65,7 +65,7 @@ fn waiting(team: &Team, files: &[&str]) -> Vec<EntryId> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn accepted_proposals_that_wait_land_with_one_decision() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -216,7 +216,7 @@ impl<'a> Honest<'a> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_batch_gets_no_approval_by_mistake_once_a_part_is_withdrawn() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -234,7 +234,7 @@ fn is_refused(found: &Result<(), BindingError>) -> bool {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn only_the_commits_that_the_rules_determine_are_accepted_as_a_batch() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -295,7 +295,7 @@ fn only_the_commits_that_the_rules_determine_are_accepted_as_a_batch() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn changes_that_meet_are_not_batched() {
     for [ours, theirs] in [
         ["Name", "name"],
@@ -316,7 +316,7 @@ fn changes_that_meet_are_not_batched() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn nobody_votes_for_a_false_batch_and_the_queue_goes_on() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -338,7 +338,7 @@ fn nobody_votes_for_a_false_batch_and_the_queue_goes_on() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_withdrawn_proposal_is_not_batched() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -366,7 +366,7 @@ fn a_withdrawn_proposal_is_not_batched() {
 
 /// A broken tool made the batch. Its member learns from the answers what to do.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_member_withdraws_a_batch_that_the_gate_refuses_and_the_queue_goes_on() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");

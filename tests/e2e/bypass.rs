@@ -209,10 +209,7 @@ fn a_ratified_move_is_named_with_its_content_and_only_in_its_period() {
 }
 
 #[test]
-#[cfg_attr(
-    not(has_openssl),
-    ignore = "needs OpenSSL 3 and Python 3: GIT_QUORUM_REQUIRE=evidence"
-)]
+#[cfg_attr(not(has_openssl), ignore = "needs OpenSSL 3 and Python 3")]
 fn the_script_of_an_export_makes_an_exception_for_what_nobody_decided() {
     let (team, _) = team();
     let alice = &team.seats[0];

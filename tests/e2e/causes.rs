@@ -1,7 +1,7 @@
 //! Tests that a refusal names its real cause, and a next step that fixes it.
 
-use crate::world::Team;
-use crate::world::formats::{Formats, RefFormat};
+use crate::formats::Formats;
+use crate::world::{Team, World};
 
 const FOUR: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
@@ -47,10 +47,8 @@ fn the_words_of_a_hook_that_stops_a_push_are_shown() {
 /// Synchronized directories get files such as `desktop.ini`.
 #[test]
 fn a_stray_file_among_the_refs_is_named_with_its_removal() {
-    if Formats::chosen().refs == RefFormat::Reftable {
-        return; // There refs are in tables, and Git reads no other file.
-    }
-    let team = Team::with_seats(&FOUR, 2);
+    let world = World::in_formats(Formats::chosen().with_files());
+    let team = Team::within(world, &FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
         panic!()
     };

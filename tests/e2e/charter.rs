@@ -30,7 +30,7 @@ fn key(seat: &Seat, member: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_charter_changes_by_one_command_at_a_time() {
     // Dave has no seat, so the other four are exactly a quorum of five, and of six.
     let team = Team::with_seats(&["alice", "bob", "carol", "frank", "dave"], 4);
@@ -89,7 +89,7 @@ fn a_charter_changes_by_one_command_at_a_time() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn approvals_outlive_a_change_of_the_charter() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -133,7 +133,7 @@ fn approvals_outlive_a_change_of_the_charter() {
 
 /// GitLab, CVE-2026-6883: rules went away together with records of an older policy.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_requirement_outlives_a_member_that_it_does_not_name() {
     // Dave has no seat. The others are exactly a quorum.
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 3);
@@ -160,7 +160,7 @@ fn read(path: &std::path::Path) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_certificate_convinces_whoever_knows_the_charter() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("50ms");

@@ -137,7 +137,7 @@ fn a_pass_without_the_command_of_the_charter_is_marked() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_batch_goes_to_a_tester_that_wrote_no_part_and_an_author_that_counts_is_named() {
     let team = Team::with_options(&["alice", "bob", "carol"], &["--check", "true"]);
     team.patience("600");

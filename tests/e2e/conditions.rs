@@ -76,7 +76,7 @@ pub fn condition<'a>(answer: &'a Value, name: &str) -> &'a Value {
 /// gittuf, CVE-2026-128037: a global threshold replaced a rule's own list of people.
 /// GitLab, CVE-2026-92528 and CVE-2026-107633: an author of a change approved it.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_needs_the_approvals_and_checks_that_its_paths_ask_for() {
     let team = guarded();
     let [alice, bob, carol, dave, robot] = team.seats.as_slice() else {

@@ -224,10 +224,7 @@ fn tests_pass(files: &[(&str, &str)], command: &str, proof: &str) {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_landlock, has_time)),
-    ignore = "takes long, and needs Landlock"
-)]
+#[ignore = "takes long, and needs Landlock"]
 fn the_tests_of_a_rust_project_pass() {
     let manifest = "[package]\nname = 'a'\nedition = '2021'\n[lib]\npath = 'lib.rs'\n";
     let test = r#"#[test] fn t() {
@@ -241,10 +238,7 @@ fn the_tests_of_a_rust_project_pass() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_landlock, has_npm, has_time)),
-    ignore = "takes long, and needs Landlock and npm"
-)]
+#[ignore = "takes long, and needs Landlock and npm"]
 fn the_tests_of_a_node_project_pass() {
     let manifest = r#"{"scripts": {"test": "node --test"}}"#;
     let test =
@@ -270,10 +264,7 @@ class T(unittest.TestCase):
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_landlock, has_go, has_time)),
-    ignore = "takes long, and needs Landlock and Go"
-)]
+#[ignore = "takes long, and needs Landlock and Go"]
 fn the_tests_of_a_go_project_pass() {
     let test = r#"package a
 import ("os/exec"; "testing")

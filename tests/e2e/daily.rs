@@ -25,7 +25,7 @@ fn amend(seat: &Seat, file: &str, text: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_author_revises_what_was_rejected_and_reviewers_see_what_is_new() {
     let team = Team::with_seats(&FOUR, 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -107,7 +107,7 @@ fn a_long_revision_can_be_read_to_its_end() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn ten_open_proposals_fit_into_500_characters() {
     let team = Team::with_seats(&FOUR, 2);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -143,7 +143,7 @@ impl Drop for Watching {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_watcher_votes_survives_a_failure_of_the_network_and_ends_at_once() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("50ms");

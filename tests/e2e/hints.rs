@@ -232,7 +232,7 @@ fn the_doctor_says_how_git_fetch_brings_the_lanes_without_a_refspec() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_branch_that_is_behind_its_decisions_follows_them_as_verify_says() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
@@ -258,7 +258,7 @@ fn a_branch_that_is_behind_its_decisions_follows_them_as_verify_says() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_removed_member_is_told_so_and_can_go_on_as_an_observer() {
     let team = Team::new(&["alice", "bob", "carol", "dave", "erin"]);
     let alice = &team.seats[0];
@@ -305,7 +305,7 @@ fn advised<'a>(text: &'a str, label: &str) -> &'a str {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refused_push_is_proposed_as_the_gate_says() {
     for pattern in ["main", "refs/heads/*"] {
         let team = Team::protecting(&FOUR, pattern);

@@ -115,7 +115,7 @@ fn behind_the_gate_a_cherry_pick_verifies_after_pruning() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn on_other_servers_a_cherry_pick_verifies_after_pruning() {
     a_cherry_pick_verifies_after_pruning(SINGLE_HOOK);
     a_cherry_pick_verifies_after_pruning(&[]);
@@ -172,7 +172,7 @@ fn a_clone_takes_no_second_link_for_one_decision() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_gate_accepts_only_the_links_that_the_rules_determine() {
     for install in [GATE, SINGLE_HOOK] {
         let team = team_behind(&["alice"], install);
@@ -216,7 +216,7 @@ fn the_gate_accepts_only_the_links_that_the_rules_determine() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_wrong_kept_ref_blocks_nothing_and_a_clone_restores_it() {
     let team = team_behind(&["alice"], &[]);
     let alice = &team.seats[0];
@@ -245,7 +245,7 @@ fn a_wrong_kept_ref_blocks_nothing_and_a_clone_restores_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn changes_of_an_absent_author_verify_on_a_second_server_and_in_an_export() {
     let team = team_behind(&["alice", "bob", "carol", "dave"], GATE);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {

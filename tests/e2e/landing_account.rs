@@ -52,7 +52,7 @@ fn with_account() -> (Team, Seat) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_landing_account_outlasts_refusals_and_an_absent_host_and_reports_each_once() {
     let (team, account) = with_account();
     team.seats[0].propose("one");

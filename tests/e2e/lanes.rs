@@ -51,7 +51,7 @@ fn entry_of_dave(team: &Team) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 #[cfg_attr(
     not(has_exact_names),
     ignore = "the file system folds or refuses names"
@@ -152,7 +152,7 @@ fn a_malformed_lane_does_not_stop_the_other_members() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_lane_that_a_remote_rewinds_or_deletes_is_reported_and_kept() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);
@@ -246,7 +246,7 @@ fn show_all(seat: &Seat, proposal: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn hostile_texts_are_shown_escaped() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);

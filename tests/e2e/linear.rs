@@ -159,7 +159,7 @@ fn a_conflict_is_resolved_without_the_commits_that_have_landed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_branch_goes_on_after_its_change_lost_and_was_merged_by_hand() {
     let team = alone();
     let alice = &team.seats[0];
@@ -210,7 +210,7 @@ fn a_revision_gets_the_new_messages_and_reviewers_learn_what_a_commit_hides() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_old_value_stays_on_the_first_parent_line_in_every_format() {
     let kinds: [&[&str]; 3] = [
         &["--format", "1"],

@@ -45,7 +45,7 @@ fn decide(team: &Team, proposal: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_author_of_a_lost_proposal_is_reminded_until_it_is_proposed_again() {
     let team = Team::without_carry_over(&FOUR);
     team.patience("50ms");
@@ -94,7 +94,7 @@ fn the_author_of_a_lost_proposal_is_reminded_until_it_is_proposed_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_lost_proposal_is_reported_until_its_author_gives_it_up() {
     let team = Team::without_carry_over(&FOUR);
     team.patience("50ms");
@@ -148,7 +148,7 @@ fn the_author_learns_who_rejected_a_proposal() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_commit_of_a_proposal_that_lost_stays_in_the_clones_of_its_author() {
     let team = Team::without_carry_over(&FOUR);
     team.patience("50ms");
@@ -187,7 +187,9 @@ fn a_ref_that_is_fetched_before_its_votes_makes_nobody_propose_again() {
     for other in others {
         other.approve(&decided);
     }
+    let mut rounds = 0..100;
     while others[0].state(&decided) != "landed" {
+        assert!(rounds.next().is_some(), "{}", others[0].ok(&["status"]));
         others.iter().for_each(|other| drop(other.sync()));
         others[0].ok(&["land"]);
     }
@@ -209,7 +211,7 @@ fn a_ref_that_is_fetched_before_its_votes_makes_nobody_propose_again() {
 
 /// Bob's change was renewed. Its old id still names it, and proposing it again must not withdraw it.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_renewed_change_is_found_by_its_old_id_and_is_not_withdrawn_for_itself() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -248,7 +250,7 @@ fn a_renewed_change_is_found_by_its_old_id_and_is_not_withdrawn_for_itself() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_that_came_in_with_another_one_is_contained_and_not_lost() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -275,7 +277,7 @@ fn a_change_that_came_in_with_another_one_is_contained_and_not_lost() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_author_hears_of_a_rejection_before_the_same_commit_is_proposed_again() {
     let team = Team::without_carry_over(&FOUR);
     team.patience("50ms");

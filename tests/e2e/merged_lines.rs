@@ -174,14 +174,14 @@ fn two_changes_of_one_file_land_with_one_run_of_the_tests() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn groups_of_three_and_five_lose_no_line() {
     lands_as_one_batch(3);
     lands_as_one_batch(5);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_part_that_fails_does_not_block_the_others() {
     let day = Day::new(&EDITS[1..5]);
     let [alice, bob, _] = day.seats();
@@ -206,7 +206,7 @@ fn a_part_that_fails_does_not_block_the_others() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_batch_that_nobody_tests_holds_its_slot_for_a_time_only() {
     let day = Day::new(&EDITS[1..3]);
     let bob = &day.team.seats[1];
@@ -218,7 +218,7 @@ fn a_batch_that_nobody_tests_holds_its_slot_for_a_time_only() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_conflict_names_its_lines_and_reviewers_see_only_the_resolution() {
     let day = Day::new(&[(10, "other work")]);
     let [alice, bob, carol] = day.seats();
@@ -266,7 +266,7 @@ fn a_conflict_names_its_lines_and_reviewers_see_only_the_resolution() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_that_must_now_cite_an_answer_goes_back_to_its_author() {
     let team = Team::new(&THREE[..2]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);

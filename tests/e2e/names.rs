@@ -60,7 +60,7 @@ fn a_vote_reaches_its_own_lane_and_the_misleading_ref_is_named() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_branch_is_created_by_its_decision_beside_a_misleading_ref() {
     let team = Team::protecting(&MEMBERS, "refs/heads/release/*");
     let release = "refs/heads/release/1";
@@ -127,7 +127,7 @@ fn a_branch_named_like_a_genesis_does_not_keep_a_ledger_from_being_founded() {
 /// On a host without hooks, anyone who may push can create this tag. A check that uses the short
 /// name of the branch would look at the tag.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_tag_with_the_short_name_of_main_is_not_verified_as_main() {
     let team = Team::new(&MEMBERS);
     team.decide("one");

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use crate::e2e::hints::typed;
+use crate::test_dir::TestDir;
 use crate::world::{Seat, Team, id};
 
 /// What a user writes for the words in capitals.
@@ -48,7 +49,7 @@ impl Follower {
 
     /// Runs each line, and then each command that it suggests. Every suggestion must succeed.
     fn follow(&mut self, seat: &Seat, lines: &[impl AsRef<str>]) {
-        let kept = tempfile::tempdir().unwrap();
+        let kept = TestDir::on_disk();
         let (world, copy) = (seat.world.path(""), kept.path().join("world"));
         let (world, copy) = (world.display(), copy.display());
         let shell = |line: String| assert!(typed(&seat.at("/".into()), &line).0, "{line}");
@@ -153,7 +154,7 @@ fn the_suggestions_work_from_a_proposal_to_its_landing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_suggestions_work_for_a_change_that_is_rejected_conflicts_or_is_withdrawn() {
     let mut follower = Follower::new(&[]);
     let [alice, bob] = follower.seats();
@@ -181,7 +182,7 @@ fn the_suggestions_work_for_a_change_that_is_rejected_conflicts_or_is_withdrawn(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_suggestions_work_for_charters_and_questions() {
     let mut follower = Follower::new(&["--check", "true", "--lines", "/src/"]);
     let [alice, bob] = follower.seats();

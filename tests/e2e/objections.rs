@@ -111,7 +111,7 @@ fn an_override_lands_a_rejected_change_that_has_lost_its_slot() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn nobody_overrules_a_holder_of_override_and_no_override_waives_a_check() {
     let rules = ["--objections", "--override", "carol", "--check", "true"];
     let team = Team::with_options(&FOUR[..3], &rules);
@@ -135,7 +135,7 @@ fn nobody_overrules_a_holder_of_override_and_no_override_waives_a_check() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_overruling_covers_no_later_finding_and_a_rejected_copy_stops_no_original() {
     let team = Team::with_options(&FOUR[..3], &["--objections", "--check", "true"]);
     let [alice, bob, carol] = [0, 1, 2].map(|n| &team.seats[n]);

@@ -162,7 +162,7 @@ fn an_objection_a_fix_and_the_landing_take_one_command() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_failed_check_shows_its_log_and_a_notice_calls_the_person() {
     let desk = Desk::under(&["--check", "echo 'no such recipe'; test ! -e broken"]);
     desk.author.commit("broken", "");
@@ -183,7 +183,7 @@ fn a_failed_check_shows_its_log_and_a_notice_calls_the_person() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_branch_with_other_work_stays_where_it_is() {
     let desk = Desk::new();
     desk.author.commit("one", "1");
@@ -203,7 +203,7 @@ fn a_branch_with_other_work_stays_where_it_is() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_amended_commit_replaces_its_change_and_other_work_does_not() {
     let desk = Desk::new();
     desk.author.commit("code", "one");
@@ -221,7 +221,7 @@ fn an_amended_commit_replaces_its_change_and_other_work_does_not() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn agents_in_worktrees_share_a_member_and_each_hears_of_its_own_commit() {
     let desk = Desk::new();
     let agents = ["a", "b", "c"].map(|name| {
@@ -255,7 +255,7 @@ fn agents_in_worktrees_share_a_member_and_each_hears_of_its_own_commit() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_branch_on_another_one_waits_for_it_and_follows_its_fix() {
     let desk = Desk::new();
     desk.author.commit("lower", "bug");
@@ -285,7 +285,7 @@ fn follow_hint(desk: &Desk, envelope: &Value) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_conflict_is_resolved_on_the_same_branch() {
     let desk = Desk::new();
     desk.author.commit("readme", "mine");
@@ -384,7 +384,7 @@ fn another_program_at_the_port_of_the_service_leads_to_start() {
 
 /// The system accepts connections for a process that is stopped, as for a listener that never reads.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_command_waits_long_for_a_frozen_service() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let commands: [&[&str]; 4] = [

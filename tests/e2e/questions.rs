@@ -36,7 +36,7 @@ fn the_question(seat: &Seat) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_answer_counts_once_it_is_decided_and_the_next_one_supersedes_it() {
     let team = asked();
     let [alice, bob] = team.seats.as_slice() else {
@@ -80,7 +80,7 @@ fn an_answer_counts_once_it_is_decided_and_the_next_one_supersedes_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn of_two_answers_at_most_one_is_decided() {
     let team = asked();
     team.patience("50ms");

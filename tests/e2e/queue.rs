@@ -22,7 +22,7 @@ pub fn files_on_main(team: &Team) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn proposals_on_different_files_all_land_and_are_reviewed_once() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -92,7 +92,7 @@ fn queued(team: &Team, [ours, theirs]: [&str; 2]) -> [String; 2] {
 
 /// GitLab, CVE-2024-0410: a merge conflict got a change past the owners of its code.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_of_the_same_file_goes_back_to_its_author() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -105,7 +105,7 @@ fn a_change_of_the_same_file_goes_back_to_its_author() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_withdrawn_proposal_is_not_renewed() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -127,7 +127,7 @@ fn a_withdrawn_proposal_is_not_renewed() {
 /// GitHub Enterprise Server, CVE-2026-131647: the resolution of a conflict brought in more than was
 /// reviewed.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_renewal_with_additional_content_is_refused() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");
@@ -239,7 +239,7 @@ fn the_queue_names_eight_conflicts_of_a_change_and_counts_the_others() {
 /// Git's merge stops where one side renames a directory and the other one adds a file to it. Both
 /// changes were approved, and they share no path.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_new_file_lands_although_its_directory_was_renamed() {
     let team = Team::with_seats(&FOUR, 4);
     team.patience("50ms");

@@ -47,7 +47,7 @@ fn on_server(team: &Team, name: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_annotated_tag_is_created_and_deleted_by_decision() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice: &Seat = &team.seats[0];
@@ -87,7 +87,7 @@ fn an_annotated_tag_is_created_and_deleted_by_decision() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn local_work_that_has_not_landed_is_reported_and_is_no_violation() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];

@@ -38,7 +38,7 @@ fn said(run: &Run) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_renamed_remote_keeps_its_entries_and_a_removed_one_does_not_count() {
     let team = Team::with_seats(&FOUR, 3);
     let bob = &team.seats[1];
@@ -117,7 +117,7 @@ fn a_remote_with_a_new_address_is_not_compared_with_the_old_server() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_remote_can_have_any_name_that_git_allows() {
     let team = Team::with_seats(&FOUR, 3);
     let bob = &team.seats[1];
@@ -152,7 +152,7 @@ fn publishing(proposal: &str) -> Vec<Vec<String>> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_command_that_publishes_fails_if_no_remote_is_chosen() {
     let team = Team::with_seats(&FOUR, 3);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -226,7 +226,7 @@ fn a_ledger_is_not_founded_where_it_cannot_be_pushed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_that_does_not_reach_the_fetched_remote_is_an_error() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = team.seats.as_slice() else {
@@ -267,7 +267,7 @@ fn a_push_that_does_not_reach_the_fetched_remote_is_an_error() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_fetch_that_lacks_a_lane_fails_and_keeps_the_other_lanes() {
     let team = Team::with_seats(&FOUR, 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -305,7 +305,7 @@ fn a_fetch_that_lacks_a_lane_fails_and_keeps_the_other_lanes() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn remote_tracking_branches_follow_as_git_fetch_would_move_them() {
     let team = Team::with_seats(&FOUR, 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {

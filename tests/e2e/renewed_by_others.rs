@@ -105,7 +105,7 @@ fn a_wrong_renewal_by_another_member_holds_nothing_up() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn before_format_3_only_the_author_renews() {
     let (team, left) = overtaken(&[]);
     team.patience("0");

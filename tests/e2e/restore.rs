@@ -31,7 +31,7 @@ fn copy(from: &Path, to: &Path) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_member_works_in_two_clones_at_once() {
     for same_machine in [true, false] {
         let team = Team::with_seats(&FOUR, 3);
@@ -87,7 +87,7 @@ fn a_member_works_in_two_clones_at_once() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_restored_clone_goes_on_from_the_sign_state() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = team.seats.as_slice() else {
@@ -129,7 +129,7 @@ fn a_restored_clone_goes_on_from_the_sign_state() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_whose_answer_was_lost_is_not_signed_again() {
     let team = Team::with_seats(&FOUR, 3);
     let [alice, bob, carol] = team.seats.as_slice() else {
@@ -202,7 +202,7 @@ fn a_push_whose_answer_was_lost_is_not_signed_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_tool_signs_nothing_while_entries_below_its_last_one_are_missing() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {

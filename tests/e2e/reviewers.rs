@@ -60,7 +60,7 @@ fn a_rejection_counts_against_approvers_only_if_the_author_gave_way_to_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_revert_is_found_by_its_files_or_by_its_words() {
     let team = Team::new(&FOUR);
     let alice = &team.seats[0];
@@ -85,7 +85,7 @@ fn a_revert_is_found_by_its_files_or_by_its_words() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_drawn_change_is_offered_to_the_member_that_did_not_review_it() {
     let team = Team::new(&FOUR);
     let [alice, bob, _, dave] = &team.seats[..] else {

@@ -201,7 +201,7 @@ fn a_stray_ignore_file_keeps_nothing_for_the_next_trial() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_trial_ends_while_a_process_outside_its_group_prints() {
     let team = Team::with_seats(&FOUR[..2], 1);
     let alice = &team.seats[0];

@@ -116,7 +116,7 @@ fn an_author_is_asked_for_her_own_approval_last() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_sync_that_ends_after_its_fetch_shows_no_value_without_its_votes() {
     let team = Team::with_seats(&FOUR, 4);
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -186,7 +186,7 @@ fn an_author_learns_once_that_main_is_red() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_batch_is_shown_as_the_carrier_of_its_parts() {
     let team = Team::with_options(&FOUR[..2], &["--check", "true"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -215,7 +215,7 @@ fn a_batch_is_shown_as_the_carrier_of_its_parts() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_timeout_holds_while_the_remote_is_silent() {
     let team = Team::with_seats(&FOUR, 1);
     let (alice, proposal) = (&team.seats[0], team.seats[0].propose("a"));
@@ -242,7 +242,7 @@ fn every_loop_outlasts_a_server_that_is_away() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refused_tag_holds_up_no_branch_in_any_command() {
     let commands: [&[&str]; 3] = [
         &["land"],

@@ -80,7 +80,7 @@ fn team() -> Team {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_vote_that_lost_the_race_to_another_sandbox_is_buried() {
     let team = team();
     team.patience("20ms");
@@ -110,7 +110,7 @@ fn a_vote_that_lost_the_race_to_another_sandbox_is_buried() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_vote_that_nobody_passed_is_published_by_the_next_command() {
     let team = team();
     let [alice, bob, dave] = team.seats.as_slice() else {
@@ -137,7 +137,7 @@ fn a_vote_that_nobody_passed_is_published_by_the_next_command() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn only_a_command_that_reaches_the_home_remote_votes() {
     let team = team();
     let [alice, bob, dave] = team.seats.as_slice() else {

@@ -31,7 +31,7 @@ fn decided(team: &Team, proposals: &[String; 2]) -> (usize, Value) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_against_two_is_decided_in_a_later_round() {
     let team = Team::new(&FOUR);
     team.patience("50ms");
@@ -51,7 +51,7 @@ fn two_against_two_is_decided_in_a_later_round() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_silent_member_stops_nobody() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("20ms");
@@ -66,7 +66,7 @@ fn a_silent_member_stops_nobody() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_liar_and_an_entry_that_arrives_late_change_nothing() {
     let team = Team::with_seats(&FOUR, 3);
     team.patience("20ms");
@@ -152,7 +152,7 @@ fn charter_without(team: &Team, leave_out: &str, add: &str) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_charter_changes_while_a_slot_is_open() {
     let mut team = Team::new(&FOUR);
     team.patience("20ms");
@@ -231,7 +231,7 @@ fn the_charter_changes_while_a_slot_is_open() {
 /// Dave's own vote decides the charter that removes him. His command dies before anybody gets the
 /// vote. His tool must still publish it, although he is no longer a member.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_member_that_votes_for_its_own_removal_publishes_that_vote() {
     let team = Team::new(&FOUR);
     team.patience("3600");

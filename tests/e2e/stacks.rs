@@ -102,7 +102,7 @@ fn a_stack_of_three_lands_as_three_commits_under_linear_history() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_stack_of_three_lands_with_merges_in_every_format() {
     for format in ["1", "2", "3"] {
         three_changes_need_one_proposal_and_one_review_each(&["--format", format]);

@@ -142,7 +142,7 @@ fn the_whole_story_over_a_path() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_whole_story_over_a_daemon() {
     let world = World::new();
     let daemon = Daemon::new(&world);
@@ -249,7 +249,7 @@ fn errors_of_identity(team: &Team, proposal: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_proposal_shows_each_state_from_open_to_superseded() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let [alice, bob, carol, _] = team.seats.as_slice() else {

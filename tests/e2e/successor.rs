@@ -55,7 +55,7 @@ fn ok(seat: &Seat, args: &[String]) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_members_of_four_go_on_with_a_new_ledger() {
     let (team, first) = team();
     let [alice, bob, ..] = team.seats.as_slice() else {
@@ -112,7 +112,7 @@ fn two_members_of_four_go_on_with_a_new_ledger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_succession_can_be_undone_until_the_new_ledger_has_a_decision() {
     let (team, _) = team();
     let alice = &team.seats[0];
@@ -127,7 +127,7 @@ fn a_succession_can_be_undone_until_the_new_ledger_has_a_decision() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_successor_is_founded_while_a_quorum_remains() {
     let (team, _) = team();
     let alice = &team.seats[0];
@@ -137,7 +137,7 @@ fn no_successor_is_founded_while_a_quorum_remains() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_member_refuses_a_successor_that_lacks_a_known_decision() {
     let (team, _) = team();
     let [alice, bob, carol, dave] = team.seats.as_slice() else {
@@ -159,7 +159,7 @@ fn a_member_refuses_a_successor_that_lacks_a_known_decision() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_repository_follows_only_one_of_two_successors() {
     let (team, _) = team();
     let [alice, bob, ..] = team.seats.as_slice() else {

@@ -234,7 +234,7 @@ fn at<'a>(found: &'a Value, place: &str) -> &'a Value {
 
 /// A clone has a branch of its own, and it knows the one of the server.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn verify_tells_a_local_branch_from_the_one_of_the_server() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 3);
     let alice = &team.seats[0];
@@ -282,7 +282,7 @@ fn verify_tells_a_local_branch_from_the_one_of_the_server() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn verify_names_a_ref_that_no_decision_backs() {
     let team = Team::with_seats(&["alice", "bob", "carol", "dave"], 3);
     let [alice, bob, _] = team.seats.as_slice() else {
@@ -434,7 +434,7 @@ fn stock(world: &World, tool: &str) -> Command {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn keys_with_a_passphrase_and_keys_in_an_agent_can_sign() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let (world, bob) = (&team.world, &team.seats[1]);

@@ -45,7 +45,7 @@ fn times_out(seat: &Seat, command: &str, args: &[&str]) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_silent_remote_ends_a_listing_and_a_fetch_and_leaves_no_process() {
     let team = Team::with_seats(&FOUR, 2);
     let bob = &team.seats[1];
@@ -58,7 +58,7 @@ fn a_silent_remote_ends_a_listing_and_a_fetch_and_leaves_no_process() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_that_is_cut_off_before_or_after_it_arrives_is_completed_later() {
     for hook in ["pre-receive", "post-receive"] {
         let team = Team::with_seats(&FOUR, 3);
@@ -79,7 +79,7 @@ fn a_push_that_is_cut_off_before_or_after_it_arrives_is_completed_later() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_slow_fetch_takes_longer_than_the_timeout() {
     let team = Team::with_seats(&FOUR, 2);
     let [alice, bob] = team.seats.as_slice() else {
@@ -98,11 +98,7 @@ test -s "$HOME/piece"; do cat "$HOME/piece"; sleep 0.1; done"#;
 }
 
 #[test]
-#[cfg_attr(not(has_script), ignore = "script is not installed")]
-#[cfg_attr(
-    all(has_script, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs script"]
 fn a_person_may_type_a_passphrase_for_longer_than_the_timeout() {
     let team = Team::with_seats(&FOUR, 1);
     let alice = &team.seats[0];

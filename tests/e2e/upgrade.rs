@@ -279,7 +279,7 @@ fn a_gate_that_cannot_read_the_genesis_is_named_as_the_cause() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn members_that_missed_both_upgrades_go_on_and_stop_older_programs() {
     let team = Team::of_version_1(&["alice", "bob", "carol"]);
     let (alice, carol) = (&team.seats[0], &team.seats[2]);

@@ -40,7 +40,7 @@ fn a_proposal_is_made_anew_after_a_withdrawal_and_under_another_title() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_rewrite_lands_although_it_leaves_commits_behind() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let alice = &team.seats[0];
@@ -59,7 +59,7 @@ fn a_rewrite_lands_although_it_leaves_commits_behind() {
 /// Somebody moves main by force before a decision has landed. Then the decision can never land, and
 /// the next proposal starts from where main is.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_proposal_does_not_build_on_a_decision_that_can_never_land() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let alice = &team.seats[0];
@@ -91,7 +91,7 @@ fn a_proposal_does_not_build_on_a_decision_that_can_never_land() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_undecided_move_is_ratified_only_if_the_proposal_asks_for_it() {
     let team = Team::with_seats(&["alice", "bob"], 2);
     let [alice, bob] = team.seats.as_slice() else {

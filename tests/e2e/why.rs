@@ -33,7 +33,7 @@ fn start(seat: &Seat) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_line_leads_to_the_decision_that_let_its_commit_in() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let (alice, bob) = (&team.seats[0], &team.seats[1]);
@@ -105,7 +105,7 @@ fn a_line_leads_to_the_decision_that_let_its_commit_in() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn why_reports_that_no_decision_covers_a_line() {
     let team = Team::new(&["alice", "bob", "carol", "dave"]);
     let alice = &team.seats[0];

@@ -7,7 +7,7 @@ const WRITERS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const ENTRIES: usize = 25;
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn eight_processes_push_two_hundred_entries_and_none_is_retried() {
     let team = Team::new(&WRITERS);
     let proposal = team.seats[0].ok(&["propose", "-m", "x", "--delete", "--no-approve"]);
@@ -52,7 +52,7 @@ fn tried(team: &Team) -> usize {
 
 /// Processes of one member on one machine take turns, in one clone or in two.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_processes_of_one_clone_cannot_harm_the_lane() {
     let team = Team::with_seats(&["alice", "bob"], 1);
     let alice = &team.seats[0];

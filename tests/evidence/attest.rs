@@ -128,7 +128,7 @@ fn what_happened_long_ago_rules_out_no_level() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_auditor_signs_decided_values_only_and_never_with_the_key_of_a_member() {
     let team = Team::with_seats(&MEMBERS, 3);
     let alice = &team.seats[0];

@@ -153,7 +153,7 @@ fn differences(found: &Value) -> Value {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_new_clone_learns_from_a_checkpoint_what_the_server_hides() {
     let (team, _) = decided_and_seen();
     let same = newcomer(&team).ok(&["compare", "../seen.json"]);
@@ -190,7 +190,7 @@ fn a_new_clone_learns_from_a_checkpoint_what_the_server_hides() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_new_clone_learns_from_a_checkpoint_that_main_was_moved_back() {
     let (team, proposal) = decided_and_seen();
     let main = "refs/heads/main";

@@ -50,10 +50,7 @@ fn seal(directory: &Path, name: &str) {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_openssl, has_time)),
-    ignore = "takes long, and needs OpenSSL 3 and Python 3: GIT_QUORUM_REQUIRE=long,evidence"
-)]
+#[ignore = "takes long, and needs OpenSSL 3 and Python 3"]
 fn a_reader_checks_a_directory_without_git_quorum_and_notices_each_change() {
     let team = decided();
     let alice = &team.seats[0];
@@ -180,7 +177,7 @@ fn the_same_clone_makes_the_same_directory_however_it_stores_its_objects() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_imported_bundle_gives_the_verdict_of_the_clone() {
     let team = Team::with_seats(&MEMBERS, 3);
     team.decide("one");

@@ -548,10 +548,7 @@ fn run(seat: &Seat, command: &str, ledger: &str) -> Run {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_openssl, has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long,evidence"
-)]
+#[ignore = "takes long"]
 fn every_tampering_is_found_and_named() {
     let replayed = replayed();
     let honest = Honest::of(&replayed);

@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::session::{Block, Step, blocks, empty_folder, page, run_steps};
+use crate::session::{Block, Step, blocks, page, run_steps};
+use crate::test_dir::TestDir;
 
 const PAGE: &str = "docs/reference/troubleshooting.md";
 
@@ -97,11 +98,11 @@ fn steps(section: Section) -> Vec<Step> {
 fn run(sections: Vec<Section>) {
     let mut all = vec![own_step(&script("set-up"))];
     all.extend(sections.into_iter().flat_map(steps));
-    run_steps(empty_folder().path(), &all);
+    run_steps(TestDir::new().path(), &all);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_failure_occurs_and_is_resolved_as_its_page_says() {
     // No section needs another one, so two shells share the work.
     let mut halves = [Vec::new(), Vec::new()];

@@ -102,7 +102,7 @@ fn put(path: &Path, content: Option<Vec<u8>>) {
 
 /// Git shows replacements of an entry and of the decided commit. The program ignores them.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn replacements_show_no_other_ledger() {
     let site = Site::new();
     let seat = site.copy("replaced");
@@ -119,7 +119,7 @@ fn replacements_show_no_other_ledger() {
 
 /// A graft that removes every parent, and a commit-graph that does the same.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn grafts_and_commit_graphs_show_no_other_history() {
     let site = Site::new();
     let count = |seat: &Seat| seat.git(&["rev-list", "--count", "origin/main"]);
@@ -172,7 +172,7 @@ fn forget_parents(graph: &mut [u8], id_bytes: usize) {
 /// Variables that lead Git to other objects, replacements or grafts. If a variable names another
 /// repository, the program follows it, as git does, and says nothing about this one.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_variable_shows_another_ledger() {
     let site = Site::new();
     let seat = site.copy("varied");
@@ -217,7 +217,7 @@ fn no_variable_shows_another_ledger() {
 
 /// The file of an entry contains another entry or nothing, or is missing.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_entry_that_does_not_match_its_object_id_is_not_read() {
     let site = Site::new();
     let entries = site.entries();
@@ -244,7 +244,7 @@ fn an_entry_that_does_not_match_its_object_id_is_not_read() {
 /// The file in the decided commit has other content, or is missing. So only the name of the commit
 /// matches the decision.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn decided_content_that_does_not_match_its_object_id_is_not_certified() {
     let site = Site::new();
     let blob = site.team.seats[0].git(&["rev-parse", "origin/main:one"]);
@@ -267,7 +267,7 @@ fn decided_content_that_does_not_match_its_object_id_is_not_certified() {
 
 /// Objects in an alternate count as present. Without the alternate, nothing is certified.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn objects_in_an_alternate_count_while_it_exists() {
     let site = Site::new();
     let seat = site.copy("borrowing");
@@ -288,7 +288,7 @@ fn objects_in_an_alternate_count_while_it_exists() {
 
 /// A shallow clone, and a partial clone that leaves objects with its remote.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_shallow_or_partial_clone_certifies_nothing() {
     let site = Site::new();
     let url = format!("file://{}", site.team.server.display());
@@ -310,7 +310,7 @@ fn a_shallow_or_partial_clone_certifies_nothing() {
 /// A second ledger beside the first one, with the same names of members. A clone without a pin must
 /// ask which ledger is meant.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_second_ledger_is_never_taken_for_the_first() {
     let site = Site::new();
     let (world, server) = (&site.team.world, &site.team.server);

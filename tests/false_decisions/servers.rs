@@ -47,7 +47,7 @@ fn hide(team: &Team, hidden: EntryId) {
 /// clone that saw the decision keeps it. A clone that did not sees that no decision backs main. The
 /// next member that syncs restores the entries.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_server_that_hides_votes_takes_no_decision_from_a_clone_that_saw_them() {
     let (team, proposal) = decided();
     let decision = team
@@ -84,7 +84,7 @@ fn a_server_that_hides_votes_takes_no_decision_from_a_clone_that_saw_them() {
 /// Dave's lane held an approval. The server removes it, and Dave grows another branch. A clone
 /// that saw the approval keeps both branches, and no decision is in doubt.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_clone_keeps_both_branches_of_a_lane_that_a_server_replaced() {
     let (team, proposal) = decided();
     let (world, server) = (&team.world, &team.server);
@@ -126,7 +126,7 @@ fn a_clone_keeps_both_branches_of_a_lane_that_a_server_replaced() {
 /// The server hides the charter change. A new clone believes that the old charter is in force, and
 /// sees that later decisions are not backed.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_server_that_hides_a_charter_change_backs_no_later_decision() {
     let (team, _) = decided();
     let lanes = team.ledger_ref("lane/");
@@ -254,7 +254,7 @@ fn a_decision_that_does_not_match_its_commits_is_reported() {
 /// Every value of main was decided. So only a clone that saw the later decision can notice the move
 /// back.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_clone_that_saw_a_later_decision_notices_that_main_was_moved_back() {
     let (team, one) = decided();
     let server = |args: &[&str]| team.world.git(&team.server, args);

@@ -1,33 +1,26 @@
 //! Makes and checks a proof of every fault of every scene, from repositories that store objects in
 //! different ways.
 
-use std::path::Path;
 use std::process::Command;
 
 use git_quorum::audit::proof::{Proof, ProofError, check, prove};
 use git_quorum::id::{EntryId, ObjectFormat, Oid};
 use git_quorum::repo::{Environment, Objects, Repo};
-use tempfile::TempDir;
 
 use crate::faults::kinds::broken_scenes;
 use crate::lab::*;
+use crate::test_dir::TestDir;
 
 /// A bare repository that holds the entries of a ledger.
 pub struct Shelf {
-    _dir: TempDir,
+    _dir: TestDir,
     pub repo: Repo,
     pub objects: Objects,
 }
 
 impl Shelf {
     pub fn of(labs: &[&Lab]) -> Shelf {
-        let memory = Path::new("/dev/shm");
-        let parent = if memory.is_dir() {
-            memory.to_owned()
-        } else {
-            std::env::temp_dir()
-        };
-        let dir = TempDir::with_prefix_in("git-quorum-proof-", parent).unwrap();
+        let dir = TestDir::new();
         let mut env = Environment::scrubbed(std::env::vars_os());
         std::fs::write(dir.path().join("gitconfig"), "").unwrap();
         env.set("GIT_CONFIG_GLOBAL", dir.path().join("gitconfig"));
@@ -106,7 +99,7 @@ fn every_fault_of_every_scene_is_proved_to_a_stranger() {
 
 /// A long history needs neither a deep stack nor much time.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_fault_after_a_long_history_can_be_proved() {
     let mut lab = Lab::new(&["a", "b", "c", "d"]);
     let p = lab.say("a", vec![propose(lab.ledger, 1)]);

@@ -418,7 +418,7 @@ impl Game {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_honest_member_is_never_accused_whatever_the_others_do() {
     let first = cases("FAULTS_SEED", 0);
     let (mut votes, mut released, mut kept, mut guilty) = (0, 0, BTreeMap::new(), BTreeMap::new());
@@ -476,7 +476,7 @@ fn an_honest_member_is_never_accused_whatever_the_others_do() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_member_that_leaves_one_of_its_duties_undone_is_accused_soon() {
     for care in [Care::DoesNotAsk, Care::Forgets, Care::PrevotesLate] {
         let accused = (0..40).find(|seed| game(*seed, care).accuses_honest());

@@ -88,7 +88,7 @@ fn proved(team: &Team) -> (String, Seat) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_key_that_signs_on_two_machines_is_found_and_proved_to_a_stranger() {
     let team = lied();
     let bob = &team.seats[1];
@@ -160,7 +160,7 @@ fn a_key_that_signs_on_two_machines_is_found_and_proved_to_a_stranger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_proof_needs_a_pin_and_a_file_that_was_not_there() {
     let team = lied();
     let (ledger, stranger) = proved(&team);
@@ -482,7 +482,7 @@ const PLACES: [&str; 3] = [
 ];
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_page_checks_a_proof_by_hand_with_stock_tools() {
     let team = lied();
     let (ledger, stranger) = proved(&team);
@@ -563,7 +563,7 @@ fn content_of(world: &World, server: &Path, commit: &str) -> String {
 /// Files that strangers made against alice. She did not sign their votes, or her votes are no
 /// fault. So the commands on the page must not convict her.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_check_by_hand_convicts_nobody_for_files_of_strangers() {
     let team = Team::with_seats(&FOUR, 3);
     let (world, server) = (&team.world, &team.server);

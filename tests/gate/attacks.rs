@@ -203,7 +203,7 @@ fn a_shallow_clone_pushes_what_the_server_can_complete() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn worktrees_of_the_server_do_not_get_past_the_gate() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");
@@ -270,13 +270,13 @@ fn objects_of_an_alternate_count_as_present() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_gate_holds_on_a_server_with_sha256() {
     hold_in(Formats::SHA256_FILES);
 }
 
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn the_gate_holds_on_a_server_with_reftable() {
     hold_in(Formats::SHA1_REFTABLE);
     hold_in(Formats::SHA256_REFTABLE);

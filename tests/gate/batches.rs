@@ -166,7 +166,7 @@ const FALSE_BATCH: &str = "the proposals that it carries is not what its commits
 /// GitHub's merge queue, 23 April 2026: groups of two or more were merged on a wrong base, which
 /// reverted earlier work.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_batch_with_other_commits_than_the_rules_determine_is_refused() {
     let mut waiting = Waiting::new();
     let last = waiting.last_merge(&waiting.parts);
@@ -192,7 +192,7 @@ fn a_batch_with_other_commits_than_the_rules_determine_is_refused() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_renewal_with_another_commit_than_the_rules_determine_is_refused() {
     let mut waiting = Waiting::new();
     // A batch begins with the renewal of its first part.
@@ -243,7 +243,7 @@ fn a_reverted_change_does_not_return_with_another_proposal() {
 
 /// Two members edit one file at different places. Git merges both edits without a conflict.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_edit_is_not_merged_into_a_file_that_changed_since() {
     let lines = "1\n2\n3\n4\n5\n6\n7\n8\n9\n";
     let mut site = Site::bare(crate::lab::charter(&FOUR), &[]);

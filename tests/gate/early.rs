@@ -30,7 +30,7 @@ fn large(site: &Site, parent: Oid) -> Oid {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refused_push_leaves_the_server_as_it_was_to_the_last_byte() {
     let (mut site, first) = Site::new();
     let genesis = site.lab.ledger;
@@ -80,7 +80,7 @@ fn a_refused_push_leaves_the_server_as_it_was_to_the_last_byte() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_pre_receive_the_gate_refuses_the_same_pushes() {
     let (mut site, first) = Site::new();
     site.git(

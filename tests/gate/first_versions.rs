@@ -20,7 +20,7 @@ fn push_waiting(site: &mut Site, first: Oid) -> (EntryId, Oid) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_first_version_has_its_ref_as_long_as_it_can_be_renewed() {
     let (mut site, first) = site();
     let (waiting, _) = push_waiting(&mut site, first);

@@ -191,7 +191,7 @@ fn a_bare_server_whose_settings_do_not_say_so_has_no_branch_in_use() {
 
 /// Git 2.54 and newer run such hooks. The status 129 is also that of a wrong option.
 #[test]
-#[cfg_attr(not(has_newer_git), ignore = "GIT_QUORUM_NEWER_GIT names no newer git")]
+#[ignore = "needs a newer Git in GIT_QUORUM_NEWER_GIT"]
 fn an_update_hook_in_the_settings_refuses_with_any_status() {
     let (mut site, first) = Site::in_formats(charter(&FOUR), Formats::SHA1_REFTABLE);
     site.set("hook.strict.event", "update");

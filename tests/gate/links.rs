@@ -3,7 +3,7 @@
 use git_quorum::charter::Charter;
 use git_quorum::id::Oid;
 
-use crate::formats::{Formats, RefFormat};
+use crate::formats::Formats;
 use crate::lab::*;
 use crate::server::*;
 
@@ -40,7 +40,7 @@ fn refused_everywhere(site: &mut Site, name: &str, to: Oid, code: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_to_a_symbolic_ref_that_leads_to_a_guarded_ref_is_refused() {
     let charter = protecting(&[MAIN, "refs/heads/release/*"]);
     let (mut site, first) = Site::with(charter, &[]);
@@ -108,10 +108,7 @@ fn a_push_to_a_symbolic_ref_that_leads_to_a_guarded_ref_is_refused() {
 #[cfg(unix)]
 fn a_link_of_the_file_system_does_not_get_past_the_gate() {
     use std::os::unix::fs::symlink;
-    let formats = Formats {
-        refs: RefFormat::Files,
-        ..Formats::chosen()
-    };
+    let formats = Formats::chosen().with_files();
     let (mut site, first) = Site::in_formats(charter(&FOUR), formats);
     let second = site.commit(&[first], "second");
     let refs = site.server().join("refs");
@@ -194,7 +191,7 @@ fn shown_through(charter: Charter, options: &[&str]) -> (Site, Oid) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn neither_a_symbolic_ref_at_a_protected_name_nor_its_target_moves() {
     let (mut site, first) = shown_through(protecting(&[MAIN, "refs/heads/release/*"]), &[]);
     let second = site.commit(&[first], "second");

@@ -109,7 +109,7 @@ fn push_all(site: &mut Site, specs: &[String]) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn votes_that_many_members_push_at_once_all_arrive_and_decide() {
     let (names, charter) = crowd(12);
     let (mut site, first) = Site::with(charter, &["--auto-land"]);
@@ -149,7 +149,7 @@ fn votes_that_many_members_push_at_once_all_arrive_and_decide() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_entry_cites_at_most_as_many_others_as_the_limit_allows() {
     let (mut site, _) = Site::new();
     let ledger = site.lab.ledger;
@@ -342,7 +342,7 @@ fn chatter(site: &mut Site, member: &str, about: EntryId, count: usize) -> Vec<E
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_over_the_limit_is_refused_and_can_be_split() {
     let (mut site, first) = Site::new();
     let (p, specs) = proposing(&mut site, first);
@@ -386,7 +386,7 @@ fn a_push_over_the_limit_is_refused_and_can_be_split() {
 /// A few bytes can need much memory: entries that join many forks, each a different set. The gate
 /// counts the memory that such entries need.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn entries_that_join_many_forks_count_with_the_memory_they_need() {
     let (mut site, _) = Site::new();
     let ledger = site.lab.ledger;
@@ -447,7 +447,7 @@ fn entries_that_join_many_forks_count_with_the_memory_they_need() {
 /// The gate judges a large push before it takes the lock. Under the lock it judges only what others
 /// have pushed meanwhile. It stores the result, so the next push reads none of these entries.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_large_push_is_judged_once() {
     let (mut site, first) = Site::new();
     let (p, specs) = proposing(&mut site, first);
@@ -507,7 +507,7 @@ fn a_large_push_is_judged_once() {
 /// If others have pushed many entries meanwhile, the push releases the lock and starts again. So
 /// nobody waits while the gate judges these entries.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_gate_judges_few_new_entries_under_the_lock_and_restarts_for_many() {
     let (mut site, first) = Site::new();
     let (p, specs) = proposing(&mut site, first);
@@ -537,7 +537,7 @@ fn the_gate_judges_few_new_entries_under_the_lock_and_restarts_for_many() {
 /// A member pushes its lane as many forks, each with votes. The gate accepts them, and the others
 /// can still vote.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_lane_can_be_pushed_in_pieces() {
     let (mut site, first) = Site::new();
     let (p, specs) = proposing(&mut site, first);
@@ -591,7 +591,7 @@ fn processes(site: &Site, args: &[&str]) -> (usize, serde_json::Value) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_thousand_open_proposals_cost_commands_no_more_processes_than_one() {
     let (mut site, first) = Site::new();
     let (p, mut specs) = proposing(&mut site, first);
@@ -648,7 +648,7 @@ fn a_thousand_open_proposals_cost_commands_no_more_processes_than_one() {
 
 /// A push of a few kilobytes can contain a file of any size.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_gate_never_holds_a_whole_large_file_in_memory() {
     const SIZE: usize = 160 << 20;
     let (mut site, first) = Site::new();

@@ -38,7 +38,7 @@ fn check_old_value(site: &mut Site, beside: &[Command<'_>], new: Oid, name: &str
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_push_that_expects_another_old_value_is_stale() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

@@ -237,7 +237,7 @@ fn reverted_lines_do_not_return_on_old_approvals() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn unlisted_binary_and_large_files_are_not_merged() {
     let large = "x".repeat(FILE_BYTES + 1 - FIVE_LINES);
     for (path, tail) in [("/other", ""), ("/file", "\0"), ("/file", &large)] {
@@ -288,7 +288,7 @@ fn a_merge_has_the_mode_of_the_one_side_that_changed_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_largest_file_merges_unless_its_versions_exceed_the_total() {
     let tail = "x".repeat(FILE_BYTES - FIVE_LINES);
     let mut few = Shared::with("/file", &tail, &["abCde"], &["Abcde"]);

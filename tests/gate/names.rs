@@ -25,7 +25,7 @@ fn refused_everywhere(site: &mut Site, name: &str, to: Oid, code: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn names_that_fold_to_a_guarded_name_are_refused() {
     let (mut site, first) = Site::with(
         protecting(&[MAIN, "refs/heads/release/*", "refs/heads/é", "refs/tags/v*"]),
@@ -100,7 +100,7 @@ fn invalid_utf_8_is_ignored_when_names_are_compared() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn replace_refs_and_refs_of_namespaces_are_refused() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");
@@ -142,7 +142,7 @@ fn replace_refs_and_refs_of_namespaces_are_refused() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn names_that_git_takes_for_guarded_ones_are_refused() {
     let patterns = [MAIN, "refs/heads/release/*", "refs/tags/v1"];
     let (mut site, first) = Site::with(protecting(&patterns), &[]);
@@ -292,7 +292,7 @@ fn a_ref_that_a_push_names_twice_is_refused() {
 /// GitHub Enterprise Server, CVE-2026-103620: the default branch was replaced through another
 /// interface. Here a push to `HEAD` would do that.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn malformed_ref_names_in_a_push_move_nothing() {
     let (mut site, first) = Site::new();
     let second = site.commit(&[first], "second");

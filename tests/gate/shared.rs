@@ -23,7 +23,7 @@ fn push_as(site: &mut Site, user: u32, specs: &[&str]) -> Output {
 
 #[test]
 #[cfg_attr(not(has_root), ignore = "only root can act as two users")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn every_user_of_a_shared_repository_can_push() {
     for value in ["group", "0660"] {
         let (mut site, first) = Site::new();

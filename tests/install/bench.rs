@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use serde_json::Value;
 
-use crate::needs::newer_git;
+use crate::needs::newer_git_if_named;
 use crate::world::{Run, Seat, Team};
 
 /// A clone, its Git, and a file in which hooks record that they ran.
@@ -43,10 +43,12 @@ impl Bench {
     /// its settings, also returns one with the newer Git in `GIT_QUORUM_NEWER_GIT`.
     pub fn all() -> Vec<Bench> {
         let here = Bench::new();
-        if here.has_config_hooks || !cfg!(has_newer_git) {
+        if here.has_config_hooks {
             return vec![here];
         }
-        let directory = newer_git();
+        let Some(directory) = newer_git_if_named() else {
+            return vec![here];
+        };
         let newer = Bench::on(&format!("{directory}:{}", std::env::var("PATH").unwrap()));
         assert!(newer.has_config_hooks, "{directory}");
         vec![newer, here]

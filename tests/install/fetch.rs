@@ -89,7 +89,7 @@ fn a_fetch_from_a_remote_without_a_ledger_and_a_pull_work_as_before() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_remote_can_be_renamed_and_removed() {
     for bench in Bench::all() {
         let before = bench.tree();

@@ -23,9 +23,9 @@ fn folder() -> PathBuf {
 }
 
 /// Runs a test with a manager, once for each Git.
-fn with(manager: Manager, test: fn(&Bench, Set)) {
+fn with(benches: Vec<Bench>, manager: Manager, test: fn(&Bench, Set)) {
     let folder = folder();
-    for bench in Bench::all() {
+    for bench in benches {
         let set = Set {
             manager,
             folder: folder.clone(),
@@ -224,9 +224,6 @@ fn between(bench: &Bench, set: Set) {
 /// Here a hook is a link. With an older Git, `install` then uses a hook directory of its own, and
 /// the manager writes its hooks into that directory.
 fn into_ours(bench: &Bench, set: Set) {
-    if bench.has_config_hooks {
-        return;
-    }
     bench.put("scripts/hook", "#!/bin/sh\n", 0o755);
     bench.link("../../scripts/hook", ".git/hooks/reference-transaction");
     let nothing = tree(bench);
@@ -250,26 +247,31 @@ fn into_ours(bench: &Bench, set: Set) {
 }
 
 macro_rules! tests {
-    ($($name:ident: $manager:ident, $test:ident;)*) => {
+    ($benches:expr; $($name:ident: $manager:ident, $test:ident;)*) => {
         $(#[test]
-        #[cfg_attr(not(has_managers), ignore = "GIT_QUORUM_MANAGERS names no folder")]
-        fn $name() { with($manager, $test); })*
+        #[ignore = "needs hook managers in GIT_QUORUM_MANAGERS"]
+        fn $name() { with($benches, $manager, $test); })*
     };
 }
 
 tests! {
+    Bench::all();
     husky_before_us: Husky, before;
     husky_after_us: Husky, after;
     husky_after_us_and_a_plain_hook: Husky, between;
     lefthook_before_us: Lefthook, before;
     lefthook_after_us: Lefthook, after;
     lefthook_after_us_and_a_plain_hook: Lefthook, between;
-    lefthook_into_our_directory: Lefthook, into_ours;
     pre_commit_before_us: PreCommit, before;
     pre_commit_after_us: PreCommit, after;
     pre_commit_after_us_and_a_plain_hook: PreCommit, between;
     prek_before_us: Prek, before;
     prek_after_us: Prek, after;
     prek_after_us_and_a_plain_hook: Prek, between;
+}
+
+tests! {
+    vec![Bench::older()];
+    lefthook_into_our_directory: Lefthook, into_ours;
     prek_into_our_directory: Prek, into_ours;
 }

@@ -20,7 +20,7 @@ fn check(bench: &Bench, runs: &[&str]) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_tracked_hooks_directory_stays_unchanged_and_its_hooks_still_run() {
     for bench in Bench::all() {
         for event in ["pre-commit", "pre-push", "post-commit"] {
@@ -58,7 +58,7 @@ fn hooks_in_a_users_own_directory_still_run() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_hooks_path_that_changes_later_is_followed() {
     for bench in Bench::all() {
         bench.hook(".one/pre-push", "one");
@@ -153,7 +153,7 @@ fn hooks_that_change_git_by_existing_are_installed_only_beside_existing_ones() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn linked_worktrees_are_gated_too() {
     for mut bench in Bench::all() {
         let (main, linked) = (bench.dir.clone(), bench.path("linked"));

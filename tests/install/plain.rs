@@ -61,7 +61,7 @@ fn check(bench: &Bench, runs: &[&str]) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn existing_hooks_run_with_their_own_names_arguments_and_input() {
     for bench in Bench::all() {
         let sees_itself = |shell: &str| {
@@ -83,7 +83,7 @@ fn existing_hooks_run_with_their_own_names_arguments_and_input() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn links_programs_and_scripts_in_other_languages_run_where_they_are() {
     for bench in Bench::all() {
         bench.put(
@@ -166,7 +166,7 @@ fn paths_with_spaces_and_quotes_work() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_interrupted_installation_can_be_completed_or_removed() {
     for bench in Bench::all() {
         bench.hook(".git/hooks/pre-push", "plain");
@@ -257,7 +257,7 @@ fn settings_that_keep_git_from_running_our_hooks_are_reported_and_nothing_is_ins
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn missing_hooks_are_noticed_and_installed_again() {
     for bench in Bench::all() {
         assert_eq!(bench.note(), None);
@@ -302,10 +302,7 @@ fn an_installation_without_a_ledger_or_a_working_tree_is_refused() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_older_git, has_newer_git)),
-    ignore = "it needs an older git on PATH and a newer one in GIT_QUORUM_NEWER_GIT"
-)]
+#[ignore = "needs an older Git on PATH, and a newer one in GIT_QUORUM_NEWER_GIT"]
 fn an_installation_under_another_git_replaces_the_earlier_one() {
     let (bench, newer) = (Bench::older(), newer_git());
     bench.hook(".git/hooks/pre-push", "plain");

@@ -69,7 +69,7 @@ fn after(first: &[Vec<Vote>], setup: Setup) -> Setup {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_promise_breaks_while_all_rules_hold() {
     for rivals in [2, 3] {
         holds(
@@ -229,7 +229,7 @@ fn a_false_certificate_exists_if_the_signed_statement_lacks_the_round() {
 /// States with the same folded key must let the same votes count. Only then may the larger searches
 /// fold.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn states_with_the_same_folded_key_allow_the_same_votes() {
     let rounds = |long_form| if long() { long_form } else { 2 };
     for (way, rounds) in [(Way::Eager, rounds(4)), (Way::Steps, rounds(3))] {
@@ -259,28 +259,10 @@ const LONG: [(usize, usize, usize, usize, Way, bool); 10] = [
     (7, 2, 3, 3, Way::Eager, true),
 ];
 
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn larger_searches_find_no_violation() {
-    for (n, liars, rivals, rounds, way, folded) in LONG {
-        let folds = if folded { ", folded" } else { "" };
-        let what =
-            format!("n = {n}, {liars} liar(s), {rivals} rivals, {rounds} rounds, {way:?}{folds}");
-        holds(
-            &what,
-            &Setup {
-                way,
-                folded,
-                ..eager(n, liars, rivals, rounds)
-            },
-        );
-    }
-}
-
 /// Objections are duties, so a vote for a rival with an objection counts. An override lets votes
 /// count without approvals. Neither may give a slot a second decision.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn objections_and_override_do_not_break_agreement() {
     for n in [1, 2, 3, 4, 7] {
         let rounds = if long() { 3 } else { 1 + usize::from(n < 7) };
@@ -293,6 +275,29 @@ fn objections_and_override_do_not_break_agreement() {
         holds(&format!("version 3, n = {n}"), &setup);
         if rounds > 1 {
             breaks(Mutation::Lock, &setup, Violation::TwoDecisions);
+        }
+    }
+}
+
+mod on_demand {
+    use super::*;
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn larger_searches_find_no_violation() {
+        for (n, liars, rivals, rounds, way, folded) in LONG {
+            let folds = if folded { ", folded" } else { "" };
+            let what = format!(
+                "n = {n}, {liars} liar(s), {rivals} rivals, {rounds} rounds, {way:?}{folds}"
+            );
+            holds(
+                &what,
+                &Setup {
+                    way,
+                    folded,
+                    ..eager(n, liars, rivals, rounds)
+                },
+            );
         }
     }
 }

@@ -567,7 +567,7 @@ fn a_proposal_enters_the_ref_once_and_only_with_its_approvals() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_proposal_that_was_reverted_does_not_come_back() {
     for approvers in [ALL, TOO_FEW] {
         holds(Change::Never, approvers, if long() { 4 } else { 3 });
@@ -575,7 +575,7 @@ fn a_proposal_that_was_reverted_does_not_come_back() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_new_charter_stops_exactly_the_proposals_that_it_does_not_accept() {
     for change in [Change::Members, Change::Stricter] {
         for approvers in [ALL, JUST_ENOUGH] {
@@ -596,28 +596,28 @@ fn without_conditions_for_renewals_a_proposal_enters_the_ref_twice() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_conditions_for_batches_a_proposal_enters_the_ref_twice() {
     let _active = Mutation::Carrying.activate();
     breaks(Change::Never, ALL, (Violation::Twice, "carries"));
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_acceptance_a_batch_contains_changes_that_no_quorum_approved() {
     let _active = Mutation::Approvals.activate();
     breaks(Change::Never, TOO_FEW, (Violation::Unapproved, "carries"));
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn after_an_upgrade_a_batch_enters_the_ref_when_its_own_check_has_passed() {
     let [_, _, batches] = holds(Change::Upgrade, ALL, 2).brought;
     assert!(batches > 0);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_checks_on_batches_files_enter_the_ref_that_no_check_has_seen() {
     let _active = Mutation::ChecksOnBatches.activate();
     breaks(Change::Upgrade, ALL, (Violation::Unchecked, "new"));

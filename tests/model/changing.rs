@@ -100,7 +100,7 @@ fn two_rounds_each() -> [Stage; 2] {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn agreement_holds_when_a_member_is_added() {
     holds(
         "one more",
@@ -115,7 +115,7 @@ fn upgrade() -> [Stage; 2] {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn agreement_holds_across_an_upgrade_but_not_without_the_hand_over() {
     holds(
         "an upgrade",
@@ -123,18 +123,6 @@ fn agreement_holds_across_an_upgrade_but_not_without_the_hand_over() {
         if long() { usize::MAX } else { 400 },
     );
     breaks(Mutation::HandOver, true, &upgrade());
-}
-
-/// These searches are too large to finish. So the test takes random walks, and then searches the
-/// first ledgers in order.
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn agreement_holds_over_two_changes_and_over_two_rounds() {
-    let count = cases("MODEL_WALKS", 2000);
-    walks("two changes in a row", &two_in_a_row(), count);
-    walks("two rounds under each charter", &two_rounds_each(), count);
-    holds("two changes in a row", &two_in_a_row(), 100_000);
-    holds("two rounds under each charter", &two_rounds_each(), 200_000);
 }
 
 /// Shows that random walks can find a violation. The short test starts at a seed that finds one.
@@ -158,33 +146,12 @@ fn broken_by_a_walk(stages: &[Stage], from: u64) -> u64 {
 }
 
 #[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn replaced_and_removed_members_break_nothing() {
-    holds(
-        "the liar is removed",
-        &[old(), stage(&[0, 1, 2], &[], 1)],
-        usize::MAX,
-    );
-    holds(
-        "an honest member is removed",
-        &[old(), stage(&[1, 2, 4], &[3], 1)],
-        usize::MAX,
-    );
-    holds(
-        "the liar is replaced by a liar",
-        &[old(), stage(&[0, 1, 2], &[4], 1)],
-        usize::MAX,
-    );
-    holds("two are replaced", &two_are_replaced(), usize::MAX);
-}
-
-#[test]
 fn agreement_breaks_without_the_hand_over() {
     breaks(Mutation::HandOver, true, &one_is_added());
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn agreement_breaks_without_the_freeze() {
     breaks(Mutation::Freeze, false, &two_are_replaced());
 }
@@ -207,18 +174,11 @@ fn a_removed_key_that_leaks_alone_breaks_nothing() {
     holds("a removed key leaks", &one_leaks(), most);
 }
 
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn walks_with_a_removed_key_that_leaks_alone_break_nothing() {
-    let count = cases("MODEL_WALKS", 4000);
-    walks("a removed key leaks", &one_leaks(), count);
-}
-
 /// The leaked key and the liar are more than f faulty keys under the old charter. Two quorums then
 /// need not share an honest member, so agreement can break. Evidence must name the owners of these
 /// two keys, and nobody else.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_removed_key_that_leaks_beside_a_liar_breaks_agreement_and_is_named() {
     let stages = [
         Stage {
@@ -241,4 +201,48 @@ fn a_removed_key_that_leaks_beside_a_liar_breaks_agreement_and_is_named() {
     let honest = search(&stages, 2, true, Some(Violation::HonestConvicted), most);
     println!("a removed key leaks beside a liar, who is named: {honest}");
     assert!(honest.violation.is_none(), "{honest}");
+}
+
+mod on_demand {
+    use super::*;
+
+    /// These searches are too large to finish. So the test takes random walks, and then searches the
+    /// first ledgers in order.
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn agreement_holds_over_two_changes_and_over_two_rounds() {
+        let count = cases("MODEL_WALKS", 2000);
+        walks("two changes in a row", &two_in_a_row(), count);
+        walks("two rounds under each charter", &two_rounds_each(), count);
+        holds("two changes in a row", &two_in_a_row(), 100_000);
+        holds("two rounds under each charter", &two_rounds_each(), 200_000);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn replaced_and_removed_members_break_nothing() {
+        holds(
+            "the liar is removed",
+            &[old(), stage(&[0, 1, 2], &[], 1)],
+            usize::MAX,
+        );
+        holds(
+            "an honest member is removed",
+            &[old(), stage(&[1, 2, 4], &[3], 1)],
+            usize::MAX,
+        );
+        holds(
+            "the liar is replaced by a liar",
+            &[old(), stage(&[0, 1, 2], &[4], 1)],
+            usize::MAX,
+        );
+        holds("two are replaced", &two_are_replaced(), usize::MAX);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn walks_with_a_removed_key_that_leaks_alone_break_nothing() {
+        let count = cases("MODEL_WALKS", 4000);
+        walks("a removed key leaks", &one_leaks(), count);
+    }
 }

@@ -181,7 +181,7 @@ impl Walk<'_> {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_reduced_search_reaches_all_votes_that_a_walk_reaches() {
     for (n, rounds) in [(4, 1), (4, 2)] {
         let setup = Setup {

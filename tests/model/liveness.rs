@@ -108,7 +108,7 @@ fn far() -> usize {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn members_can_fail_to_decide_without_the_guide() {
     stalls(
         Mutation::Guide,
@@ -121,7 +121,7 @@ fn members_can_fail_to_decide_without_the_guide() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn members_can_fail_to_decide_if_the_guide_has_no_shorter_patience() {
     stalls(
         Mutation::TwoPatiences,
@@ -152,7 +152,7 @@ fn members_can_fail_to_decide_if_decisions_are_not_relayed() {
 /// with the liar's vote, which the liar shows to them alone. The third member guides the next
 /// round. It stays behind unless the others relay that vote.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn members_can_fail_to_decide_if_votes_are_not_relayed() {
     stalls(
         Mutation::RelayingVotes,
@@ -199,73 +199,6 @@ fn members_decide_after_any_first_round() {
     from_all(&game(4), &starts(4, 1, Way::Eager), step, 1);
 }
 
-/// The same starts, each with several orders of guides, rivals and members.
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_with_every_order_of_guides_and_rivals() {
-    from_all(&game(4), &starts(4, 1, Way::Eager), 1, VARIANTS);
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_after_any_two_rounds() {
-    from_all(&game(4), &starts(4, 2, Way::Eager), 1, 1);
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_after_some_cast_no_prevote() {
-    from_all(&game(4), &starts(4, 1, Way::Turns), 1, 1);
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_if_liars_show_two_votes_in_a_round() {
-    from_all(
-        &Game {
-            shows: 2,
-            most: 2_000_000,
-            ..game(4)
-        },
-        &starts(4, 1, Way::Eager),
-        60,
-        1,
-    );
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_if_liars_show_old_votes() {
-    from_all(
-        &Game {
-            behind: 4,
-            ..game(4)
-        },
-        &starts(4, 2, Way::Eager),
-        1,
-        1,
-    );
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn members_decide_between_three_rivals() {
-    let game = Game {
-        rivals: 3,
-        most: 2_000_000,
-        ..game(4)
-    };
-    from_all(&game, &starts_of(&game, 1, Way::Eager), 1, 1);
-}
-
-#[test]
-#[ignore = "long: docs/internals/model-check.md has the command"]
-fn five_to_seven_members_decide_too() {
-    from_all(&game(5), &starts(5, 1, Way::Eager), 1, 1);
-    from_all(&game(6), &starts(6, 1, Way::Eager), 7, 1);
-    from_all(&game(7), &starts(7, 1, Way::Eager), 60, 1);
-}
-
 /// How many orders of guides, rivals and members the long test plays from each start.
 const VARIANTS: usize = 12;
 
@@ -306,4 +239,75 @@ fn from_all(game: &Game, starts: &[Vec<Vote>], step: usize, orders: usize) {
     println!(
         "n = {n}, {rivals} rivals, {shows} shows from {behind} behind, {starts} starts, every {step}th, {games} games: {all}"
     );
+}
+
+mod on_demand {
+    use super::*;
+
+    /// The same starts, each with several orders of guides, rivals and members.
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_with_every_order_of_guides_and_rivals() {
+        from_all(&game(4), &starts(4, 1, Way::Eager), 1, VARIANTS);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_after_any_two_rounds() {
+        from_all(&game(4), &starts(4, 2, Way::Eager), 1, 1);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_after_some_cast_no_prevote() {
+        from_all(&game(4), &starts(4, 1, Way::Turns), 1, 1);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_if_liars_show_two_votes_in_a_round() {
+        from_all(
+            &Game {
+                shows: 2,
+                most: 2_000_000,
+                ..game(4)
+            },
+            &starts(4, 1, Way::Eager),
+            60,
+            1,
+        );
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_if_liars_show_old_votes() {
+        from_all(
+            &Game {
+                behind: 4,
+                ..game(4)
+            },
+            &starts(4, 2, Way::Eager),
+            1,
+            1,
+        );
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn members_decide_between_three_rivals() {
+        let game = Game {
+            rivals: 3,
+            most: 2_000_000,
+            ..game(4)
+        };
+        from_all(&game, &starts_of(&game, 1, Way::Eager), 1, 1);
+    }
+
+    #[test]
+    #[ignore = "long: docs/internals/model-check.md has the command"]
+    fn five_to_seven_members_decide_too() {
+        from_all(&game(5), &starts(5, 1, Way::Eager), 1, 1);
+        from_all(&game(6), &starts(6, 1, Way::Eager), 7, 1);
+        from_all(&game(7), &starts(7, 1, Way::Eager), 60, 1);
+    }
 }

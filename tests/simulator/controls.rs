@@ -39,7 +39,7 @@ const WITHOUT_POLICY_RULE: [(Mutation, std::ops::Range<u64>, &str); 3] = [
 ];
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_a_rule_of_version_3_a_promise_is_broken() {
     for (mutation, seeds, promise) in WITHOUT_POLICY_RULE {
         let _active = mutation.activate();
@@ -60,55 +60,59 @@ fn without_sign_states_honest_members_are_convicted() {
     assert_eq!(violation.promise, "no honest conviction", "{violation:?}");
 }
 
-/// Finds the seeds for the table above. `SIMULATOR_CONTROLS` sets how many seeds it tries.
-#[test]
-#[ignore = "a search"]
-fn look_for_seeds() {
-    let all = [
-        Mutation::Lock,
-        Mutation::OneVoteARound,
-        Mutation::PrecommitsOfOneRound,
-        Mutation::RelayingDecisions,
-        Mutation::Guide,
-        Mutation::TwoPatiences,
-        Mutation::Freeze,
-        Mutation::HandOver,
-        Mutation::Entering,
-        Mutation::MonotoneRounds,
-        Mutation::UnlockByLater,
-        Mutation::UnlockByQuorum,
-        Mutation::UnlockByOneRound,
-        Mutation::Approvals,
-        Mutation::PrevoteQuorum,
-    ];
-    // `SIMULATOR_MUTATION` selects one rule, and `SIMULATOR_START` sets the first seed.
-    let chosen = std::env::var("SIMULATOR_MUTATION").ok();
-    let is_chosen = |m: &Mutation| chosen.as_ref().is_none_or(|name| *name == format!("{m:?}"));
-    let first = cases("SIMULATOR_START", 0);
-    for mutation in all.into_iter().filter(is_chosen) {
-        let _active = mutation.activate();
+mod on_demand {
+    use super::*;
+
+    /// Finds the seeds for the table above. `SIMULATOR_CONTROLS` sets how many seeds it tries.
+    #[test]
+    #[ignore = "a search"]
+    fn look_for_seeds() {
+        let all = [
+            Mutation::Lock,
+            Mutation::OneVoteARound,
+            Mutation::PrecommitsOfOneRound,
+            Mutation::RelayingDecisions,
+            Mutation::Guide,
+            Mutation::TwoPatiences,
+            Mutation::Freeze,
+            Mutation::HandOver,
+            Mutation::Entering,
+            Mutation::MonotoneRounds,
+            Mutation::UnlockByLater,
+            Mutation::UnlockByQuorum,
+            Mutation::UnlockByOneRound,
+            Mutation::Approvals,
+            Mutation::PrevoteQuorum,
+        ];
+        // `SIMULATOR_MUTATION` selects one rule, and `SIMULATOR_START` sets the first seed.
+        let chosen = std::env::var("SIMULATOR_MUTATION").ok();
+        let is_chosen = |m: &Mutation| chosen.as_ref().is_none_or(|name| *name == format!("{m:?}"));
+        let first = cases("SIMULATOR_START", 0);
+        for mutation in all.into_iter().filter(is_chosen) {
+            let _active = mutation.activate();
+            println!(
+                "{mutation:?}: {:?}",
+                first_broken(first..first + cases("SIMULATOR_CONTROLS", 1000), Plan::draw)
+            );
+        }
+        for (mutation, ..) in WITHOUT_POLICY_RULE
+            .into_iter()
+            .filter(|it| is_chosen(&it.0))
+        {
+            let _active = mutation.activate();
+            let seeds = first..first + cases("SIMULATOR_CONTROLS", 1000);
+            println!(
+                "{mutation:?}: {:?}",
+                first_broken(seeds, Plan::draw_with_policy)
+            );
+        }
+        let forgets = |seed| Plan {
+            remember: false,
+            ..Plan::draw(seed)
+        };
         println!(
-            "{mutation:?}: {:?}",
-            first_broken(first..first + cases("SIMULATOR_CONTROLS", 1000), Plan::draw)
+            "sign state: {:?}",
+            first_broken(0..cases("SIMULATOR_CONTROLS", 1000), forgets)
         );
     }
-    for (mutation, ..) in WITHOUT_POLICY_RULE
-        .into_iter()
-        .filter(|it| is_chosen(&it.0))
-    {
-        let _active = mutation.activate();
-        let seeds = first..first + cases("SIMULATOR_CONTROLS", 1000);
-        println!(
-            "{mutation:?}: {:?}",
-            first_broken(seeds, Plan::draw_with_policy)
-        );
-    }
-    let forgets = |seed| Plan {
-        remember: false,
-        ..Plan::draw(seed)
-    };
-    println!(
-        "sign state: {:?}",
-        first_broken(0..cases("SIMULATOR_CONTROLS", 1000), forgets)
-    );
 }

@@ -14,6 +14,7 @@ use git_quorum::id::EntryId;
 use git_quorum::ledger::{Statement, Withdraw};
 
 use crate::lab;
+use crate::needs::has_time;
 use crate::rng::{Rng, cases};
 use crate::simulator::member::{Desk, SeatWriter, Shown, propose};
 use crate::simulator::plan::Plan;
@@ -240,7 +241,7 @@ impl Change {
 }
 
 fn seeds() -> std::ops::Range<u64> {
-    0..cases("SIMULATOR_QUEUES", if cfg!(has_time) { 2 } else { 1 })
+    0..cases("SIMULATOR_QUEUES", if has_time() { 2 } else { 1 })
 }
 
 #[test]

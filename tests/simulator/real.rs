@@ -15,6 +15,7 @@ use crate::aftermath::{
     signed,
 };
 use crate::lab;
+use crate::needs::has_time;
 use crate::rng::{Rng, cases};
 use crate::world::{Seat, Team, id};
 
@@ -303,10 +304,10 @@ impl Real {
 
 /// `SIMULATOR_REAL` sets the number of runs, and `SIMULATOR_REAL_START` the first seed.
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_promise_breaks_in_real_repositories() {
     let start = cases("SIMULATOR_REAL_START", 0);
-    for seed in start..start + cases("SIMULATOR_REAL", if cfg!(has_time) { 2 } else { 1 }) {
+    for seed in start..start + cases("SIMULATOR_REAL", if has_time() { 2 } else { 1 }) {
         println!(
             "SIMULATOR_REAL_START={seed} SIMULATOR_REAL=1 cargo test --test search real_repositories"
         );

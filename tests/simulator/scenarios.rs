@@ -350,7 +350,7 @@ fn a_former_members_vote_that_a_decision_needs_is_admitted() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_same_seed_gives_the_same_run() {
     let history = |seed| {
         let mut world = World::new(Plan::draw(seed));
@@ -377,17 +377,21 @@ fn the_same_seed_gives_the_same_run() {
     assert_eq!(all.len(), 12, "different seeds must give different runs");
 }
 
-/// Two machines with one key push their votes to different servers. The key can still be convicted
-/// then.
-#[test]
-#[ignore = "a search: no seed is known since votes wait for approvals"]
-fn a_key_with_two_home_remotes_can_be_convicted() {
-    let is_convicted = |seed| {
-        let mut plan = split(4, None, seed);
-        // The seats 2 and 4 are the two machines with one key.
-        plan.faulty = BTreeMap::from([(2, Fault::Twin)]);
-        plan.servers = vec![Kind::Gated; 2];
-        !run(plan).archive.union.evidence().is_empty()
-    };
-    assert!((0..1000).any(is_convicted));
+mod on_demand {
+    use super::*;
+
+    /// Two machines with one key push their votes to different servers. The key can still be convicted
+    /// then.
+    #[test]
+    #[ignore = "a search: no seed is known since votes wait for approvals"]
+    fn a_key_with_two_home_remotes_can_be_convicted() {
+        let is_convicted = |seed| {
+            let mut plan = split(4, None, seed);
+            // The seats 2 and 4 are the two machines with one key.
+            plan.faulty = BTreeMap::from([(2, Fault::Twin)]);
+            plan.servers = vec![Kind::Gated; 2];
+            !run(plan).archive.union.evidence().is_empty()
+        };
+        assert!((0..1000).any(is_convicted));
+    }
 }

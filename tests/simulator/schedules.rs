@@ -2,6 +2,7 @@
 
 use coverage::Coverage;
 
+use crate::needs::has_time;
 use crate::rng::{cases, with_overlapping_streams};
 use crate::simulator::checks::last_round;
 use crate::simulator::coverage;
@@ -115,12 +116,12 @@ const EXPECTED_WITH_POLICY: [&str; 16] = [
 
 #[test]
 fn no_random_schedule_breaks_a_promise() {
-    run_many(Plan::draw, if cfg!(has_time) { 200 } else { 20 }, &EXPECTED);
+    run_many(Plan::draw, if has_time() { 200 } else { 20 }, &EXPECTED);
 }
 
 #[test]
 fn no_schedule_of_version_3_breaks_a_promise() {
-    let count = if cfg!(has_time) { 40 } else { 8 };
+    let count = if has_time() { 40 } else { 8 };
     let coverage = run_many(Plan::draw_with_policy, count, &EXPECTED_WITH_POLICY);
     // One schedule in five has each of these.
     for what in [

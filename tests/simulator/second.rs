@@ -8,12 +8,12 @@ use std::ops::Range;
 use std::path::Path;
 
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use crate::ledger_form::{LedgerVector, expected};
 use crate::rng::cases;
 use crate::simulator::plan::Plan;
 use crate::simulator::timeline::World;
+use crate::test_dir::TestDir;
 use crate::verifier::{VERIFIER, check, python};
 
 /// The number of ledgers that are on disk at the same time.
@@ -71,7 +71,7 @@ impl Seen {
 /// Lets the second verifier judge the ledgers of these seeds. If it disagrees, the files stay on
 /// disk and the message names their directory.
 fn agree(python: &str, draw: fn(u64) -> Plan, seeds: Range<u64>, seen: &mut Seen) {
-    let directory = TempDir::new().unwrap();
+    let directory = TestDir::on_disk();
     for seed in seeds.clone() {
         let ledger = ledger(draw, seed);
         seen.add(&ledger);
@@ -134,7 +134,7 @@ fn the_second_verifier_names_each_difference() {
         |expected| expected["discounted"][0]["reason"] = json!("LOCKED OUT"),
     ];
     for falsify in falsified {
-        let directory = TempDir::new().unwrap();
+        let directory = TestDir::on_disk();
         let mut ledger = honest.clone();
         falsify(&mut ledger.expected);
         save(directory.path(), "false", &ledger);

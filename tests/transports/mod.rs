@@ -1,7 +1,7 @@
 //! The whole story over the transports that people use: smart HTTP, ssh, gitolite, and two remotes.
 //!
 //! The tests need nginx, fcgiwrap, sshd and gitolite. `cargo test` ignores a test whose program is
-//! missing, unless `GIT_QUORUM_REQUIRE` names `transports`.
+//! missing.
 #![cfg(unix)]
 
 mod gitolite;

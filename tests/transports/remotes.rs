@@ -142,7 +142,7 @@ fn members_that_sync_with_two_servers_carry_entries_and_decisions_to_both() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_server_that_is_rolled_back_is_noticed_and_brought_up_again_by_its_members() {
     let pair = Pair::new();
     let [alice, bob, carol, dave] = pair.seats();
@@ -195,7 +195,7 @@ fn a_server_that_is_rolled_back_is_noticed_and_brought_up_again_by_its_members()
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_lane_that_is_forked_between_the_servers_is_joined_by_its_owner() {
     let pair = Pair::new();
     let [alice, bob, carol, _] = pair.seats();
@@ -238,7 +238,7 @@ fn a_lane_that_is_forked_between_the_servers_is_joined_by_its_owner() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn of_rivals_on_two_servers_at_most_one_is_decided_and_it_lands_at_both() {
     let pair = Pair::new();
     let [alice, bob, carol, dave] = pair.seats();

@@ -197,11 +197,7 @@ fn ssh(world: &World, options: &[&str], command: &[&str]) -> Output {
 }
 
 #[test]
-#[cfg_attr(not(has_sshd), ignore = "sshd is not installed")]
-#[cfg_attr(
-    all(has_sshd, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs sshd"]
 fn the_whole_story_over_ssh_with_a_forced_command() {
     let (_sshd, team) = behind(4, git_only, "AcceptEnv GIT_PROTOCOL");
     let url = team.seats[3].git(&["remote", "get-url", "origin"]);

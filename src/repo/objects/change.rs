@@ -591,7 +591,7 @@ mod tests {
     }
 
     #[test]
-    #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+    #[ignore = "takes long"]
     fn trees_that_contain_each_other_many_times_are_refused() {
         let sandbox = Sandbox::new();
         let repo = sandbox.bare("r");

@@ -7,11 +7,7 @@ use super::{HOSTILE, dashboard, hostile_change};
 use crate::world::Team;
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
-#[cfg_attr(
-    all(has_chromium, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs chromium"]
 fn an_update_keeps_the_focus_and_what_is_open_and_the_keyboard_copies_a_command() {
     let team = Team::new(&["ann", "bob"]);
     let (ann, bob) = (&team.seats[0], &team.seats[1]);
@@ -63,11 +59,7 @@ fn an_update_keeps_the_focus_and_what_is_open_and_the_keyboard_copies_a_command(
 }
 
 #[test]
-#[cfg_attr(not(has_chromium), ignore = "chromium is not installed")]
-#[cfg_attr(
-    all(has_chromium, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs chromium"]
 fn hostile_texts_run_nothing_request_nothing_and_fit_a_narrow_screen_in_both_schemes() {
     let team = Team::new(&["ann", "bob"]);
     let (site, mut tab) = (dashboard(&team.seats[0], &[]), Tab::new());

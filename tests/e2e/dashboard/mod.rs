@@ -142,7 +142,7 @@ fn an_open_page_hears_of_a_proposal_and_the_dashboard_signs_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn nothing_is_fetched_while_no_page_is_open_and_an_outage_shows() {
     let team = Team::new(&["ann", "bob"]);
     let (ann, bob) = (&team.seats[0], &team.seats[1]);
@@ -161,7 +161,7 @@ fn nothing_is_fetched_while_no_page_is_open_and_an_outage_shows() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_history_has_what_landed_the_newest_first_and_says_why() {
     let team = Team::new(&["ann", "bob"]);
     let ann = &team.seats[0];

@@ -4,7 +4,7 @@ use super::client::{Dashboard, text};
 use crate::e2e::solo::Solo;
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_index_lists_each_repository_and_a_panel_that_fails_needs_the_person() {
     let app = Solo::unstarted();
     let reviewer = format!("--reviewer=a={}", app.world.path("review.sh").display());

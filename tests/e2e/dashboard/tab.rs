@@ -5,9 +5,10 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use tempfile::TempDir;
 
 use super::client::PATIENCE;
+
+use crate::test_dir::TestDir;
 
 pub struct Tab {
     browser: Child,
@@ -16,12 +17,12 @@ pub struct Tab {
     session: Option<Value>,
     /// What the browser has reported beside replies.
     events: Vec<Value>,
-    _home: TempDir,
+    _home: TestDir,
 }
 
 impl Tab {
     pub fn new() -> Self {
-        let home = TempDir::new().unwrap();
+        let home = TestDir::on_disk();
         let mut browser = Command::new("sh")
             .args([
                 "-c",

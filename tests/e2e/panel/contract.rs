@@ -111,7 +111,7 @@ fn a_confined_reviewer_writes_its_directory_unless_that_is_read_only() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reviewer_that_breaks_the_contract_signs_nothing() {
     let panel = Panel::new("");
     let settings = read(panel.world.path("panel.toml"));

@@ -61,7 +61,7 @@ fn after_sigkill_only_the_unfinished_review_runs_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_panels_share_one_process_and_its_limit_of_jobs() {
     let panels = [Panel::new(""), Panel::new("")];
     let busy = panels[0].world.path("busy").display().to_string();

@@ -14,7 +14,7 @@ fn dashboard_of(panel: &Panel) -> Dashboard {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_reviewer_has_a_state_and_its_prompt_and_answer_stay_text() {
     let panel = Panel::with("", CHECK, &[]);
     panel.before("rev-b", "until [ -e \"$HOME/go\" ]; do sleep 0.1; done");
@@ -56,7 +56,7 @@ fn each_reviewer_has_a_state_and_its_prompt_and_answer_stay_text() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_red_branch_and_a_refusing_forge_come_first_with_their_commands() {
     let rules = ["--check", CHECK, "--override", "ann"];
     let panel = Panel::under(&rules, "", &[("broken", HOSTILE)]);

@@ -81,7 +81,7 @@ fn a_disputed_finding_waits_for_the_person_who_can_sign_in_its_reviewers_place()
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn charters_huge_patches_and_a_runaway_author_go_to_the_person_and_stop_nothing_else() {
     let panel = Panel::new("reviews_per_day = 6");
     let charter =
@@ -111,7 +111,7 @@ fn charters_huge_patches_and_a_runaway_author_go_to_the_person_and_stop_nothing_
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_quorum_is_enough_after_the_wait_and_without_one_the_person_is_asked() {
     let panel = Panel::new("wait_for_reviewer = 2");
     panel.before("rev-c", "exit 75");
@@ -153,7 +153,7 @@ fn the_daily_limit_holds_while_a_reviewer_lacks_quota() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
     let panel = Panel::new("wait_for_reviewer = 1");
     let settings = read(panel.world.path("panel.toml"));
@@ -170,7 +170,7 @@ fn a_reviewer_is_tried_again_after_the_wait_while_others_could_approve() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn under_format_3_a_revision_waits_for_the_objector_and_an_override_lands_a_rejected_change() {
     let rules = [
         "--check",

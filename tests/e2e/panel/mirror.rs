@@ -133,7 +133,7 @@ fn an_empty_forge_gets_the_branch_and_then_one_push_for_one_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_published_ledger_backs_the_branch_and_has_no_commit_that_did_not_land() {
     let mirrored = Mirrored::new("publish_ledger = true");
     let panel = &mirrored.panel;
@@ -183,7 +183,7 @@ fn a_published_ledger_backs_the_branch_and_has_no_commit_that_did_not_land() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_silent_forge_delays_no_landing_and_no_stop() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;
@@ -208,7 +208,7 @@ fn a_silent_forge_delays_no_landing_and_no_stop() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refusal_shows_the_words_of_the_forge_once_and_is_tried_again() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;
@@ -226,7 +226,7 @@ fn a_refusal_shows_the_words_of_the_forge_once_and_is_tried_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn foreign_commits_enter_by_one_merge_each_despite_a_rival_and_a_crash() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;
@@ -265,7 +265,7 @@ fn foreign_commits_enter_by_one_merge_each_despite_a_rival_and_a_crash() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_rejected_merge_ends_by_a_fix_on_the_forge_or_by_the_owners_command() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;
@@ -288,7 +288,7 @@ fn a_rejected_merge_ends_by_a_fix_on_the_forge_or_by_the_owners_command() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_owner_merges_by_hand_what_is_unrelated_or_conflicts() {
     let mirrored = Mirrored::new("");
     let bot = mirrored.bot();
@@ -322,7 +322,7 @@ fn the_owner_merges_by_hand_what_is_unrelated_or_conflicts() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn only_the_owner_restores_a_branch_that_was_reset_rewritten_or_deleted() {
     let mirrored = Mirrored::new("");
     let _serving = mirrored.serve();
@@ -342,7 +342,7 @@ fn only_the_owner_restores_a_branch_that_was_reset_rewritten_or_deleted() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn what_a_decision_removed_is_not_merged_again_and_a_bypass_is_not_published() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;
@@ -401,7 +401,7 @@ fn no_job_may_read_the_login_of_the_mirror() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn after_start_origin_gets_no_ledger_and_nothing_undecided() {
     let solo = Solo::new();
     let (app, on_forge) = (&solo.app, |args: &[&str]| solo.world.git(&solo.forge, args));
@@ -443,7 +443,7 @@ fn mirrors_to_the_fork(settings: &[(&str, &str)]) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_mirror_pushes_where_git_push_does() {
     let fork = ("remote.fork.url", "FORK");
     for settings in [
@@ -504,7 +504,7 @@ fn choose(solo: &Solo, choice: usize) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_removed_commit_stays_removed_through_new_settings_and_keys_until_main_is_rewritten() {
     let solo = after_a_leak();
     solo.start(&["--no-mirror"]);
@@ -527,7 +527,7 @@ fn a_removed_commit_stays_removed_through_new_settings_and_keys_until_main_is_re
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_its_memory_the_mirror_waits_until_the_owner_pushes() {
     let solo = after_a_leak();
     let file = solo.panel().join("mirror.json");
@@ -545,7 +545,7 @@ fn without_its_memory_the_mirror_waits_until_the_owner_pushes() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_foreign_commit_that_is_removed_after_its_merge_stays_removed() {
     let mirrored = Mirrored::new("");
     let panel = &mirrored.panel;

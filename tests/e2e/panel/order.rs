@@ -14,11 +14,7 @@ fn without_confinement_tests_wait_for_the_approvals() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock for sockets")]
-#[cfg_attr(
-    all(has_landlock_sockets, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs Landlock of Linux 7.1"]
 fn confined_tests_run_before_reviewers_are_paid_also_on_stale_changes() {
     let panel = Panel::new("");
     let first = panel.propose("one", "x");
@@ -80,11 +76,7 @@ fn confined_jobs_read_no_secret_and_leave_no_file_for_the_next_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_landlock_sockets), ignore = "needs Landlock for sockets")]
-#[cfg_attr(
-    all(has_landlock_sockets, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs Landlock of Linux 7.1"]
 fn a_change_on_a_red_main_lands_after_main_is_fixed() {
     let panel = Panel::with("", "sh check", &[("check", "false")]);
     let _serving = panel.serve_with(&[]);

@@ -281,19 +281,19 @@ fn each_command_of_the_owner_lands_its_change(reviewers: usize) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_command_of_the_owner_works_with_one_reviewer() {
     each_command_of_the_owner_lands_its_change(1);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_command_of_the_owner_works_with_two_reviewers() {
     each_command_of_the_owner_lands_its_change(2);
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_command_of_the_owner_works_with_four_reviewers() {
     each_command_of_the_owner_lands_its_change(4);
 }
@@ -315,7 +315,7 @@ impl Panel {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn one_waiver_lands_a_change_that_was_renewed_after_its_failure() {
     let panel = Panel::with_owner(1);
     let _serve = panel.serve();
@@ -328,7 +328,7 @@ fn one_waiver_lands_a_change_that_was_renewed_after_its_failure() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_version_that_has_lost_its_slot_can_be_waived_and_one_dispute_covers_its_renewal() {
     let panel = Panel::with_owner(1);
     let _serve = panel.serve();
@@ -341,7 +341,7 @@ fn a_version_that_has_lost_its_slot_can_be_waived_and_one_dispute_covers_its_ren
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_red_main_is_shown_with_its_log_blames_no_change_and_ends_with_a_repair() {
     let panel = Panel::with_owner(1);
     let _serve = panel.serve();
@@ -386,7 +386,7 @@ fn a_red_main_is_shown_with_its_log_blames_no_change_and_ends_with_a_repair() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn after_the_owners_rejection_it_is_the_authors_turn_and_the_revision_comes_back_to_her() {
     let panel = Panel::with_owner(1);
     let _serve = panel.serve();
@@ -403,7 +403,7 @@ fn after_the_owners_rejection_it_is_the_authors_turn_and_the_revision_comes_back
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_owner_is_told_of_a_merge_from_the_forge_and_settles_an_objection_to_it() {
     let panel = Panel::with_owner(1);
     let key = panel.world.key("forge").display().to_string();
@@ -415,7 +415,7 @@ fn the_owner_is_told_of_a_merge_from_the_forge_and_settles_an_objection_to_it() 
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_health_shows_a_missing_login_and_an_idle_panel_leaves_it_alone() {
     let panel = Panel::with_owner(1);
     panel.before("r1", "exit 77");

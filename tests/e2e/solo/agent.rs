@@ -8,7 +8,7 @@ use super::Solo;
 const WAIT: [&str; 2] = ["propose", "--wait"];
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_agent_that_follows_the_output_lands_its_change() {
     let solo = Solo::new();
     let app = &solo.app;
@@ -44,7 +44,7 @@ fn an_agent_that_follows_the_output_lands_its_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_author_sees_the_log_of_a_red_main() {
     let solo = Solo::new();
     solo.app
@@ -71,7 +71,7 @@ fn refusing_proxy() -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_sandbox_that_hides_the_service_is_named() {
     let solo = Solo::new();
     let behind_proxy = solo.app.with("http_proxy", &refusing_proxy());

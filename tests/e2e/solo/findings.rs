@@ -92,7 +92,7 @@ fn a_finding_that_all_refute_is_retracted_and_only_its_reviewer_reads_the_reply(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() {
     let solo = Solo::with_one_objector();
     solo.put("a", "holds", "false");
@@ -128,7 +128,7 @@ fn the_owner_sees_each_opinion_and_her_dismissal_lasts_until_the_lines_change() 
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn neither_a_dismissed_finding_nor_a_fixed_one_comes_back_with_a_revision() {
     let solo = Solo::with_one_objector();
     let change = solo.dispute_a_bug();
@@ -149,7 +149,7 @@ fn neither_a_dismissed_finding_nor_a_fixed_one_comes_back_with_a_revision() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
@@ -184,7 +184,7 @@ fn a_dismissal_covers_an_earlier_line_a_removed_line_and_an_untouched_file() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_dismissal_of_a_removed_line_lasts_until_that_line_is_back() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
@@ -201,7 +201,7 @@ fn the_dismissal_of_a_removed_line_lasts_until_that_line_is_back() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_dismissal_without_effect_says_so() {
     let solo = Solo::with_one_objector();
     solo.write("code", "fine\n");
@@ -222,7 +222,7 @@ fn a_dismissal_without_effect_says_so() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_finding_that_its_reviewer_lowers_to_a_note_is_in_the_prompt_once() {
     let solo = Solo::with_one_objector();
     solo.write("code", "fine\n");
@@ -239,7 +239,7 @@ fn a_finding_that_its_reviewer_lowers_to_a_note_is_in_the_prompt_once() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_finding_that_is_called_fixed_and_reported_again_stays_open_and_is_the_reason() {
     let solo = Solo::with_one_objector();
     solo.write("code", "bug\n");
@@ -255,7 +255,7 @@ fn a_finding_that_is_called_fixed_and_reported_again_stays_open_and_is_the_reaso
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn colours_and_a_decorated_path_void_no_approval() {
     let solo = Solo::new();
     let note = r#"findings='{"blocking":false,"file":"`code:1`","line":1,"what":"A typo."}'"#;
@@ -265,7 +265,7 @@ fn colours_and_a_decorated_path_void_no_approval() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_note_finds_a_file_whose_name_git_quotes() {
     let solo = Solo::new();
     let note = r#"findings='{"blocking":false,"file":"a\u200cb","line":1,"what":"A typo."}'"#;
@@ -275,7 +275,7 @@ fn a_note_finds_a_file_whose_name_git_quotes() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_answer_without_judgements_refutes_nothing() {
     let solo = Solo::with_one_objector();
     solo.dispute_a_bug();
@@ -286,7 +286,7 @@ fn an_answer_without_judgements_refutes_nothing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_author_gets_all_findings_of_a_round_and_the_notes_of_a_landing() {
     let solo = Solo::new();
     solo.put(
@@ -313,7 +313,7 @@ fn the_author_gets_all_findings_of_a_round_and_the_notes_of_a_landing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_revision_that_keeps_its_own_file_in_a_conflict_is_shown_with_what_it_undoes() {
     let solo = Solo::with_one_objector();
     solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");
@@ -339,7 +339,7 @@ fn a_revision_that_keeps_its_own_file_in_a_conflict_is_shown_with_what_it_undoes
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_that_is_about_to_conflict_costs_no_review() {
     let solo = Solo::new();
     solo.put(
@@ -378,7 +378,7 @@ fn a_change_that_is_about_to_conflict_costs_no_review() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
     let solo = Solo::new();
     let (file, script) = (
@@ -407,7 +407,7 @@ fn a_stand_in_reads_for_a_reviewer_without_quota_and_the_landing_says_so() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_run_without_a_result_has_its_cost() {
     let solo = Solo::new();
     let file = solo.panel().join("panel.toml");
@@ -424,7 +424,7 @@ fn a_run_without_a_result_has_its_cost() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_error_that_quotes_a_secret_is_masked() {
     let solo = Solo::new();
     let file = solo.panel().join("panel.toml");
@@ -446,7 +446,7 @@ fn an_error_that_quotes_a_secret_is_masked() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n");
@@ -474,7 +474,7 @@ fn an_upheld_finding_reaches_the_author_and_a_dismissed_one_is_not_hers_to_fix()
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_dismissed_finding_that_comes_again_in_other_words_goes_to_the_owner() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n3\n4\n");
@@ -493,7 +493,7 @@ fn a_dismissed_finding_that_comes_again_in_other_words_goes_to_the_owner() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_approval_cannot_uphold_a_blocking_finding() {
     let solo = Solo::with_one_objector();
     solo.write("code", "bug\n1\n");
@@ -509,7 +509,7 @@ fn an_approval_cannot_uphold_a_blocking_finding() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_must_act() {
     let solo = Solo::with_one_objector();
     solo.write("code", "bug\n1\n2\n3\n4\n");
@@ -532,7 +532,7 @@ fn after_three_rejections_the_owner_sees_the_last_finding_and_status_names_who_m
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
     let solo = Solo::new();
     solo.write("code", "1\n2\n3\n4\n5\n6\n7\n8\n9\n");
@@ -547,7 +547,7 @@ fn a_conflict_names_its_cause_and_not_another_change_of_the_file() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn two_findings_of_one_line_neither_hide_each_other_nor_share_a_dismissal() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n3\n4\n5\n");
@@ -568,7 +568,7 @@ fn two_findings_of_one_line_neither_hide_each_other_nor_share_a_dismissal() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_owner_sees_a_fault_that_is_found_at_a_hearing() {
     let solo = Solo::with_one_objector();
     let new = r#"findings='{"blocking":true,"file":"code","what":"It loses data."}'; esac"#;
@@ -582,7 +582,7 @@ fn the_owner_sees_a_fault_that_is_found_at_a_hearing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_bare_name_finds_the_one_changed_file_that_has_it() {
     let solo = Solo::with_one_objector();
     solo.a_finds(true, 1, "Wrong.");
@@ -596,7 +596,7 @@ fn a_bare_name_finds_the_one_changed_file_that_has_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_upheld_finding_that_is_reworded_and_moved_reaches_the_author_once() {
     let solo = Solo::with_one_objector();
     solo.write("code", "eval\n");
@@ -611,7 +611,7 @@ fn an_upheld_finding_that_is_reworded_and_moved_reaches_the_author_once() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_that_waits_holds_no_other_one_up() {
     let solo = Solo::new();
     solo.put("a", "before", "case $prompt in *+first*) sleep 600; esac");
@@ -626,7 +626,7 @@ fn a_change_that_waits_holds_no_other_one_up() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
     let solo = Solo::new();
     solo.put("a", "before", "sleep 600");
@@ -642,7 +642,7 @@ fn changes_of_one_second_wait_for_the_first_and_status_names_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_dismissed_note_does_not_come_back() {
     let solo = Solo::with_one_objector();
     solo.a_finds(false, 1, "A typo.");
@@ -664,7 +664,7 @@ fn a_dismissed_note_does_not_come_back() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_upheld_finding_does_not_merge_with_its_similar_sibling() {
     let solo = Solo::with_one_objector();
     solo.write("code", "1\n2\n");

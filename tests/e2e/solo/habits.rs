@@ -46,7 +46,7 @@ fn a_failed_start_changes_neither_the_clone_nor_the_forge_and_the_next_one_takes
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
     let solo = started_after("git remote rename origin gitlab");
     assert_has(&solo.works("git status -sb"), "main...gitlab/main");
@@ -73,7 +73,7 @@ fn a_pull_from_a_forge_of_any_name_brings_what_has_landed_and_nothing_else() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_line_and_the_owners_paths_follow_links_and_her_commit_is_signed() {
     let solo = started_after(
         "mkdir docs .claude && echo Rules >docs/rules.md && ln -s docs/rules.md AGENTS.md && \
@@ -92,7 +92,7 @@ fn the_line_and_the_owners_paths_follow_links_and_her_commit_is_signed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn start_names_the_file_that_hides_the_line_from_claude_code() {
     let solo = Solo::unstarted();
     fs::write(solo.app.dir.join("CLAUDE.local.md"), "Mine\n").unwrap();
@@ -102,7 +102,7 @@ fn start_names_the_file_that_hides_the_line_from_claude_code() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn commits_keep_their_subjects_and_letters_and_a_tag_that_stays_behind_is_named() {
     let solo = started_after("true");
     let subject = "git log -1 --format='%an|%s' main";
@@ -127,7 +127,7 @@ fn commits_keep_their_subjects_and_letters_and_a_tag_that_stays_behind_is_named(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_change_belongs_to_its_worktree_and_main_follows_in_a_clean_one() {
     let solo = started_after("true");
     solo.works("git worktree add -q ../ann && git worktree add -q ../bob");
@@ -146,7 +146,7 @@ fn a_change_belongs_to_its_worktree_and_main_follows_in_a_clean_one() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_rejection_follows_a_change_to_a_new_branch_and_through_white_space() {
     let solo = started_after("true");
     let as_owner = format!("--as owner --key {}", solo.owner_key);
@@ -170,7 +170,7 @@ fn her_rejection_follows_a_change_to_a_new_branch_and_through_white_space() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn rejected_versions_are_counted_across_branches_and_titles() {
     let solo = started_after("true");
     for (number, exit) in [6, 6, 9].into_iter().enumerate() {
@@ -186,7 +186,7 @@ fn rejected_versions_are_counted_across_branches_and_titles() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_proposed() {
     let solo = started_after("true");
     solo.wait(|| {
@@ -223,7 +223,7 @@ fn what_the_forge_refuses_has_a_way_out_and_a_file_over_its_limit_is_not_propose
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_amended_commit_replaces_a_change_also_without_waiting_and_on_a_renamed_branch() {
     let solo = started_after("true");
     solo.write(".mcp.json", "wrong\n");
@@ -236,7 +236,7 @@ fn an_amended_commit_replaces_a_change_also_without_waiting_and_on_a_renamed_bra
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_fix_on_top_of_a_stack_on_one_branch_gets_a_command_that_lands_it() {
     let solo = started_after("true");
     solo.write("code", "bug\n");
@@ -258,7 +258,7 @@ fn a_fix_on_top_of_a_stack_on_one_branch_gets_a_command_that_lands_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn main_follows_past_a_moved_submodule_and_a_deleted_worktree() {
     let solo = started_after(
         "git config --global protocol.file.allow always && git clone -q . ../lib && \
@@ -286,10 +286,7 @@ fn main_follows_past_a_moved_submodule_and_a_deleted_worktree() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_openssh)),
-    ignore = "takes long, and needs OpenSSH: GIT_QUORUM_REQUIRE=long,openssh"
-)]
+#[ignore = "takes long, and needs OpenSSH"]
 fn a_reworded_commit_lands_with_its_new_message_and_a_moved_tag_keeps_its_own() {
     let solo = started_after("git config core.editor true");
     let landed = solo.works(
@@ -311,7 +308,7 @@ fn a_reworded_commit_lands_with_its_new_message_and_a_moved_tag_keeps_its_own() 
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn doctor_names_a_forge_that_has_moved() {
     let solo = started_after("true");
     solo.wait_for_forge();
@@ -324,10 +321,7 @@ fn doctor_names_a_forge_that_has_moved() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_git_lfs)),
-    ignore = "takes long, and needs git-lfs: GIT_QUORUM_REQUIRE=long,comfort"
-)]
+#[ignore = "takes long, and needs git-lfs"]
 fn git_lfs_that_comes_after_start_uploads_its_files() {
     let solo =
         started_after("rm .git/hooks/pre-push && git remote set-url origin \"file://$PWD.git\"");
@@ -340,7 +334,7 @@ fn git_lfs_that_comes_after_start_uploads_its_files() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_commits_of_a_subtree_are_never_squashed() {
     let solo = started_after("true");
     solo.works(
@@ -354,7 +348,7 @@ fn the_commits_of_a_subtree_are_never_squashed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_post_checkout_hook_that_fails_does_not_hide_that_her_branch_has_moved() {
     let solo = started_after("true");
     solo.write("one", "fine\n");
@@ -366,7 +360,7 @@ fn a_post_checkout_hook_that_fails_does_not_hide_that_her_branch_has_moved() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_merge_of_upstream_is_never_squashed_and_one_of_a_topic_is() {
     let solo = started_after("git tag first");
     solo.works(
@@ -385,7 +379,7 @@ fn a_merge_of_upstream_is_never_squashed_and_one_of_a_topic_is() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_squash_skips_no_ci_and_leaves_her_previous_branch() {
     let solo = started_after("true");
     solo.works(
@@ -401,7 +395,7 @@ fn a_squash_skips_no_ci_and_leaves_her_previous_branch() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
     let solo = started_after("true");
     solo.works(
@@ -414,7 +408,7 @@ fn sync_finishes_a_move_of_main_that_a_lock_has_stopped_halfway() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
     let solo = Solo::unstarted();
     let of_branches = r#"while read _ new to _; do
@@ -448,7 +442,7 @@ fn her_hooks_see_a_change_as_a_branch_and_never_the_ledger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_detached_change_goes_on_on_a_new_branch_and_its_old_version_lands_with_no_other() {
     let solo = Solo::unstarted();
     solo.start(&[PANEL[0], "--check=test ! -e bad"]);
@@ -476,7 +470,7 @@ fn a_detached_change_goes_on_on_a_new_branch_and_its_old_version_lands_with_no_o
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_plan_of_start_counts_the_commits_that_it_publishes() {
     let solo = Solo::unstarted();
     solo.app.commit("draft", "fine\n");
@@ -488,7 +482,7 @@ fn the_plan_of_start_counts_the_commits_that_it_publishes() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_tag_of_a_hotfix_is_not_sent_after_a_later_release() {
     let solo = started_after("git tag v1");
     let landed = solo.works(
@@ -499,7 +493,7 @@ fn the_tag_of_a_hotfix_is_not_sent_after_a_later_release() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_hook_that_commits_elsewhere_leaves_her_branch_alone_and_signed_pushes_stop_nothing() {
     let solo = started_after("true");
     let fixture = "cd \"$(mktemp -d)\" && git init -q && git -c user.name=a -c user.email=a@b commit -q --allow-empty -m Fixture";
@@ -510,7 +504,7 @@ fn a_hook_that_commits_elsewhere_leaves_her_branch_alone_and_signed_pushes_stop_
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_provisional_subject_yields_to_a_title_or_to_a_later_commit() {
     let solo = started_after("true");
     let subject = || solo.app.git(&["log", "-1", "--format=%s", "main"]);
@@ -526,10 +520,7 @@ fn a_provisional_subject_yields_to_a_title_or_to_a_later_commit() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_older_git)),
-    ignore = "takes long, and needs a Git whose hooks are files"
-)]
+#[ignore = "takes long, and needs a Git whose hooks are files"]
 fn a_line_that_she_appends_to_our_hook_is_never_lost() {
     let solo = started_after("true");
     solo.works("echo '# hers' >>.git/hooks/pre-push && git quorum start");
@@ -540,7 +531,7 @@ fn a_line_that_she_appends_to_our_hook_is_never_lost() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_hook_that_does_nothing_when_sourced_still_refuses_and_the_forge_has_many_spellings() {
     let solo = Solo::unstarted();
     let hook = "#!/bin/bash\n[[ ${BASH_SOURCE[0]} != \"$0\" ]] || test ! -e bad\n";
@@ -558,7 +549,7 @@ fn a_hook_that_does_nothing_when_sourced_still_refuses_and_the_forge_has_many_sp
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_files_follow_main_under_a_name_that_leads_to_it() {
     let solo = started_after("true");
     solo.works(

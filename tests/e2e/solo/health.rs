@@ -70,7 +70,7 @@ fn a_pending_change_names_its_running_tests_and_a_panel_that_fails_ends_the_wait
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_service_answers_start_only_after_it_has_recorded_the_health() {
     let solo = Solo::new();
     solo.app.ok(&["stop"]);
@@ -87,7 +87,7 @@ fn the_service_answers_start_only_after_it_has_recorded_the_health() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_frozen_and_a_dead_service_are_shown_as_such() {
     let solo = Solo::new();
     solo.signal("STOP");
@@ -101,7 +101,7 @@ fn a_frozen_and_a_dead_service_are_shown_as_such() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_damaged_file_is_named_and_what_the_message_says_helps() {
     let solo = Solo::new();
     solo.lands("first");
@@ -135,7 +135,7 @@ fn a_damaged_file_is_named_and_what_the_message_says_helps() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_damaged_verdict_stops_only_its_change_until_the_owner_removes_it() {
     let solo = Solo::new();
     // The approval of `a` stays unsigned while `b` reads.

@@ -36,7 +36,7 @@ fn the_tests_get_ci_her_registries_and_versions_and_only_the_logins_that_she_nam
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reviewer_can_run_the_tools_in_its_package() {
     let solo = Solo::unstarted();
     for directory in ["package/bin", "package/tools"] {
@@ -60,7 +60,7 @@ fn no_proposed_library_is_loaded_before_the_confinement_holds() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_trial_has_a_temporary_directory_as_short_as_later_and_warns_without_tests() {
     let solo = Solo::unstarted();
     let lengths = solo.world.path("lengths");

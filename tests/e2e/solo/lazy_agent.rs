@@ -57,7 +57,7 @@ fn pushes_and_the_owners_commands_are_refused() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn it_cannot_approve_as_a_reviewer_or_throw_the_dice_again() {
     let solo = Solo::new();
     solo.write("code", "bug\n");
@@ -95,7 +95,7 @@ fn it_cannot_approve_as_a_reviewer_or_throw_the_dice_again() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_charter_and_the_instructions_of_reviewers_wait_for_the_owner() {
     let solo = Solo::new();
     for file in [
@@ -121,7 +121,7 @@ fn a_charter_and_the_instructions_of_reviewers_wait_for_the_owner() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn settings_and_scripts_that_the_owner_has_not_signed_are_not_used() {
     let solo = Solo::unstarted();
     fs::copy(solo.world.path("review.sh"), solo.app.dir.join("own.sh")).unwrap();

@@ -22,7 +22,7 @@ fn kill(solo: &Solo) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port() {
     let solo = Solo::new();
     let port = u16::try_from(solo.address()["port"].as_u64().unwrap()).unwrap();
@@ -38,7 +38,7 @@ fn a_stopped_service_is_named_at_once_and_an_agent_may_start_it_on_another_port(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn removal_undoes_start_and_keeps_the_ledger() {
     let solo = Solo::unstarted();
     let settings = || solo.app.git(&["config", "--local", "--list"]);
@@ -69,7 +69,7 @@ fn removal_undoes_start_and_keeps_the_ledger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
     let solo = Solo::new();
     solo.lands("one");
@@ -96,7 +96,7 @@ fn a_successor_continues_after_lost_keys_and_after_a_lost_panel() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_successor_that_fails_leaves_the_keys_as_they_were() {
     let solo = Solo::unstarted();
     solo.start(&[PANEL[0], "--author=helper"]);
@@ -117,7 +117,7 @@ fn a_successor_that_fails_leaves_the_keys_as_they_were() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_moved_clone_and_a_second_clone_find_the_same_panel() {
     let mut solo = Solo::new();
     let panel = solo.panel();
@@ -145,7 +145,7 @@ fn a_moved_clone_and_a_second_clone_find_the_same_panel() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn five_repositories_share_one_process_which_a_new_program_replaces() {
     let first = Solo::new();
     let process = first.address()["process"].clone();
@@ -177,7 +177,7 @@ fn five_repositories_share_one_process_which_a_new_program_replaces() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn systemd_gets_a_unit_and_stop_takes_it_away() {
     let mut solo = Solo::unstarted();
     solo.install("bin", "systemctl", SYSTEMCTL);
@@ -201,7 +201,7 @@ fn systemd_gets_a_unit_and_stop_takes_it_away() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_running_service_gets_its_unit_back_and_lingering_is_offered() {
     let mut solo = Solo::unstarted();
     solo.install("bin", "systemctl", SYSTEMCTL);
@@ -219,7 +219,7 @@ fn a_running_service_gets_its_unit_back_and_lingering_is_offered() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
     let mut solo = Solo::unstarted();
     solo.install("bin", "systemctl", SYSTEMCTL);
@@ -235,7 +235,7 @@ fn a_hung_systemctl_is_named_and_keeps_the_service_neither_up_nor_down() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn start_replaces_a_frozen_service_and_stop_ends_one() {
     let solo = Solo::new();
     solo.signal("STOP");
@@ -246,7 +246,7 @@ fn start_replaces_a_frozen_service_and_stop_ends_one() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn after_fifty_kills_nothing_is_lost_and_nobody_is_convicted() {
     let solo = Solo::new();
     let files = Vec::from_iter((0..25).map(|number| format!("file-{number}")));

@@ -13,7 +13,7 @@ fn started_with_linked_hook(body: &str) -> Solo {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refused_pull_returns_what_git_has_stashed_and_wakes_the_mirror() {
     let solo = started_after("git config pull.rebase true && git config rebase.autoStash true");
     solo.wait_for_forge();
@@ -30,7 +30,7 @@ fn a_refused_pull_returns_what_git_has_stashed_and_wakes_the_mirror() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn no_hint_after_a_reset_or_a_deletion_proposes_to_drop_what_has_landed() {
     let solo = started_after("true");
     solo.lands("one");
@@ -45,7 +45,7 @@ fn no_hint_after_a_reset_or_a_deletion_proposes_to_drop_what_has_landed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_command_gives_the_same_recipe_for_a_conflict() {
     let solo = started_after("git config merge.ff only");
     solo.works("git switch -qc mine && echo bug >readme && git commit -qam Mine");
@@ -65,7 +65,7 @@ fn each_command_gives_the_same_recipe_for_a_conflict() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn status_and_next_lead_back_to_the_branch_that_conflicts() {
     let solo = started_after("true");
     let hold = solo.panel().join("homes/a/before");
@@ -97,7 +97,7 @@ fn status_and_next_lead_back_to_the_branch_that_conflicts() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
     let solo = started_after("true");
     let follow = |line: &str, name: &str| {
@@ -139,7 +139,7 @@ fn the_hint_keeps_staged_work_all_commits_of_a_sequence_and_a_renamed_branch() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_empty_fix_gets_the_finding_again_and_its_dispute_reaches_the_owner() {
     let solo = started_after("true");
     solo.write("code", "bug\n");
@@ -153,7 +153,7 @@ fn an_empty_fix_gets_the_finding_again_and_its_dispute_reaches_the_owner() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_hint_after_a_refused_commit_of_a_resolved_merge_lands_the_resolution() {
     let solo = started_after("true");
     for (name, commit) in [
@@ -173,7 +173,7 @@ fn the_hint_after_a_refused_commit_of_a_resolved_merge_lands_the_resolution() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_whole_message_as_the_title_of_a_squash_keeps_its_trailers_last() {
     let solo = started_after("true");
     solo.write("one", "fine\n");
@@ -188,7 +188,7 @@ fn a_whole_message_as_the_title_of_a_squash_keeps_its_trailers_last() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn she_can_skip_her_own_hooks_once_and_the_reviewers_still_judge() {
     let solo = started_after(
         "printf '#!/bin/sh\\nexit 1\\n' >.git/hooks/pre-push && chmod +x .git/hooks/pre-push",
@@ -206,7 +206,7 @@ fn she_can_skip_her_own_hooks_once_and_the_reviewers_still_judge() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_hook_sees_the_name_of_a_branch_that_needs_no_squash() {
     let solo = started_after(
         "printf '#!/bin/sh\\ngrep -q ^refs/heads/work-\\n' >.git/hooks/pre-push && \
@@ -216,7 +216,7 @@ fn her_hook_sees_the_name_of_a_branch_that_needs_no_squash() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_rejected_branch_on_an_old_version_gets_its_rebase_without_a_new_commit() {
     let solo = started_after("true");
     solo.write("code", "bug\n");
@@ -230,7 +230,7 @@ fn a_rejected_branch_on_an_old_version_gets_its_rebase_without_a_new_commit() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_main_that_git_refuses_to_move_is_named_with_the_cause() {
     let solo = started_after("git config branch.main.mergeOptions --squash");
     solo.lands("one");
@@ -245,7 +245,7 @@ fn a_main_that_git_refuses_to_move_is_named_with_the_cause() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reset_to_the_forge_before_a_fetch_does_not_blame_the_forge() {
     let solo = started_after("true");
     let refusal = solo.sh("git reset --hard origin/main").err;
@@ -253,7 +253,7 @@ fn a_reset_to_the_forge_before_a_fetch_does_not_blame_the_forge() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_main_that_two_worktrees_have_stays_behind() {
     let solo = started_after("true");
     solo.works(
@@ -269,7 +269,7 @@ fn a_main_that_two_worktrees_have_stays_behind() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_new_title_replaces_that_of_an_open_squash_and_harms_no_other_change() {
     let solo = started_after("true");
     let before = solo.panel().join("homes/a/before");
@@ -296,7 +296,7 @@ fn a_new_title_replaces_that_of_an_open_squash_and_harms_no_other_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
     let solo = started_with_linked_hook("echo Mine >&2; exit 1");
     let refusal = solo.sh(
@@ -307,7 +307,7 @@ fn her_hooks_run_after_install_in_a_copy_of_the_clone() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
     let solo = started_with_linked_hook("! grep refs/heads/private >&2");
     for name in ["public", "private"] {
@@ -321,7 +321,7 @@ fn her_pre_push_hook_sees_the_proposed_branch_while_another_is_checked_out() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_refused_fast_forward_offers_two_ways_and_a_removal_names_a_forge_that_is_behind() {
     let solo = started_after("true");
     solo.wait_for_forge();

@@ -9,7 +9,7 @@ use serde_json::json;
 use super::{PANEL, REVIEWER, Solo};
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reviewer_that_has_updated_itself_reads_the_next_change() {
     let mut solo = Solo::unstarted();
     for version in ["home/versions/1", "home/versions/2"] {
@@ -37,7 +37,7 @@ fn a_reviewer_that_may_not_read_its_program_is_not_told_to_log_in() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_agent_repairs_the_clone_of_the_panel_the_hooks_and_the_address() {
     let solo = Solo::new();
     solo.lands("one");
@@ -64,7 +64,7 @@ fn an_agent_repairs_the_clone_of_the_panel_the_hooks_and_the_address() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_second_run_claims_no_trial_and_names_a_red_main() {
     let mut solo = Solo::unstarted();
     solo.install("bin", "suite", "true");
@@ -86,7 +86,7 @@ fn a_second_run_claims_no_trial_and_names_a_red_main() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn path_is_recorded_without_the_links_of_a_shell_and_only_the_owner_renews_it() {
     let mut solo = Solo::unstarted();
     solo.install("node-1", "judge", REVIEWER);
@@ -123,7 +123,7 @@ fn behind_ssh(solo: &mut Solo, condition: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn anybody_replaces_a_dead_ssh_agent_and_nobody_a_living_one() {
     let mut solo = Solo::unstarted();
     behind_ssh(&mut solo, "[ -e \"$SSH_AUTH_SOCK.keys\" ]");
@@ -147,7 +147,7 @@ fn anybody_replaces_a_dead_ssh_agent_and_nobody_a_living_one() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
     let mut solo = Solo::unstarted();
     let condition = "[ \"$https_proxy $GIT_SSL_CAINFO\" = \"$(cat \"$HOME/network\")\" ]";
@@ -174,7 +174,7 @@ fn the_mirror_gets_the_signed_proxy_until_the_owner_renews_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_panel_follows_a_branch_that_the_forge_has_renamed() {
     let solo = Solo::new();
     solo.lands("one");
@@ -204,7 +204,7 @@ fn the_panel_follows_a_branch_that_the_forge_has_renamed() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
     let solo = Solo::new();
     solo.lands("one");
@@ -237,7 +237,7 @@ fn what_a_crash_or_a_restore_has_left_is_named_or_repaired() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn starts_at_once_take_turns_and_the_service_inherits_no_file_and_no_ignored_signal() {
     let solo = Solo::new();
     let other = Solo::beside(solo.world.clone(), "other");
@@ -262,7 +262,7 @@ fn starts_at_once_take_turns_and_the_service_inherits_no_file_and_no_ignored_sig
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_owner_repairs_a_moved_home_and_her_umask_does_not_reach_the_tests() {
     let mut solo = Solo::unstarted();
     fs::write(solo.app.dir.join("local"), "").unwrap();
@@ -278,7 +278,7 @@ fn the_owner_repairs_a_moved_home_and_her_umask_does_not_reach_the_tests() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_start_while_the_forge_denies_a_login_that_has_worked_does_not_pause_the_mirror() {
     let mut solo = Solo::unstarted();
     let limit = solo.world.path("limit");
@@ -299,7 +299,7 @@ fn a_start_while_the_forge_denies_a_login_that_has_worked_does_not_pause_the_mir
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_agent_repairs_an_empty_object_lost_modes_and_an_old_program() {
     let solo = Solo::unstarted();
     solo.world.script("app/own.sh", REVIEWER);

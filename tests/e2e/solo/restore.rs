@@ -49,7 +49,7 @@ fn lose_the_clone(solo: &mut Solo) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn the_service_takes_the_lost_entries_from_a_clone_that_it_knows() {
     let solo = restored();
     // As after a reboot: no `start` runs in this clone.
@@ -60,7 +60,7 @@ fn the_service_takes_the_lost_entries_from_a_clone_that_it_knows() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_panel_that_knows_no_clone_takes_them_from_the_clone_of_start() {
     let solo = restored();
     fs::remove_file(solo.panel().join("clones.json")).unwrap();
@@ -70,7 +70,7 @@ fn a_panel_that_knows_no_clone_takes_them_from_the_clone_of_start() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_successor_begins_after_the_lost_landing() {
     let solo = restored();
     solo.start(&["--again"]);
@@ -79,7 +79,7 @@ fn a_successor_begins_after_the_lost_landing() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_unknown_landing_on_the_forge_stops_the_panel_until_its_clone_returns() {
     let mut solo = restored();
     let first = solo.app.at(solo.world.path("moved"));
@@ -91,7 +91,7 @@ fn an_unknown_landing_on_the_forge_stops_the_panel_until_its_clone_returns() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn without_that_clone_a_successor_continues() {
     let mut solo = restored();
     lose_the_clone(&mut solo);
@@ -101,7 +101,7 @@ fn without_that_clone_a_successor_continues() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_entry_of_the_author_shows_the_loss_and_a_sync_repairs_it() {
     let solo = restored();
     // Only the author's own lane is left, and it builds on the votes.
@@ -122,7 +122,7 @@ fn an_entry_of_the_author_shows_the_loss_and_a_sync_repairs_it() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_panel_that_has_signed_twice_unawares_stops_and_a_new_clone_continues() {
     let mut solo = restored();
     let first = solo.app.at(solo.world.path("moved"));

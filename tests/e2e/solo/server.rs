@@ -90,7 +90,7 @@ fn each_token_opens_only_its_own_door_and_only_from_this_machine() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn slow_clients_are_dropped_and_stop_nobody_else() {
     let solo = Solo::new();
     let slow = Vec::from_iter((0..400).map(|_| {
@@ -107,7 +107,7 @@ fn slow_clients_are_dropped_and_stop_nobody_else() {
 
 #[test]
 #[cfg(target_os = "linux")]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn it_listens_on_loopback_only_and_takes_a_large_push() {
     let solo = Solo::new();
     let port = format!(
@@ -133,7 +133,7 @@ fn it_listens_on_loopback_only_and_takes_a_large_push() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn each_version_of_the_protocol_is_served_and_so_is_a_compressed_request() {
     let solo = Solo::new();
     for version in 0..=2 {

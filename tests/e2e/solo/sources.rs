@@ -29,7 +29,7 @@ fn await_event(solo: &Solo, text: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn checks_get_the_submodules_that_she_has_and_name_those_that_a_change_needs() {
     let solo = Solo::unstarted();
     let app = &solo.app;
@@ -69,10 +69,7 @@ fn checks_get_the_submodules_that_she_has_and_name_those_that_a_change_needs() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_git_lfs)),
-    ignore = "takes long, and needs git-lfs: GIT_QUORUM_REQUIRE=long,comfort"
-)]
+#[ignore = "takes long, and needs git-lfs"]
 fn files_of_git_lfs_reach_checks_and_forge_also_after_she_has_pruned_them() {
     let solo = Solo::unstarted();
     let app = &solo.app;
@@ -108,7 +105,7 @@ fn files_of_git_lfs_reach_checks_and_forge_also_after_she_has_pruned_them() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_settings_break_nothing_and_those_for_her_clone_reach_the_mirror() {
     let solo = Solo::unstarted();
     let (app, path) = (&solo.app, |name| {

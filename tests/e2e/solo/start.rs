@@ -47,7 +47,7 @@ fn one_command_protects_main_and_one_command_lands_a_change() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
     let solo = Solo::unstarted();
     solo.app.git(&["remote", "remove", "origin"]);
@@ -68,7 +68,7 @@ fn it_works_without_a_remote_and_without_tests_and_tests_can_be_added() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn nothing_is_called_protected_while_a_trial_fails() {
     let solo = Solo::unstarted();
     solo.world.script("mute.sh", "echo 'No issues found.'");
@@ -97,7 +97,7 @@ fn nothing_is_called_protected_while_a_trial_fails() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn an_agents_file_that_is_not_committed_stays_and_the_owner_gets_the_line() {
     for ignored in ["AGENTS.md\n", "other\n"] {
         let solo = Solo::unstarted();
@@ -135,7 +135,7 @@ fn options_that_cannot_work_create_no_ledger() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn reviewers_come_go_and_return_even_if_the_program_of_one_is_gone() {
     let solo = Solo::new();
     solo.world.script("other.sh", REVIEWER);
@@ -156,7 +156,7 @@ fn reviewers_come_go_and_return_even_if_the_program_of_one_is_gone() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_run_that_is_killed_at_any_moment_can_be_repeated() {
     for milliseconds in [50, 150, 300, 450, 600, 800, 1100, 1500] {
         let solo = Solo::unstarted();
@@ -173,7 +173,7 @@ fn a_run_that_is_killed_at_any_moment_can_be_repeated() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_further_author_signs_in_a_worktree_of_its_own() {
     let solo = Solo::new();
     let started = solo.start(&["--author=second"]);
@@ -189,7 +189,7 @@ fn a_further_author_signs_in_a_worktree_of_its_own() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
     let team = Team::new(&["alice", "bob"]);
     let [alice, bob] = [&team.seats[0], &team.seats[1]];
@@ -214,7 +214,7 @@ fn in_the_clone_of_a_team_it_proposes_the_reviewers_as_members() {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key() {
     let solo = Solo::unstarted();
     // Stands in for ssh, and admits only a client that names a key.
@@ -246,7 +246,7 @@ fn a_forge_that_refuses_the_service_pauses_the_mirror_until_it_has_a_deploy_key(
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_reviewer_that_fails_its_trial_is_said_to_be_in_force() {
     let solo = Solo::new();
     let failed = solo.app.run(&solo.start_args(&["--reviewer=a=false"]));

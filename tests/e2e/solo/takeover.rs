@@ -37,7 +37,7 @@ fn dashboard(solo: &Solo) -> String {
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_takeover_reaches_the_old_command_and_shows_in_every_clone_and_after_another_one() {
     let mut solo = notifying();
     let second = solo.world.seat("second", solo.forge.to_str().unwrap());
@@ -61,7 +61,7 @@ fn a_takeover_reaches_the_old_command_and_shows_in_every_clone_and_after_another
 }
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn a_removal_reaches_the_command_while_the_service_is_down() {
     let solo = notifying();
     solo.app.ok(&["stop"]);

@@ -133,10 +133,7 @@ fn the_owner_edits_the_tests_and_a_panel_without_any_takes_her_word() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_time, has_landlock)),
-    ignore = "takes long, and needs script"
-)]
+#[ignore = "takes long, and needs script"]
 fn without_options_it_finds_programs_asks_once_and_keeps_the_key_encrypted() {
     let solo = Solo::unstarted();
     solo.app.commit("Makefile", ".PHONY: test\ntest:\n\ttrue\n");
@@ -236,10 +233,7 @@ fn an_api_key_that_is_set_replaces_the_login_and_is_neither_shown_nor_signed() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_landlock, has_time)),
-    ignore = "takes long, and needs script and Landlock"
-)]
+#[ignore = "takes long, and needs script and Landlock"]
 fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
     let solo = Solo::unstarted();
     install_codex(&solo, REVIEWER);
@@ -273,10 +267,7 @@ fn another_preset_gets_its_own_api_key_and_not_that_of_the_last_one() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_time)),
-    ignore = "needs script, and takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs script"]
 fn her_hooks_can_ask_her_a_question() {
     let solo = super::habits::started_after("true");
     solo.write("one", "fine\n");
@@ -291,10 +282,7 @@ fn her_hooks_can_ask_her_a_question() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_script, has_landlock, has_time)),
-    ignore = "takes long, and needs script and Landlock"
-)]
+#[ignore = "takes long, and needs script and Landlock"]
 fn the_token_of_a_subscription_is_offered_before_a_key_and_keeps_its_name() {
     let solo = Solo::unstarted();
     install_codex(&solo, REVIEWER);

@@ -70,16 +70,13 @@ const STATE: &str = "git status --short --branch; git rev-parse HEAD main; git t
                      git ls-remote origin 'refs/heads/*' 'refs/tags/*'; touch \"$RAN\"; cat \"$RAN\"";
 
 #[test]
-#[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+#[ignore = "takes long"]
 fn her_habits_work_as_in_a_plain_clone() {
     live("");
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_managers)),
-    ignore = "takes long, and needs hook managers"
-)]
+#[ignore = "takes long, and needs hook managers"]
 fn her_habits_work_beside_husky() {
     live(
         "mkdir .husky && echo 'echo commit >>\"$RAN\"' >.husky/pre-commit && \
@@ -88,10 +85,7 @@ fn her_habits_work_beside_husky() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_time, has_managers)),
-    ignore = "takes long, and needs hook managers"
-)]
+#[ignore = "takes long, and needs hook managers"]
 fn her_habits_work_beside_pre_commit() {
     live(
         "printf 'repos:\\n- repo: local\\n  hooks:\\n  - {id: a, name: a, language: system, always_run: \

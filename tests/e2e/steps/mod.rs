@@ -20,7 +20,7 @@ macro_rules! cases {
         $(mod $script {
             $(#[test]
             #[allow(non_snake_case, reason = "a case has the name of its kind")]
-            #[cfg_attr(not(has_time), ignore = "takes long: GIT_QUORUM_REQUIRE=long")]
+            #[ignore = "takes long"]
             fn $kind() {
                 let script = include_str!(concat!(stringify!($script), ".sh"));
                 super::follow(script, stringify!($kind));
