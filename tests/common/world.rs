@@ -2,9 +2,10 @@
 //! own settings. Runs the real program, and checks what every run promises.
 #![allow(dead_code, reason = "each test uses a part of it")]
 
+use std::cell::RefCell;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
 use git_quorum::id::{EntryId, ObjectFormat, Oid};
 use git_quorum::ledger::{Payload, Statement, encode};
@@ -17,6 +18,8 @@ use crate::test_dir::TestDir;
 
 #[path = "formats.rs"]
 pub mod formats;
+#[path = "template.rs"]
+pub mod template;
 
 use formats::Formats;
 
@@ -203,6 +206,10 @@ impl World {
     /// Creates a clone on a machine of its own.
     pub fn seat(self: &Arc<World>, name: &str, url: &str) -> Seat {
         self.git(self.dir.path(), &["clone", "-q", url, name]);
+        self.existing_seat(name)
+    }
+
+    fn existing_seat(self: &Arc<World>, name: &str) -> Seat {
         Seat {
             world: self.clone(),
             dir: self.path(name),
@@ -547,47 +554,115 @@ pub fn assert_clean(text: &str) {
     assert!(!text.contains(bad), "{text:?}");
 }
 
+/// The ledger that a team starts with. Its first member creates it.
+#[derive(Debug)]
+struct Founding<'a> {
+    members: &'a [&'a str],
+    /// How many of the members have a seat.
+    seats: usize,
+    /// The pattern of the protected refs.
+    protected: &'a str,
+    /// Further options of `init`.
+    options: &'a [&'a str],
+}
+
+impl<'a> Founding<'a> {
+    fn of(members: &'a [&'a str]) -> Self {
+        Founding {
+            members,
+            seats: members.len(),
+            protected: "main",
+            options: &[],
+        }
+    }
+
+    /// Runs `init` and `join` with the real program.
+    fn run(&self, world: &Arc<World>, url: &str) {
+        let name = self.members[0];
+        world.server(SERVER);
+        let founder = world.seat(name, url);
+        founder.commit("readme", "readme");
+        founder.git(&["push", "-q", "origin", "HEAD:main"]);
+        let flags: Vec<_> = self
+            .members
+            .iter()
+            .map(|m| format!("{m}={}.pub", world.key(m).display()))
+            .collect();
+        let key = world.key(name);
+        let mut args = vec!["init", "--protect", self.protected];
+        args.extend(["--as", name, "--key", key.to_str().unwrap()]);
+        args.extend(self.options);
+        args.extend(flags.iter().flat_map(|flag| ["--member", flag]));
+        founder.ok(&args);
+        for member in &self.members[1..self.seats] {
+            world.seat(member, url).join(member);
+        }
+    }
+
+    /// Creates the team in a new world. Tests with the same founding get copies of one ledger.
+    fn copy_into(&self, world: Arc<World>) -> Team {
+        // A test that has two teams at once needs two different ledgers.
+        let number = count_teams_of_this_test(&world);
+        let key = format!("{self:?} {number} {:?} {}", world.formats, world.path);
+        template::set_up_once(&key, world.dir.path(), || {
+            self.run(&world, world.path(SERVER).to_str().unwrap());
+        });
+        self.team_in(world)
+    }
+
+    fn team_in(&self, world: Arc<World>) -> Team {
+        let seated = self.members[..self.seats].iter();
+        Team {
+            server: world.path(SERVER),
+            seats: seated.map(|member| world.existing_seat(member)).collect(),
+            world,
+        }
+    }
+}
+
+/// Notes the world of a new team. Returns how many teams the running test has now.
+fn count_teams_of_this_test(world: &Arc<World>) -> usize {
+    thread_local!(static WORLDS: RefCell<Vec<Weak<World>>> = const { RefCell::new(Vec::new()) });
+    WORLDS.with_borrow_mut(|worlds| {
+        worlds.retain(|world| world.strong_count() > 0);
+        worlds.push(Arc::downgrade(world));
+        worlds.len()
+    })
+}
+
+/// The name of a team's server in its world.
+const SERVER: &str = "server.git";
+
 impl Team {
     /// Creates a ledger of these members that protects main, created by the first one, with a seat
     /// for each.
     pub fn new(members: &[&str]) -> Team {
-        let world = World::new();
-        let server = world.server("server.git");
-        Team::at(
-            world,
-            server.clone(),
-            server.to_str().unwrap(),
-            "main",
-            members,
-            members,
-        )
+        Founding::of(members).copy_into(World::new())
     }
 
-    /// Creates a ledger of these members in an existing world, with that many seats.
+    /// Creates a ledger behind a daemon.
+    pub fn behind(world: Arc<World>, daemon: &Daemon, members: &[&str]) -> Team {
+        let founding = Founding::of(members);
+        founding.run(&world, &format!("{}/{SERVER}", daemon.url));
+        founding.team_in(world)
+    }
+
+    /// Creates a ledger of these members in a world that is still empty, with that many seats.
     pub fn within(world: Arc<World>, members: &[&str], seats: usize) -> Team {
-        let server = world.server("server.git");
-        Team::at(
-            world,
-            server.clone(),
-            server.to_str().unwrap(),
-            "main",
-            members,
-            &members[..seats],
-        )
+        let founding = Founding {
+            seats,
+            ..Founding::of(members)
+        };
+        founding.copy_into(world)
     }
 
     /// Creates a ledger of these members that protects the refs of a pattern.
-    pub fn protecting(members: &[&str], pattern: &str) -> Team {
-        let world = World::new();
-        let server = world.server("server.git");
-        Team::at(
-            world,
-            server.clone(),
-            server.to_str().unwrap(),
-            pattern,
-            members,
-            members,
-        )
+    pub fn protecting(members: &[&str], protected: &str) -> Team {
+        let founding = Founding {
+            protected,
+            ..Founding::of(members)
+        };
+        founding.copy_into(World::new())
     }
 
     /// Creates a ledger of these members, with seats for the first `seats` of them only.
@@ -602,75 +677,16 @@ impl Team {
 
     /// Creates a ledger with these options of `init`.
     pub fn with_options(members: &[&str], options: &[&str]) -> Team {
-        let world = World::new();
-        let server = world.server("server.git");
-        let url = server.to_str().unwrap().to_owned();
-        Team::founded((world, server, &url), "main", options, members, members)
+        let founding = Founding {
+            options,
+            ..Founding::of(members)
+        };
+        founding.copy_into(World::new())
     }
 
     /// Creates a ledger of format version 1.
     pub fn of_version_1(members: &[&str]) -> Team {
-        let world = World::new();
-        let server = world.server("server.git");
-        let url = server.to_str().unwrap().to_owned();
-        Team::founded(
-            (world, server, &url),
-            "main",
-            &["--format", "1"],
-            members,
-            members,
-        )
-    }
-
-    fn at(
-        world: Arc<World>,
-        server: PathBuf,
-        url: &str,
-        pattern: &str,
-        members: &[&str],
-        seated: &[&str],
-    ) -> Team {
-        Team::founded((world, server, url), pattern, &[], members, seated)
-    }
-
-    fn founded(
-        (world, server, url): (Arc<World>, PathBuf, &str),
-        pattern: &str,
-        rules: &[&str],
-        members: &[&str],
-        seated: &[&str],
-    ) -> Team {
-        let founder = world.seat(members[0], url);
-        founder.commit("readme", "readme");
-        founder.git(&["push", "-q", "origin", "HEAD:main"]);
-        let flags: Vec<_> = members
-            .iter()
-            .map(|m| format!("{m}={}.pub", world.key(m).display()))
-            .collect();
-        let key = world.key(members[0]);
-        let mut args = vec![
-            "init",
-            "--protect",
-            pattern,
-            "--as",
-            members[0],
-            "--key",
-            key.to_str().unwrap(),
-        ];
-        args.extend(rules);
-        args.extend(flags.iter().flat_map(|flag| ["--member", flag]));
-        founder.ok(&args);
-        let mut seats = vec![founder];
-        for member in &seated[1..] {
-            let seat = world.seat(member, url);
-            seat.join(member);
-            seats.push(seat);
-        }
-        Team {
-            world,
-            server,
-            seats,
-        }
+        Team::with_options(members, &["--format", "1"])
     }
 
     /// Returns the name of a ref of the ledger.
@@ -837,21 +853,6 @@ impl Drop for Daemon {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
-    }
-}
-
-impl Team {
-    /// Creates a ledger behind a daemon.
-    pub fn behind(world: Arc<World>, daemon: &Daemon, members: &[&str]) -> Team {
-        let server = world.server("server.git");
-        Team::at(
-            world,
-            server,
-            &format!("{}/server.git", daemon.url),
-            "main",
-            members,
-            members,
-        )
     }
 }
 
