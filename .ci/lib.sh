@@ -1,0 +1,50 @@
+# What .ci/run and .ci/full share. They source this file in the root of the repository.
+
+# Holds the programs that CI installs, and the builds that use other toolchains.
+cache=${QUORUM_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/git-quorum-ci}
+mkdir -p "$cache"
+
+export CARGO_TERM_COLOR=never CARGO_INCREMENTAL=0
+export GIT_QUORUM_NEWER_GIT=$cache/git/inst/bin
+export GIT_QUORUM_MANAGERS=$cache/managers
+export GIT_QUORUM_PYTHON=$cache/python/bin/python
+
+# With the same options in every step, cargo compiles each crate once.
+everything=(--locked --workspace --features mcp)
+
+# step TITLE: prints how long the last step took, and begins the next one.
+step() {
+    if [ -n "${step_title:-}" ]; then
+        printf '== %d s for: %s\n' $((SECONDS - step_began)) "$step_title"
+    fi
+    step_title=$1
+    step_began=$SECONDS
+    printf '\n== %s (after %d s)\n' "$1" "$SECONDS"
+}
+
+logs=$(mktemp -d)
+declare -A running=()
+
+# begin NAME COMMAND...: starts a command beside the next steps, in a process group of its own.
+begin() {
+    setsid "${@:2}" >"$logs/$1" 2>&1 </dev/null &
+    running[$1]=$!
+}
+
+# finish NAME TITLE: waits for a command that has begun, prints its output, and fails if it failed.
+finish() {
+    local status=0
+    step "$2"
+    wait "${running[$1]}" || status=$?
+    unset "running[$1]"
+    cat "$logs/$1"
+    return "$status"
+}
+
+clean_up() {
+    for group in "${running[@]}"; do
+        kill -- "-$group" 2>/dev/null || true
+    done
+    rm -rf "$logs"
+}
+trap clean_up EXIT
