@@ -37,7 +37,7 @@ fn processes(site: &mut Site, spec: &str, trace: &Path) -> Vec<String> {
     events.lines().filter_map(own_command).collect()
 }
 
-/// `ARCHITECTURE.md` says what each of them is for.
+/// `docs/internals/gate.md` says what each of them is for.
 #[test]
 fn a_push_starts_no_more_git_processes_than_it_needs() {
     let (mut site, first) = Site::new();
