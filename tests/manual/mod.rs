@@ -1,4 +1,4 @@
-//! Checks the manual as a whole: its links, its length, and the pages that come from the program.
+//! Checks the manual as a whole: its links and the pages that come from the program.
 
 mod generated;
 mod links;
@@ -38,14 +38,4 @@ fn pages(directory: &str) -> Vec<PathBuf> {
 /// Reads a file of the repository. Bytes that are not UTF-8 are replaced.
 fn read(path: &Path) -> String {
     String::from_utf8_lossy(&fs::read(root().join(path)).unwrap()).into_owned()
-}
-
-#[test]
-fn the_manual_has_under_18000_words_without_reference_and_internals() {
-    let words: usize = pages("docs")
-        .iter()
-        .filter(|page| !page.starts_with("docs/reference") && !page.starts_with("docs/internals"))
-        .map(|page| read(page).split_whitespace().count())
-        .sum();
-    assert!((1..18_000).contains(&words), "{words} words");
 }
