@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::planner::{MainBranch, OpenChange, Roster, SentBack, Situation};
+use super::planner::{MainBranch, OpenChange, Roster, SentBack, Situation, order_changes};
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
@@ -20,9 +20,6 @@ use crate::store::Fit;
 
 /// How many paths of a change are remembered.
 const PATHS: usize = 200;
-
-/// With how many older changes of the same files a change is merged on trial.
-const COMPARED: usize = 4;
 
 /// How many changes that were sent back are remembered.
 const SENT_BACK: usize = 64;
@@ -82,12 +79,11 @@ impl Survey {
                 }
             }
         }
-        // Of two changes in one second, the one that arrived first may be under review already.
-        changes.sort_by_cached_key(|change| {
-            let (height, second, first) = tally.age(change.version);
-            (height, second, tally.dag().find(first))
+        order_changes(tally, &mut changes, |older, newer| {
+            // If they cannot be compared, the newer change just does not wait.
+            let compare = || conflicts_after(session, older, newer).unwrap_or(false);
+            *self.conflicts.entry((older, newer)).or_insert_with(compare)
         });
-        self.find_conflicts(session, &mut changes);
         if !sources.roster.testers.is_empty() {
             self.find_safe_to_check(session, errors);
         }
@@ -120,25 +116,6 @@ impl Survey {
         }
         self.sent_back.truncate(SENT_BACK);
         Ok(())
-    }
-
-    /// `changes` has the oldest first.
-    fn find_conflicts(&mut self, session: &Session, changes: &mut [OpenChange]) {
-        let mut older: Vec<&OpenChange> = Vec::new();
-        for change in changes {
-            let sharing = older
-                .iter()
-                .filter(|it| !it.paths.is_disjoint(&change.paths));
-            for first in sharing.rev().take(COMPARED) {
-                // If they cannot be compared, the change just does not wait.
-                let compare = || conflicts_after(session, first.id, change.id).unwrap_or(false);
-                let known = self.conflicts.entry((first.id, change.id));
-                if *known.or_insert_with(compare) {
-                    change.conflicts.insert(first.id);
-                }
-            }
-            older.push(change);
-        }
     }
 
     fn change(

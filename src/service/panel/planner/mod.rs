@@ -11,6 +11,7 @@ mod disputes;
 mod history;
 mod load;
 mod main_checks;
+mod order;
 mod plan;
 mod rejections;
 mod reviews;
@@ -23,6 +24,7 @@ pub(crate) use history::History;
 pub(crate) use load::{Load, Priority};
 use main_checks::MainChecks;
 pub(crate) use main_checks::checks_with_commands;
+pub(crate) use order::order_changes;
 use plan::Planning;
 #[cfg(test)]
 pub(crate) use plan::ReviewId;

@@ -18,7 +18,7 @@ use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
     JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, SentBack,
-    Situation, Work,
+    Situation, Work, order_changes,
 };
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
@@ -257,19 +257,13 @@ impl Disk {
         MainBranch { name, commit }
     }
 
-    fn situation(&self, roster: &Roster, now: i64, uptime: Duration) -> Situation<'_> {
+    pub fn situation(&self, roster: &Roster, now: i64, uptime: Duration) -> Situation<'_> {
         let tally = &self.ledger.tally;
         let mut changes = Vec::from_iter(tally.unsettled().filter_map(|it| self.open(roster, it)));
-        changes.sort_by_cached_key(|change| tally.age(change.version));
         changes.retain(|change| self.sent_back.iter().all(|it| it.id != change.id));
-        let mut older: Vec<&OpenChange> = Vec::new();
-        for change in &mut changes {
-            let sharing = older.iter().filter(|it| it.paths == change.paths);
-            if change.paths.contains(CONTESTED) {
-                change.conflicts = sharing.map(|it| it.id).collect();
-            }
-            older.push(change);
-        }
+        order_changes(tally, &mut changes, |_, newer| {
+            tally.ref_change(newer).unwrap().text == CONTESTED
+        });
         let mut sent_back = self.sent_back.clone();
         sent_back.retain(|it| !tally.is_withdrawn(it.id));
         let reports = tally.unsettled().filter_map(|it| tally.report(it.id));

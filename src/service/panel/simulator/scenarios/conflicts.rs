@@ -1,5 +1,7 @@
 //! Changes that wait for each other.
 
+use std::collections::BTreeSet;
+
 use super::super::process::CONTESTED;
 use super::*;
 use crate::service::panel::planner::SentBack;
@@ -18,6 +20,32 @@ fn delay(world: &World, id: EntryId, since: i64) -> i64 {
 fn send_back(world: &mut World, id: EntryId) -> EntryId {
     land_by_hand(world);
     world.revise(id, Quality::Good)
+}
+
+/// Returns the open changes in the panel's order, each with the older ones that it conflicts with.
+fn order(world: &World) -> Vec<(EntryId, BTreeSet<EntryId>)> {
+    let disk = &world.machine.disk;
+    let situation = disk.situation(&world.setup.roster(), world.machine.now, Duration::ZERO);
+    let changes = situation.changes.into_iter();
+    changes.map(|it| (it.id, it.conflicts)).collect()
+}
+
+#[test]
+fn changes_of_one_second_keep_the_order_in_which_they_arrived() {
+    let mut world = panel_without_tests(2);
+    let arrived = [(); 6].map(|()| propose_in(&mut world, "ann", "f", Quality::Good));
+    assert!(!arrived.is_sorted(), "the ids must suggest another order");
+    assert_eq!(order(&world), arrived.map(|id| (id, BTreeSet::new())));
+}
+
+#[test]
+fn a_change_is_compared_with_the_four_nearest_older_changes_of_its_files() {
+    let mut world = panel_without_tests(2);
+    let older = [(); 5].map(|()| propose_in(&mut world, "ann", CONTESTED, Quality::Good));
+    propose_in(&mut world, "ann", "elsewhere", Quality::Good);
+    let newest = propose_in(&mut world, "ann", CONTESTED, Quality::Good);
+    let nearest = older[1..].iter().copied().collect();
+    assert_eq!(order(&world).pop(), Some((newest, nearest)));
 }
 
 #[test]
