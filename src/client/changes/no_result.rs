@@ -6,7 +6,6 @@ use crate::charter::MemberName;
 use crate::client::Code;
 use crate::client::error::{Error, Result};
 use crate::client::excerpt::{REASON, start_of};
-use crate::client::session::Session;
 use crate::client::session::writer::Writer;
 use crate::consensus::{ProposalReport, Tally};
 use crate::id::EntryId;
@@ -69,24 +68,25 @@ pub(crate) fn no_result_notices(
     notices
 }
 
-impl Session {
-    /// Returns a notice on a change by a holder that has still not reported on `tested`, which is
-    /// its latest version or its batch.
-    pub(super) fn no_result(&self, id: EntryId, tested: &ProposalReport) -> Option<String> {
-        let tally = &self.loaded.tally;
-        let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
-        let (entry, notice) = comments.find(|(entry, comment)| {
-            matches!(Notice::parse(&comment.text), Some(Notice::CouldNotCheck(_)))
-                && comment.text.ends_with(&end(tested.id))
-                && tally
-                    .due_checks(tested)
-                    .iter()
-                    .any(|due| due.holders.contains(&entry.member))
-        })?;
-        Some(format!(
-            "{} {}",
-            entry.member,
-            start_of(&notice.text, REASON)
-        ))
-    }
+/// Returns a notice on a change by a holder that has still not reported on `tested`, which is
+/// its latest version or its batch.
+pub(super) fn could_not_check(
+    tally: &Tally,
+    id: EntryId,
+    tested: &ProposalReport,
+) -> Option<String> {
+    let mut comments = tally.versions(id).flat_map(|it| tally.comments(it));
+    let (entry, notice) = comments.find(|(entry, comment)| {
+        matches!(Notice::parse(&comment.text), Some(Notice::CouldNotCheck(_)))
+            && comment.text.ends_with(&end(tested.id))
+            && tally
+                .due_checks(tested)
+                .iter()
+                .any(|due| due.holders.contains(&entry.member))
+    })?;
+    Some(format!(
+        "{} {}",
+        entry.member,
+        start_of(&notice.text, REASON)
+    ))
 }

@@ -2,7 +2,6 @@
 //! A notice is a comment, which no rule reads.
 
 use crate::client::excerpt::start_of;
-use crate::client::session::Session;
 use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement};
@@ -111,22 +110,19 @@ pub(crate) fn needs_person(tally: &Tally, id: EntryId) -> Option<String> {
     Some(format!("{member}: {}", start_of(why, SHOWN_CHARS)))
 }
 
-impl Session {
-    /// Returns the last notice of a reviewer program that has still not reviewed a change.
-    pub(super) fn could_not_review(&self, id: EntryId) -> Option<String> {
-        let tally = &self.loaded.tally;
-        let (entry, notice) = tally
-            .versions(id)
-            .flat_map(|it| tally.comments(it))
-            .filter(|(_, comment)| {
-                matches!(
-                    Notice::parse(&comment.text),
-                    Some(Notice::CouldNotReview(_))
-                )
-            })
-            .filter(|(entry, _)| tally.opinion(&entry.member, id).is_none())
-            .max_by_key(|(entry, _)| (&entry.member, entry.seq))?;
-        let text = start_of(&notice.text, SHOWN_CHARS);
-        Some(format!("{} {text}", entry.member))
-    }
+/// Returns the last notice of a reviewer program that has still not reviewed a change.
+pub(super) fn could_not_review(tally: &Tally, id: EntryId) -> Option<String> {
+    let (entry, notice) = tally
+        .versions(id)
+        .flat_map(|it| tally.comments(it))
+        .filter(|(_, comment)| {
+            matches!(
+                Notice::parse(&comment.text),
+                Some(Notice::CouldNotReview(_))
+            )
+        })
+        .filter(|(entry, _)| tally.opinion(&entry.member, id).is_none())
+        .max_by_key(|(entry, _)| (&entry.member, entry.seq))?;
+    let text = start_of(&notice.text, SHOWN_CHARS);
+    Some(format!("{} {text}", entry.member))
 }

@@ -80,19 +80,21 @@ pub(crate) fn reasons_of<'t>(tally: &'t Tally, objection: &Objection) -> &'t str
     }
 }
 
-impl Session {
-    pub(super) fn objection_view(&self, objection: &Objection) -> ObjectionView {
-        ObjectionView {
+impl ObjectionView {
+    pub(super) fn of(tally: &Tally, objection: &Objection) -> Self {
+        Self {
             member: objection.member.clone(),
             rejected: objection.rejected,
             is_about_this_change: objection.is_about_this_change,
-            reason: start_of(reasons_of(&self.loaded.tally, objection), REASON),
+            reason: start_of(reasons_of(tally, objection), REASON),
             overruled_by: objection.overruled_by.clone(),
             may_overrule: objection.may_overrule.clone(),
             needed: objection.needed,
         }
     }
+}
 
+impl Session {
     /// Who speaks against a proposal, and the start of the latest reason that was given. Empty if
     /// nobody does. A rejection comes before a failed check.
     pub(crate) fn objection(&self, id: EntryId) -> String {

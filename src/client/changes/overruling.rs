@@ -1,7 +1,7 @@
 //! What an approval says about objections and the quorum: it overrules members, or overrides
 //! (`ledger-spec/deciding.md`, "Override and overrule", and `duties.md`, "Objections").
 
-use super::objection::reasons_of;
+use super::objection::{ObjectionView, reasons_of};
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
 use crate::client::session::writer::Writer;
@@ -150,7 +150,7 @@ fn objected(writer: &Writer, review: &Review, objections: &[Objection]) -> Resul
     );
     let views: Vec<_> = objections
         .iter()
-        .map(|it| session.objection_view(it))
+        .map(|it| ObjectionView::of(&session.loaded.tally, it))
         .collect();
     Ok(Error::new(Code::Objected, message)
         .remedied(Some(remedy))

@@ -1,14 +1,15 @@
 //! The status of a change: its state, what blocks it, and whose turn it is.
 //!
 //! `Session::status` is the only place that works this out. Every list, task, hint and event is a
-//! projection of its result.
+//! projection of its result. The part that needs no Git is `Status::in_ledger`.
 
 use std::collections::BTreeSet;
 
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::notices::needs_person;
+use super::no_result::could_not_check;
+use super::notices::{could_not_review, needs_person};
 use super::objection::ObjectionView;
 use super::ref_standing::{RefStanding, Route};
 use crate::charter::MemberName;
@@ -17,6 +18,7 @@ use crate::client::session::Session;
 use crate::consensus::{ConditionKind, Need, Proposal, ProposalReport, State, Subject, Tally};
 use crate::id::EntryId;
 use crate::ledger::Verdict;
+use crate::store::charter_in_force;
 
 /// The state of a proposal, according to the ledger and to the value of its ref.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -245,6 +247,39 @@ impl Status {
         }
     }
 
+    /// Returns what the ledger says about a proposal in this state. For a proposal that can still
+    /// be decided, this is the whole status.
+    pub(crate) fn in_ledger(
+        tally: &Tally,
+        proposal: &Proposal,
+        report: &ProposalReport,
+        state: ProposalState,
+    ) -> Self {
+        let mut status = Self {
+            overridden_by: tally
+                .overriders(report.charter, proposal.id)
+                .into_keys()
+                .cloned()
+                .collect(),
+            renewed_by: renewer(proposal),
+            ..Self::of(state)
+        };
+        match state {
+            ProposalState::Open | ProposalState::Queued => {
+                status.add_objection(tally, proposal, report);
+                status.add_open_steps(tally, proposal, report);
+                status.add_notices(tally, proposal.id);
+            }
+            ProposalState::Approved => {
+                status.blocker = Some(Blocker::Votes);
+                status.lacks = (report.needs, report.missing.clone());
+                status.ask(&report.missing - &rejections(report), &Duty::Vote);
+            }
+            _ => {}
+        }
+        status
+    }
+
     /// Returns the duties of a member, the most urgent one first.
     pub fn duties_of(&self, member: &MemberName) -> impl Iterator<Item = &Duty> {
         let own = self.turns.iter().filter(move |it| it.member == *member);
@@ -270,6 +305,94 @@ impl Status {
             self.turns.push(Turn { member, duty });
         }
     }
+
+    /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
+    fn add_objection(&mut self, tally: &Tally, proposal: &Proposal, report: &ProposalReport) {
+        let objections = tally.objections(proposal.id);
+        let is_rejected = if charter_in_force(tally).is_some_and(|it| it.policy().objections) {
+            objections.iter().any(|it| it.is_about_this_change)
+        } else {
+            // A queued change has a quorum behind it, whoever else rejects it.
+            self.state != ProposalState::Queued
+                && self.overridden_by.is_empty()
+                && !rejections(report).is_empty()
+        };
+        self.objections = objections
+            .iter()
+            .map(|it| ObjectionView::of(tally, it))
+            .collect();
+        self.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
+            Some(Blocker::FailedCheck)
+        } else if is_rejected || self.state == ProposalState::Rejected {
+            Some(Blocker::Objection)
+        } else {
+            return;
+        };
+        // Nobody revises a batch: its parts go on without it.
+        if tally.parts(proposal.id).is_empty() {
+            self.ask([proposal.author.clone()], &Duty::Revise);
+        }
+    }
+
+    /// Adds what a change needs that can still be decided, as it is or carried over.
+    fn add_open_steps(&mut self, tally: &Tally, proposal: &Proposal, report: &ProposalReport) {
+        let blocker = if self.state == ProposalState::Open {
+            self.ask(tally.due_reviewers(report), &Duty::Review);
+            // A version that has lost its slot waits for its renewal, which needs new checks.
+            if report.state == State::Open {
+                self.lacks = (report.needs, report.missing.clone());
+                self.no_result = could_not_check(tally, proposal.id, report);
+                for check in tally.due_checks(report) {
+                    let (name, has_command) = (check.name, check.has_command);
+                    self.ask(check.holders, &Duty::Check { name, has_command });
+                }
+            } else {
+                let mut missing = missing_approvers(report);
+                missing.extend(self.objections.iter().map(|it| it.member.clone()));
+                self.lacks = (Need::Approvals, missing);
+            }
+            match self.lacks {
+                (Need::Checks, _) => Blocker::Checks,
+                _ => Blocker::Reviews,
+            }
+        } else if let Some(batch) = open_batch(tally, proposal.id) {
+            self.open_batch = Some(batch.id);
+            self.no_result = could_not_check(tally, proposal.id, &batch);
+            self.lacks = (batch.needs, batch.missing);
+            Blocker::Batch
+        } else {
+            let mut renewers = BTreeSet::from([proposal.author.clone()]);
+            if let Some(slot) = tally.slot_for_renewal(proposal.id) {
+                renewers.extend(tally.renewers(&slot).into_iter().cloned());
+            }
+            self.lacks = (Need::Renewal, renewers.clone());
+            self.ask(renewers, &Duty::Renew);
+            Blocker::Queue
+        };
+        self.blocker.get_or_insert(blocker);
+    }
+
+    /// Adds what a panel has said about a change that lacks reviews, or that a member rejects.
+    fn add_notices(&mut self, tally: &Tally, id: EntryId) {
+        if let Some(Blocker::Reviews | Blocker::Objection) = self.blocker {
+            self.needs_person = needs_person(tally, id);
+            if self.needs_person.is_some() {
+                self.blocker = Some(Blocker::Person);
+            } else if self.blocker == Some(Blocker::Reviews) && self.no_result.is_none() {
+                self.no_result = could_not_review(tally, id);
+            }
+        }
+    }
+}
+
+/// Returns the report on a batch that carries a change and can still be decided.
+fn open_batch(tally: &Tally, id: EntryId) -> Option<ProposalReport> {
+    tally
+        .batches_with(tally.first_version(id))
+        .filter(|batch| is_pending(tally, *batch))
+        .filter(|batch| tally.version_that_cannot_pass(*batch).is_none())
+        .min_by_key(|batch| tally.has_failed(*batch))
+        .and_then(|batch| tally.report(batch))
 }
 
 /// The member that made a renewal. `None` if the author made the proposal.
@@ -287,25 +410,8 @@ impl Session {
     ) -> Status {
         let (tally, id) = (&self.loaded.tally, proposal.id);
         let state = self.proposal_state(id, report.state, standing);
-        let mut status = Status {
-            overridden_by: tally
-                .overriders(report.charter, id)
-                .into_keys()
-                .cloned()
-                .collect(),
-            renewed_by: renewer(proposal),
-            ..Status::of(state)
-        };
+        let mut status = Status::in_ledger(tally, proposal, report, state);
         match state {
-            ProposalState::Open | ProposalState::Queued => {
-                self.add_objection(&mut status, proposal, report);
-                self.add_open_steps(&mut status, proposal, report);
-            }
-            ProposalState::Approved => {
-                status.blocker = Some(Blocker::Votes);
-                status.lacks = (report.needs, report.missing.clone());
-                status.ask(&report.missing - &rejections(report), &Duty::Vote);
-            }
             ProposalState::Decided if tally.ref_change(id).is_some() => {
                 let decided = tally.proposal(tally.current_version(id));
                 let route = standing.route(decided.unwrap_or(proposal));
@@ -315,109 +421,28 @@ impl Session {
                     Route::Closed => Blocker::CannotLand,
                 });
             }
-            ProposalState::Decided | ProposalState::Landed | ProposalState::Stacked => {}
+            ProposalState::Open
+            | ProposalState::Queued
+            | ProposalState::Approved
+            | ProposalState::Decided
+            | ProposalState::Landed
+            | ProposalState::Stacked => {}
             ProposalState::Withdrawn | ProposalState::Contained => {
                 status.replaced_by = self.successor(id).map(|new| self.change_id(new));
             }
             ProposalState::Rejected | ProposalState::Stale | ProposalState::Superseded => {
                 status.replaced_by = self.repetition(proposal);
                 if status.replaced_by.is_none() && self.is_work_of_a_member(proposal) {
-                    self.add_objection(&mut status, proposal, report);
+                    status.add_objection(tally, proposal, report);
                     if status.blocker.is_none() {
                         status.blocker = self.why_not_renewed(id, standing.value(proposal));
                         status.ask([proposal.author.clone()], &Duty::ProposeAgain);
                     }
+                    status.add_notices(tally, id);
                 }
-            }
-        }
-        if let Some(Blocker::Reviews | Blocker::Objection) = status.blocker {
-            status.needs_person = needs_person(tally, id);
-            if status.needs_person.is_some() {
-                status.blocker = Some(Blocker::Person);
-            } else if status.blocker == Some(Blocker::Reviews) && status.no_result.is_none() {
-                status.no_result = self.could_not_review(id);
             }
         }
         status
-    }
-
-    /// Asks the author for a revision if a member rejects the change, or if a check cannot pass.
-    fn add_objection(&self, status: &mut Status, proposal: &Proposal, report: &ProposalReport) {
-        let tally = &self.loaded.tally;
-        let objections = tally.objections(proposal.id);
-        let is_rejected = if self.charter().is_ok_and(|(_, it)| it.policy().objections) {
-            objections.iter().any(|it| it.is_about_this_change)
-        } else {
-            // A queued change has a quorum behind it, whoever else rejects it.
-            status.state != ProposalState::Queued
-                && status.overridden_by.is_empty()
-                && !rejections(report).is_empty()
-        };
-        status.objections = objections
-            .iter()
-            .map(|it| self.objection_view(it))
-            .collect();
-        status.blocker = if tally.version_that_cannot_pass(proposal.id).is_some() {
-            Some(Blocker::FailedCheck)
-        } else if is_rejected || status.state == ProposalState::Rejected {
-            Some(Blocker::Objection)
-        } else {
-            return;
-        };
-        // Nobody revises a batch: its parts go on without it.
-        if tally.parts(proposal.id).is_empty() {
-            status.ask([proposal.author.clone()], &Duty::Revise);
-        }
-    }
-
-    /// Adds what a change needs that can still be decided, as it is or carried over.
-    fn add_open_steps(&self, status: &mut Status, proposal: &Proposal, report: &ProposalReport) {
-        let tally = &self.loaded.tally;
-        let blocker = if status.state == ProposalState::Open {
-            status.ask(tally.due_reviewers(report), &Duty::Review);
-            // A version that has lost its slot waits for its renewal, which needs new checks.
-            if report.state == State::Open {
-                status.lacks = (report.needs, report.missing.clone());
-                status.no_result = self.no_result(proposal.id, report);
-                for check in tally.due_checks(report) {
-                    let (name, has_command) = (check.name, check.has_command);
-                    status.ask(check.holders, &Duty::Check { name, has_command });
-                }
-            } else {
-                let mut missing = missing_approvers(report);
-                missing.extend(status.objections.iter().map(|it| it.member.clone()));
-                status.lacks = (Need::Approvals, missing);
-            }
-            match status.lacks {
-                (Need::Checks, _) => Blocker::Checks,
-                _ => Blocker::Reviews,
-            }
-        } else if let Some(batch) = self.open_batch(proposal.id) {
-            status.open_batch = Some(batch.id);
-            status.no_result = self.no_result(proposal.id, &batch);
-            status.lacks = (batch.needs, batch.missing);
-            Blocker::Batch
-        } else {
-            let mut renewers = BTreeSet::from([proposal.author.clone()]);
-            if let Some(slot) = tally.slot_for_renewal(proposal.id) {
-                renewers.extend(tally.renewers(&slot).into_iter().cloned());
-            }
-            status.lacks = (Need::Renewal, renewers.clone());
-            status.ask(renewers, &Duty::Renew);
-            Blocker::Queue
-        };
-        status.blocker.get_or_insert(blocker);
-    }
-
-    /// Returns the report on a batch that carries a change and can still be decided.
-    fn open_batch(&self, id: EntryId) -> Option<ProposalReport> {
-        let tally = &self.loaded.tally;
-        tally
-            .batches_with(tally.first_version(id))
-            .filter(|batch| is_pending(tally, *batch))
-            .filter(|batch| tally.version_that_cannot_pass(*batch).is_none())
-            .min_by_key(|batch| tally.has_failed(*batch))
-            .and_then(|batch| tally.report(batch))
     }
 
     /// Whether work is lost with a proposal, and its author can take it up again. That is not so for

@@ -4,16 +4,27 @@ use super::proposal::ProposalView;
 use super::status::Blocker;
 use crate::audit::provenance::Provenance;
 use crate::client::session::Session;
+use crate::consensus::Tally;
 use crate::id::EntryId;
 use crate::ledger::Verdict;
 
 /// Returns what a proposal is if only a person may judge it.
 pub(crate) fn kind_for_person(session: &Session, view: &ProposalView) -> Option<&'static str> {
-    let Some(change) = session.loaded.tally.ref_change(view.id) else {
-        let is_charter = view.subject.is_charter();
+    kind_for_person_in(&session.loaded.tally, view.id, view.accepts.is_some())
+}
+
+/// The same as [`kind_for_person`], without a clone. `accepts_move` is whether the proposal accepts
+/// a move of its ref that nobody decided.
+pub(crate) fn kind_for_person_in(
+    tally: &Tally,
+    id: EntryId,
+    accepts_move: bool,
+) -> Option<&'static str> {
+    let Some(change) = tally.ref_change(id) else {
+        let is_charter = tally.proposal(id)?.slot.subject.is_charter();
         return Some(if is_charter { "a charter" } else { "an answer" });
     };
-    if view.accepts.is_some() {
+    if accepts_move {
         Some("a ratification")
     } else if change.to.is_none() {
         Some("a deletion")

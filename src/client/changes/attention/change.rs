@@ -3,6 +3,7 @@
 use super::need::{Need, NeedKind};
 use crate::charter::{Charter, MemberName};
 use crate::client::changes::finding_state::{FindingState, findings_of, held_approvals};
+use crate::client::changes::no_result::could_not_check;
 use crate::client::changes::notices::is_disputed;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::show::charter_difference;
@@ -89,7 +90,8 @@ impl Change<'_> {
             return Ok(None);
         };
         failures.retain(|failure| failure.check == check);
-        let reason = if let Some(notice) = session.no_result(view.id, &tested) {
+        let reason = if let Some(notice) = could_not_check(&session.loaded.tally, view.id, &tested)
+        {
             notice
         } else if !has_failed {
             return Ok(None);

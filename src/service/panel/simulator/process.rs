@@ -7,12 +7,12 @@ use std::time::Duration;
 use super::ledger::{Desk, Ledger, NoRemote, Power, SimWriter, commit};
 use super::programs::Programs;
 use crate::charter::MemberName;
-use crate::client::changes::notices::needs_person;
 use crate::client::changes::pause::paused_reviewers;
-use crate::client::changes::status::{Blocker, ProposalState};
+use crate::client::changes::status::{ProposalState, Status};
+use crate::client::changes::stopped::kind_for_person_in;
 use crate::client::runtime::events::Event;
 use crate::client::{Code, Error, Result, Retry, Timers};
-use crate::consensus::{Need, Proposal, State, Subject, Tally};
+use crate::consensus::{Proposal, State, Subject, Tally};
 use crate::id::{Digest, Oid};
 use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
@@ -299,13 +299,6 @@ impl Disk {
             _ if tally.is_reviewed(version) => ProposalState::Queued,
             _ => ProposalState::Open,
         };
-        let blocker = if tally.version_that_cannot_pass(version).is_some() {
-            Some(Blocker::FailedCheck)
-        } else if needs_person(tally, id).is_some() {
-            Some(Blocker::Person)
-        } else {
-            (report.needs == Need::Approvals).then_some(Blocker::Reviews)
-        };
         let (change, mut verdicts) = (tally.ref_change(id), BTreeMap::new());
         for name in &roster.reviewers {
             let job = change.map(|it| JobId::review(verdict_key(it), name));
@@ -317,11 +310,8 @@ impl Disk {
             version,
             author: proposal.author.clone(),
             state,
-            blocker,
-            kind_for_person: match change {
-                None => Some("a charter"),
-                Some(change) => change.to.is_none().then_some("a deletion"),
-            },
+            blocker: Status::in_ledger(tally, proposal, &report, state).blocker,
+            kind_for_person: kind_for_person_in(tally, version, false),
             // The text of a simulated change is its path.
             paths: BTreeSet::from_iter(change.map(|it| it.text.clone())),
             fingerprint: None,
