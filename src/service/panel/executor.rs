@@ -8,7 +8,7 @@ use super::keys::CloneKeys;
 use super::members::Members;
 use super::notify::Notifier;
 use super::opening::{check_members, fetched_session, open_clone, open_programs};
-use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands};
+use super::planner::{OpenChange, Plan, Planner, Roster, checks_with_commands, pause_after_step};
 use super::publisher::Publisher;
 use super::queue::Wake;
 use super::runner::{Link, PanelNews, Serve};
@@ -267,19 +267,12 @@ impl<'a> Panel<'a> {
         self.publisher.publish(link, failures);
         errors.extend(self.directory.record(health).err());
         errors.extend(self.step_mirror(link).err());
-        if self.entries() != entries {
-            return Ok(Some(Duration::ZERO));
-        }
         let timers = [
             plan.wake_after,
             self.members.pause(self.opened.elapsed()),
             self.mirror.as_ref().and_then(Mirror::pause),
         ];
-        Ok(timers
-            .into_iter()
-            .flatten()
-            .min()
-            .map(|it| it.max(SHORTEST)))
+        Ok(pause_after_step(self.entries() != entries, &timers))
     }
 
     /// Collects the jobs that have ended, plans, and ends and starts jobs. Returns the rest of the plan,

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::planner::{MainBranch, OpenChange, Roster, SentBack, Situation, order_changes};
+use super::planner::{
+    MainBranch, OpenChange, Roster, SentBack, Situation, candidates_for_landing, order_changes,
+};
 use super::repetition;
 use crate::client::changes::proposal::ProposalView;
 use crate::client::changes::status::Blocker;
@@ -106,7 +108,7 @@ impl Survey {
         self.conflicts
             .retain(|(a, b), _| open.contains_key(a) && open.contains_key(b));
         self.sent_back
-            .retain(|it| !session.loaded.tally.is_withdrawn(it.id));
+            .retain(|it| it.awaits_author(&session.loaded.tally));
         for (id, paths) in std::mem::take(&mut self.paths) {
             if open.contains_key(&id) {
                 self.paths.insert(id, paths);
@@ -178,23 +180,15 @@ impl Survey {
     }
 
     fn find_safe_to_check(&mut self, session: &Session, errors: &mut Vec<Error>) {
-        let (tally, known) = (
-            &session.loaded.tally,
-            std::mem::take(&mut self.safe_to_check),
-        );
-        for slot in tally.next_ref_slots() {
-            for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
-                if !matches!(report.state, State::Open | State::Approved) || !report.has_quorum() {
-                    continue;
-                }
-                let is_safe = known.contains(&report.id)
-                    || is_safe_to_check(session, report.id).unwrap_or_else(|error| {
-                        errors.push(error);
-                        false
-                    });
-                if is_safe {
-                    self.safe_to_check.insert(report.id);
-                }
+        let known = std::mem::take(&mut self.safe_to_check);
+        for id in candidates_for_landing(&session.loaded.tally) {
+            let is_safe = known.contains(&id)
+                || is_safe_to_check(session, id).unwrap_or_else(|error| {
+                    errors.push(error);
+                    false
+                });
+            if is_safe {
+                self.safe_to_check.insert(id);
             }
         }
     }

@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::cache::{CacheCopy, Caches};
 use super::check_directory::CheckDirectory;
 use super::company::{CHECKS, Company};
-use super::planner::{MainBranch, Tester};
+use super::planner::{MainBranch, TestEnvironment, Tester};
 use super::settings::{Settings, TesterSettings};
 use super::survey::main_branch;
 use super::warm_run::{Directories, Tested, WarmRun};
@@ -84,15 +84,19 @@ impl Testers {
     /// Returns the members that can run a check, as the planner sees them.
     pub fn roles(&self) -> BTreeMap<MemberName, Tester> {
         let mut roles = BTreeMap::new();
-        let names = self.settings.keys().chain(&self.stand_ins);
-        for name in names.filter(|name| self.settings_of(name).is_some()) {
-            let tester = Tester {
-                is_reviewer: !self.settings.contains_key(name),
-                runs_early: self.runs_early(name),
-                fills_cache: self.is_confined(name) || self.has_fixed_directories(name),
-                parallel: self.settings_of(name).and_then(|it| it.parallel),
+        for name in self.settings.keys().chain(&self.stand_ins) {
+            let Some(settings) = self.settings_of(name) else {
+                continue;
             };
-            roles.insert(name.clone(), tester);
+            let environment = TestEnvironment {
+                is_confined: self.is_confined(name),
+                blocks_sockets: self.isolation.blocks_sockets(),
+                has_secrets: settings.has_secrets(),
+                has_fixed_directories: self.has_fixed_directories(name),
+                parallel: settings.parallel,
+            };
+            let is_reviewer = !self.settings.contains_key(name);
+            roles.insert(name.clone(), Tester::new(environment, is_reviewer));
         }
         roles
     }
@@ -126,12 +130,6 @@ impl Testers {
         self.settings_of(name).is_some_and(|tester| tester.confine)
             && self.isolation.is_confined()
             && !self.isolation.has_runner()
-    }
-
-    /// Whether a member may run code that nobody has read. Its variables and files could be secrets.
-    fn runs_early(&self, name: &MemberName) -> bool {
-        let has_no_secrets = self.settings_of(name).is_some_and(|it| !it.has_secrets());
-        has_no_secrets && self.is_confined(name) && self.isolation.blocks_sockets()
     }
 
     /// Prepares a run on a proposal.

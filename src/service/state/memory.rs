@@ -39,6 +39,11 @@ impl Rejection {
     }
 }
 
+/// Returns the last rejections, the newest first. `all` has the oldest first.
+pub(crate) fn last_rejections(all: &[Rejection]) -> impl Iterator<Item = &Rejection> {
+    all.iter().rev().take(RECENT_COUNT)
+}
+
 /// The runs of one day in UTC, and what the changes of the last week have used.
 #[derive(Debug, Default, Serialize, Deserialize)]
 struct Runs {
@@ -95,9 +100,9 @@ impl Memory {
         Record::of(&self.directory, change, reviewer)
     }
 
-    /// Returns the last rejections, the newest first.
+    /// See [`last_rejections`].
     pub fn rejections(&self) -> impl Iterator<Item = &Rejection> {
-        self.rejections.iter().rev().take(RECENT_COUNT)
+        last_rejections(&self.rejections)
     }
 
     pub fn add_rejection(&mut self, rejection: Rejection) -> Result<()> {

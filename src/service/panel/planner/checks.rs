@@ -1,6 +1,6 @@
 //! Which checks the testers of a panel run on proposals, and their reports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::load::Priority;
@@ -12,7 +12,7 @@ use crate::client::Result;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::no_result::no_result_notices;
 use crate::client::runtime::jobs::{CHECK_BACKOFF, CheckId, check_report};
-use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State};
+use crate::consensus::{ConditionKind, DueCheck, ProposalReport, State, Tally};
 use crate::id::EntryId;
 use crate::ledger::Statement;
 use crate::service::state::MainCheck;
@@ -266,4 +266,18 @@ fn testers_of<'a>(
     }
     own.retain(|(_, tester)| priority == Priority::Landing || tester.runs_early);
     own.into_iter().map(|(name, _)| name).collect()
+}
+
+/// Returns the proposals that have a quorum and can still be decided as they are. A check for
+/// landing runs on such a proposal if its files are what members judged.
+pub(crate) fn candidates_for_landing(tally: &Tally) -> BTreeSet<EntryId> {
+    let mut candidates = BTreeSet::new();
+    for slot in tally.next_ref_slots() {
+        for report in tally.rivals(&slot).filter_map(|it| tally.report(it.id)) {
+            if matches!(report.state, State::Open | State::Approved) && report.has_quorum() {
+                candidates.insert(report.id);
+            }
+        }
+    }
+    candidates
 }

@@ -19,6 +19,7 @@ mod situation;
 
 use attempts::Attempts;
 use checks::Checks;
+pub(crate) use checks::candidates_for_landing;
 use conflicts::Waits;
 pub(crate) use history::History;
 pub(crate) use load::{Load, Priority};
@@ -28,8 +29,10 @@ pub(crate) use order::order_changes;
 use plan::Planning;
 #[cfg(test)]
 pub(crate) use plan::ReviewId;
-pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due};
-pub(crate) use situation::{MainBranch, OpenChange, Roster, SentBack, Situation, Tester};
+pub(crate) use plan::{JobId, JobResult, NewJob, Plan, ReviewKind, Work, is_due, pause_after_step};
+pub(crate) use situation::{
+    MainBranch, OpenChange, Roster, SentBack, Situation, TestEnvironment, Tester,
+};
 
 use crate::charter::MemberName;
 use crate::service::state::{MainCheck, ReviewerHealth};

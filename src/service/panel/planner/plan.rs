@@ -12,6 +12,7 @@ use crate::client::changes::finding_state::Mark;
 use crate::client::changes::notices::{Notice, needs_person};
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::{CheckId, has_reported};
+use crate::client::runtime::member_loop::SHORTEST;
 use crate::client::{Error, Result};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
@@ -242,6 +243,19 @@ impl<'a> Planning<'a> {
         let earliest = self.plan.wake_after.map_or(pause, |it| it.min(pause));
         self.plan.wake_after = Some(earliest);
     }
+}
+
+/// Returns how long a panel waits after a step, unless something wakes it. `None` if no timer runs.
+/// If the ledger has grown during the step, the plan is stale and the next step is due at once.
+pub(crate) fn pause_after_step(
+    has_new_entries: bool,
+    timers: &[Option<Duration>],
+) -> Option<Duration> {
+    if has_new_entries {
+        return Some(Duration::ZERO);
+    }
+    let earliest = *timers.iter().flatten().min()?;
+    Some(earliest.max(SHORTEST))
 }
 
 /// Returns whether a member has not yet said this, or anything in its place.

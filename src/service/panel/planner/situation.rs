@@ -41,6 +41,31 @@ pub(crate) struct Tester {
     pub parallel: Option<NonZeroU8>,
 }
 
+/// How the commands of a tester run.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct TestEnvironment {
+    pub is_confined: bool,
+    /// Whether the confinement also blocks the sockets of this machine.
+    pub blocks_sockets: bool,
+    /// Whether commands get variables or files that could be secrets.
+    pub has_secrets: bool,
+    pub has_fixed_directories: bool,
+    pub parallel: Option<NonZeroU8>,
+}
+
+impl Tester {
+    pub fn new(environment: TestEnvironment, is_reviewer: bool) -> Self {
+        Self {
+            is_reviewer,
+            runs_early: environment.is_confined
+                && environment.blocks_sockets
+                && !environment.has_secrets,
+            fills_cache: environment.is_confined || environment.has_fixed_directories,
+            parallel: environment.parallel,
+        }
+    }
+}
+
 /// The ledger, the panel's memory and the time, at one moment.
 pub(crate) struct Situation<'a> {
     pub tally: &'a Tally,
@@ -96,9 +121,41 @@ pub(crate) struct SentBack {
     pub since: Duration,
 }
 
+impl SentBack {
+    /// Returns whether its author has neither replaced nor withdrawn it.
+    pub fn awaits_author(&self, tally: &Tally) -> bool {
+        !tally.is_withdrawn(self.id)
+    }
+}
+
 /// `main` or `master`, or else the first protected branch.
 #[derive(Debug, Clone)]
 pub(crate) struct MainBranch {
     pub name: RefName,
     pub commit: Oid,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unread_code_runs_only_in_a_confinement_without_sockets_and_secrets() {
+        for (is_confined, blocks_sockets, has_secrets, runs_early) in [
+            (true, true, false, true),
+            (false, true, false, false),
+            (true, false, false, false),
+            (true, true, true, false),
+        ] {
+            let environment = TestEnvironment {
+                is_confined,
+                blocks_sockets,
+                has_secrets,
+                has_fixed_directories: false,
+                parallel: None,
+            };
+            let tester = Tester::new(environment, false);
+            assert_eq!(tester.runs_early, runs_early, "{environment:?}");
+        }
+    }
 }

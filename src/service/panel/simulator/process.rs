@@ -18,11 +18,11 @@ use crate::ledger::Statement;
 use crate::service::panel::members::{Keys, Members};
 use crate::service::panel::planner::{
     JobId, JobResult, Load, MainBranch, OpenChange, Planner, Priority, ReviewId, Roster, SentBack,
-    Situation, Work, order_changes,
+    Situation, Work, candidates_for_landing, order_changes, pause_after_step,
 };
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
-use crate::service::state::memory::Rejection;
+use crate::service::state::memory::{Rejection, last_rejections};
 use crate::service::state::{MainCheck, ReviewerHealth};
 
 impl JobId {
@@ -182,11 +182,8 @@ impl Process {
         }
         machine.events.extend(failures);
         let timers = [plan.wake_after, self.members.pause(uptime)];
-        let pause = timers.into_iter().flatten().min();
-        self.timer = pause.map(|it| now + millis(it).max(20));
-        if machine.disk.ledger.len() != entries {
-            self.timer = Some(now);
-        }
+        let pause = pause_after_step(machine.disk.ledger.len() != entries, &timers);
+        self.timer = pause.map(|it| now + millis(it));
         Ok(())
     }
 
@@ -265,20 +262,16 @@ impl Disk {
             tally.ref_change(newer).unwrap().text == CONTESTED
         });
         let mut sent_back = self.sent_back.clone();
-        sent_back.retain(|it| !tally.is_withdrawn(it.id));
-        let reports = tally.unsettled().filter_map(|it| tally.report(it.id));
+        sent_back.retain(|it| it.awaits_author(tally));
         Situation {
             tally,
             charter: self.ledger.charter(),
             changes,
-            safe_to_check: reports
-                .filter(|it| it.has_quorum())
-                .map(|it| it.id)
-                .collect(),
+            safe_to_check: candidates_for_landing(tally),
             main: Some(self.main()),
             paused: paused_reviewers(tally),
             sent_back,
-            rejections: self.rejections.iter().rev().collect(),
+            rejections: last_rejections(&self.rejections).collect(),
             now,
             uptime,
         }

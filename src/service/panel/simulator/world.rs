@@ -23,7 +23,7 @@ use crate::ledger::{
     Withdraw,
 };
 use crate::service::panel::members::Keys as _;
-use crate::service::panel::planner::{Roster, Tester};
+use crate::service::panel::planner::{Roster, TestEnvironment, Tester};
 
 /// The start of every run, in milliseconds since 1970.
 pub const EPOCH: i64 = 1_700_006_400_000;
@@ -196,13 +196,15 @@ impl Setup {
         let mut testers = BTreeMap::new();
         if self.has_check {
             for member in self.reviewer_names().into_iter().chain([name(TESTS)]) {
-                let tester = Tester {
-                    is_reviewer: member.as_str() != TESTS,
-                    runs_early: self.is_confined && !(self.has_secrets && member.as_str() == TESTS),
-                    fills_cache: self.is_confined || self.parallel > 0,
+                let is_reviewer = member.as_str() != TESTS;
+                let environment = TestEnvironment {
+                    is_confined: self.is_confined,
+                    blocks_sockets: true,
+                    has_secrets: self.has_secrets && !is_reviewer,
+                    has_fixed_directories: self.parallel > 0,
                     parallel: self.parallel.try_into().ok(),
                 };
-                testers.insert(member, tester);
+                testers.insert(member, Tester::new(environment, is_reviewer));
             }
         }
         Roster {
