@@ -24,6 +24,7 @@ mod publisher;
 mod queue;
 mod repetition;
 pub(crate) mod report;
+mod reruns;
 mod runner;
 mod serve;
 pub(crate) mod settings;

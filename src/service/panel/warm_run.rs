@@ -1,7 +1,5 @@
-//! One job of a check in its fixed directory: the first run, and those that confirm a failure.
-//!
-//! A failure counts only if it happened cold and alone. So neither the warm state nor another check
-//! can turn a change away.
+//! One job of a check in its fixed directory. It makes the runs that `reruns` asks for, and keeps
+//! the warm state up to date.
 
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -9,10 +7,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
 
 use super::check_directory::{CheckDirectory, Pass};
-use super::company::{CHECKS, Company};
+use super::company::CHECKS;
+use super::reruns::{self, Base, Ended, Next, Run};
 use crate::charter::MemberName;
 use crate::client::changes::check::{CheckOutcome, note_on_lacking, refuse_lacking_in};
-use crate::client::runtime::jobs::{CheckCommand, RunLog, passed_again, unconfirmed_failure};
+use crate::client::runtime::jobs::{CheckCommand, RunLog};
 use crate::client::{Error, Result};
 use crate::id::{Digest, Oid};
 use crate::quote;
@@ -57,12 +56,6 @@ struct Running<'a> {
     job: WarmRun,
     directory: MutexGuard<'a, CheckDirectory>,
     stop: &'a AtomicBool,
-}
-
-/// How one run ended.
-struct Ended {
-    outcome: CheckOutcome,
-    was_cold_and_alone: bool,
 }
 
 impl WarmRun {
@@ -120,19 +113,22 @@ fn take_one(directories: &Directories) -> Result<MutexGuard<'_, CheckDirectory>>
 impl Running<'_> {
     fn test_proposal(&mut self, before: Option<Oid>) -> Result<CheckOutcome> {
         let commit = self.job.checkout.commit;
-        let first = self.run(commit, Warmth::Warm, Company::Any)?.outcome;
-        if first.passed {
-            return Ok(first);
+        // A pass of the base may expire during the runs, so each step looks at it again.
+        let result = self.follow(|running, runs| {
+            let base = before.map(|it| running.base(it)).transpose()?;
+            Ok(reruns::on_proposal(commit, base, runs))
+        })?;
+        if let (Some(base), Some(passed)) = (before, result.base_passed) {
+            self.remember(base, passed)?;
         }
-        let second = self.run(commit, Warmth::Cold, Company::Alone)?.outcome;
-        if second.passed {
-            return Ok(passed_again(first));
-        }
-        match before {
-            Some(base) if self.directory.has_passed_lately(self.tree_of(base)?) => Ok(second),
-            Some(base) if self.test_landed(base)?.passed => Ok(second),
-            _ => Err(unconfirmed_failure(before)),
-        }
+        result.outcome
+    }
+
+    fn base(&self, commit: Oid) -> Result<Base> {
+        Ok(Base {
+            commit,
+            has_passed_lately: self.directory.has_passed_lately(self.tree_of(commit)?),
+        })
     }
 
     fn test_main(&mut self, must_run: bool) -> Result<CheckOutcome> {
@@ -141,7 +137,9 @@ impl Running<'_> {
             return self.test_cold(commit);
         }
         if must_run || !self.directory.has_passed(self.tree_of(commit)?) {
-            return self.test_landed(commit);
+            let outcome = self.follow(|_, runs| Ok(reruns::on_landed(commit, runs)))?;
+            self.remember(commit, outcome.passed)?;
+            return Ok(outcome);
         }
         self.job.log.discard();
         Ok(CheckOutcome {
@@ -151,37 +149,38 @@ impl Running<'_> {
         })
     }
 
-    /// Tests a commit that has landed.
-    fn test_landed(&mut self, commit: Oid) -> Result<CheckOutcome> {
-        let mut ended = self.run(commit, Warmth::Warm, Company::Any)?;
-        if !ended.outcome.passed && !ended.was_cold_and_alone {
-            ended = self.run(commit, Warmth::Cold, Company::Alone)?;
-        }
-        self.remember(commit, ended.outcome)
-    }
-
     /// Tests the main branch cold. Turns warm runs off if they hide a failure.
     fn test_cold(&mut self, commit: Oid) -> Result<CheckOutcome> {
         self.directory.limit_size()?;
-        let mut outcome = self.run(commit, Warmth::Cold, Company::Any)?.outcome;
-        if !outcome.passed {
-            let passes_warm = self.run(commit, Warmth::Warm, Company::Any)?.outcome.passed;
-            outcome = self.run(commit, Warmth::Cold, Company::Alone)?.outcome;
-            if passes_warm && !outcome.passed && self.job.may_be_warm {
-                outcome.text = format!("{} {}", outcome.text, self.turn_warm_off(commit)?);
+        let may_be_warm = self.job.may_be_warm;
+        let result = self.follow(|_, runs| Ok(reruns::on_main_cold(commit, may_be_warm, runs)))?;
+        let mut outcome = result.outcome;
+        if result.warm_hides_failure {
+            outcome.text = format!("{} {}", outcome.text, self.turn_warm_off(commit)?);
+        }
+        self.remember(commit, outcome.passed)?;
+        Ok(outcome)
+    }
+
+    /// Makes the runs that a rule asks for, and returns the rule's result.
+    fn follow<T>(&mut self, rule: impl Fn(&Self, &[Ended]) -> Result<Next<T>>) -> Result<T> {
+        let mut runs = Vec::new();
+        loop {
+            match rule(self, &runs)? {
+                Next::Run(run) => runs.push(self.run(run)?),
+                Next::Done(result) => return Ok(result),
             }
         }
-        self.remember(commit, outcome)
     }
 
     /// Takes note of the result on a commit that has landed.
-    fn remember(&mut self, commit: Oid, outcome: CheckOutcome) -> Result<CheckOutcome> {
-        if !outcome.passed {
+    fn remember(&mut self, commit: Oid, passed: bool) -> Result<()> {
+        if !passed {
             let tree = self.tree_of(commit)?;
             self.directory.forget_pass(tree)?;
         }
         self.keep_if_landed();
-        Ok(outcome)
+        Ok(())
     }
 
     /// Returns the sentences for the owner.
@@ -201,7 +200,8 @@ impl Running<'_> {
     ///
     /// # Errors
     /// Also if `stop` is set, because such a run says nothing about its commit.
-    fn run(&mut self, commit: Oid, asked: Warmth, company: Company) -> Result<Ended> {
+    fn run(&mut self, run: Run) -> Result<Ended> {
+        let commit = run.commit;
         let tree = self.tree_of(commit)?;
         let (job, directory) = (&mut self.job, &mut self.directory);
         let is_tested = commit == job.checkout.commit;
@@ -210,7 +210,11 @@ impl Running<'_> {
             ..job.checkout.clone()
         };
         let may_be_warm = job.may_be_warm && directory.has_warm_state();
-        let asked = if may_be_warm { asked } else { Warmth::Cold };
+        let asked = if may_be_warm {
+            run.warmth
+        } else {
+            Warmth::Cold
+        };
         directory.last_pass = None;
         let scratch = &job.command.request.scratch;
         let (prepared, warmth) = directory.files.prepare(&checkout, asked, scratch)?;
@@ -222,7 +226,7 @@ impl Running<'_> {
         if is_tested {
             job.log.restart();
         }
-        let turn = CHECKS.enter(company, self.stop);
+        let turn = CHECKS.enter(run.company, self.stop);
         let started = Instant::now();
         let note = note_on_lacking(&prepared.lacking, commit);
         let mut outcome = job.command.run(prepared, self.stop, &mut |piece| {

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::charter::MemberName;
+use crate::client::Error;
 use crate::client::changes::check::CheckOutcome;
 use crate::client::changes::finding_state::Mark;
-use crate::client::{Code, Error};
 use crate::consensus::Tally;
 use crate::id::{Digest, EntryId};
 use crate::ledger::Verdict;
 use crate::service::panel::planner::{JobResult, ReviewKind, Work};
+use crate::service::panel::reruns::{self, Base, Ended, Next};
 use crate::service::reviewer::no_result::{NoResult, Reaction};
 use crate::service::reviewer::reading::Reading;
 
@@ -136,7 +137,7 @@ impl Programs {
                 (usual, work.failed(Error::internal("The setup fails.")))
             }
             Work::Check(id) => {
-                let result = self.check(self.has(tally, id.proposal, Quality::FailsTests));
+                let result = self.check(tally, id.proposal);
                 let mut takes = usual + self.slowness;
                 if self.has(tally, id.proposal, Quality::SlowTests) {
                     takes += Duration::from_secs(600);
@@ -212,19 +213,34 @@ impl Programs {
         }
     }
 
-    /// As `CheckRun::run`: a failure counts only if the base passes.
-    fn check(&mut self, is_broken: bool) -> Result<CheckOutcome, Error> {
+    /// Makes the runs of a job in a fixed directory that knows no pass of the base.
+    fn check(&mut self, tally: &Tally, proposal: EntryId) -> Result<CheckOutcome, Error> {
         if self.suite == Suite::CannotStart {
             return Err(Error::internal("No such command."));
         }
-        let passed = !is_broken && self.passes();
-        if !passed && !self.passes() {
-            return Err(Error::new(Code::CommandFailed, "The base fails too."));
+        let change = tally.ref_change(proposal).unwrap();
+        let tested = change.to.unwrap();
+        let base = change.from.map(|commit| Base {
+            commit,
+            has_passed_lately: false,
+        });
+        let is_broken = self.has(tally, proposal, Quality::FailsTests);
+        let mut runs = Vec::new();
+        loop {
+            let run = match reruns::on_proposal(tested, base, &runs) {
+                Next::Run(run) => run,
+                Next::Done(result) => return result.outcome,
+            };
+            let has_bug = is_broken && run.commit == tested;
+            let outcome = CheckOutcome {
+                passed: !has_bug && self.passes(),
+                text: String::new(),
+                log: Digest::of(b""),
+            };
+            runs.push(Ended {
+                outcome,
+                was_cold_and_alone: false,
+            });
         }
-        Ok(CheckOutcome {
-            passed,
-            text: String::new(),
-            log: Digest::of(b""),
-        })
     }
 }

@@ -1,0 +1,292 @@
+//! When a failed test counts: which runs a job in a fixed directory makes, and what they prove.
+//!
+//! A failure counts only if it happened cold and alone. So neither the warm state nor another check
+//! can turn a change away.
+//!
+//! Each function takes the runs of a job so far, and returns the next run or the result. `warm_run`
+//! and the simulator make the runs.
+
+use super::company::Company;
+use crate::client::Result;
+use crate::client::changes::check::CheckOutcome;
+use crate::client::runtime::jobs::{passed_again, unconfirmed_failure};
+use crate::id::Oid;
+use crate::repo::Warmth;
+
+/// What a job does next.
+pub(super) enum Next<T> {
+    Run(Run),
+    /// The job ends with this result.
+    Done(T),
+}
+
+/// One run of the command.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Run {
+    pub commit: Oid,
+    /// A directory without warm state runs cold, whatever this asks for.
+    pub warmth: Warmth,
+    pub company: Company,
+}
+
+/// How a run ended.
+pub(super) struct Ended {
+    pub outcome: CheckOutcome,
+    pub was_cold_and_alone: bool,
+}
+
+/// The value of a ref without the proposal.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Base {
+    pub commit: Oid,
+    pub has_passed_lately: bool,
+}
+
+/// The result of a job on a proposal.
+pub(super) struct ProposalResult {
+    /// An error if the command failed, and the change may not be the cause.
+    pub outcome: Result<CheckOutcome>,
+    /// Whether the command passed on the base. `None` if it did not run there.
+    pub base_passed: Option<bool>,
+}
+
+/// The result of the daily cold job on the main branch.
+pub(super) struct ColdResult {
+    pub outcome: CheckOutcome,
+    /// Whether the commit fails cold, but passes with the warm state.
+    pub warm_hides_failure: bool,
+}
+
+impl Run {
+    fn warm(commit: Oid) -> Self {
+        Self {
+            commit,
+            warmth: Warmth::Warm,
+            company: Company::Any,
+        }
+    }
+
+    fn cold(commit: Oid) -> Self {
+        Self {
+            commit,
+            warmth: Warmth::Cold,
+            company: Company::Any,
+        }
+    }
+
+    fn cold_and_alone(commit: Oid) -> Self {
+        Self {
+            commit,
+            warmth: Warmth::Cold,
+            company: Company::Alone,
+        }
+    }
+}
+
+/// Tests a proposal. A failure counts if it happens twice, and the base passes.
+///
+/// The second run happens even if the first one was cold and alone, because a test may be flaky.
+pub(super) fn on_proposal(commit: Oid, base: Option<Base>, runs: &[Ended]) -> Next<ProposalResult> {
+    let end = |outcome, base_passed| {
+        Next::Done(ProposalResult {
+            outcome,
+            base_passed,
+        })
+    };
+    match runs {
+        [] => Next::Run(Run::warm(commit)),
+        [first] if first.outcome.passed => end(Ok(first.outcome.clone()), None),
+        [_] => Next::Run(Run::cold_and_alone(commit)),
+        [first, second] if second.outcome.passed => {
+            end(Ok(passed_again(first.outcome.clone())), None)
+        }
+        [_, second, on_base @ ..] => {
+            let Some(base) = base else {
+                return end(Err(unconfirmed_failure(None)), None);
+            };
+            if on_base.is_empty() && base.has_passed_lately {
+                return end(Ok(second.outcome.clone()), None);
+            }
+            match on_landed(base.commit, on_base) {
+                Next::Run(run) => Next::Run(run),
+                Next::Done(outcome) if outcome.passed => {
+                    end(Ok(second.outcome.clone()), Some(true))
+                }
+                Next::Done(_) => end(Err(unconfirmed_failure(Some(base.commit))), Some(false)),
+            }
+        }
+    }
+}
+
+/// Tests a commit that has landed: the main branch, or the base of a proposal.
+pub(super) fn on_landed(commit: Oid, runs: &[Ended]) -> Next<CheckOutcome> {
+    match runs {
+        [] => Next::Run(Run::warm(commit)),
+        [first] if !first.outcome.passed && !first.was_cold_and_alone => {
+            Next::Run(Run::cold_and_alone(commit))
+        }
+        [.., last] => Next::Done(last.outcome.clone()),
+    }
+}
+
+/// Tests the main branch cold. After a failure, a warm run shows whether the warm state hides it.
+/// If the job may not use that state, a pass of the second run only shows that a test is flaky.
+pub(super) fn on_main_cold(commit: Oid, may_be_warm: bool, runs: &[Ended]) -> Next<ColdResult> {
+    match runs {
+        [] => Next::Run(Run::cold(commit)),
+        [first] if first.outcome.passed => Next::Done(ColdResult {
+            outcome: first.outcome.clone(),
+            warm_hides_failure: false,
+        }),
+        [_] => Next::Run(Run::warm(commit)),
+        [_, _] => Next::Run(Run::cold_and_alone(commit)),
+        [.., warm, cold] => Next::Done(ColdResult {
+            outcome: cold.outcome.clone(),
+            warm_hides_failure: may_be_warm && warm.outcome.passed && !cold.outcome.passed,
+        }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use Ending::{Fails, FailsColdAndAlone, Passes};
+
+    use super::*;
+    use crate::client::Code;
+    use crate::id::Digest;
+
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    enum Ending {
+        Passes,
+        Fails,
+        FailsColdAndAlone,
+    }
+
+    fn commit(byte: u8) -> Oid {
+        Oid::read_bytes(&[byte; 20]).unwrap()
+    }
+
+    /// Returns the log of the run with this index.
+    fn log_of(index: usize) -> Digest {
+        Digest::of(&index.to_le_bytes())
+    }
+
+    /// Asserts that a rule asks for exactly these runs, and returns its result.
+    fn play<T>(script: &[(Run, Ending)], rule: impl Fn(&[Ended]) -> Next<T>) -> T {
+        let mut runs = Vec::new();
+        for (index, (expected, ending)) in script.iter().enumerate() {
+            let is_asked = matches!(rule(&runs), Next::Run(run) if run == *expected);
+            assert!(is_asked, "run {index} of {script:?}");
+            runs.push(Ended {
+                outcome: CheckOutcome {
+                    passed: *ending == Passes,
+                    text: String::new(),
+                    log: log_of(index),
+                },
+                was_cold_and_alone: *ending == FailsColdAndAlone,
+            });
+        }
+        match rule(&runs) {
+            Next::Done(result) => result,
+            Next::Run(run) => panic!("{run:?} follows {script:?}"),
+        }
+    }
+
+    #[test]
+    fn a_proposal_that_passes_once_has_passed_and_keeps_the_log_of_its_first_run() {
+        let warm = Run::warm(commit(1));
+        let alone = Run::cold_and_alone(commit(1));
+        for script in [
+            vec![(warm, Passes)],
+            vec![(warm, Fails), (alone, Passes)],
+            vec![(warm, FailsColdAndAlone), (alone, Passes)],
+        ] {
+            let result = play(&script, |runs| on_proposal(commit(1), None, runs));
+            let outcome = result.outcome.unwrap();
+            assert_eq!((outcome.passed, outcome.log), (true, log_of(0)));
+            assert_eq!(outcome.text.contains("second run"), script.len() == 2);
+            assert_eq!(result.base_passed, None);
+        }
+    }
+
+    #[test]
+    fn a_proposal_that_fails_twice_has_failed_only_if_its_base_passes() {
+        let fails_twice = [
+            (Run::warm(commit(1)), Fails),
+            (Run::cold_and_alone(commit(1)), FailsColdAndAlone),
+        ];
+        let base = |has_passed_lately| {
+            Some(Base {
+                commit: commit(0),
+                has_passed_lately,
+            })
+        };
+        let warm = Run::warm(commit(0));
+        let alone = Run::cold_and_alone(commit(0));
+        let counts = Ok((false, log_of(1)));
+        let no_result = Err(Code::CommandFailed);
+        for (base, on_base, expected, base_passed) in [
+            (None, vec![], no_result, None),
+            (base(true), vec![], counts, None),
+            (base(false), vec![(warm, Passes)], counts, Some(true)),
+            (
+                base(false),
+                vec![(warm, Fails), (alone, Passes)],
+                counts,
+                Some(true),
+            ),
+            (
+                base(false),
+                vec![(warm, Fails), (alone, FailsColdAndAlone)],
+                no_result,
+                Some(false),
+            ),
+            (
+                base(false),
+                vec![(warm, FailsColdAndAlone)],
+                no_result,
+                Some(false),
+            ),
+        ] {
+            let script = [&fails_twice[..], &on_base].concat();
+            let result = play(&script, |runs| on_proposal(commit(1), base, runs));
+            let outcome = result.outcome.map(|it| (it.passed, it.log));
+            assert_eq!(outcome.map_err(|it| it.code), expected, "{on_base:?}");
+            assert_eq!(result.base_passed, base_passed, "{on_base:?}");
+        }
+    }
+
+    #[test]
+    fn a_landed_commit_runs_again_unless_it_passed_or_failed_cold_and_alone() {
+        let warm = Run::warm(commit(0));
+        let alone = Run::cold_and_alone(commit(0));
+        for (script, passed) in [
+            (vec![(warm, Passes)], true),
+            (vec![(warm, FailsColdAndAlone)], false),
+            (vec![(warm, Fails), (alone, Passes)], true),
+            (vec![(warm, Fails), (alone, FailsColdAndAlone)], false),
+        ] {
+            let outcome = play(&script, |runs| on_landed(commit(0), runs));
+            assert_eq!(outcome.passed, passed, "{script:?}");
+            assert_eq!(outcome.log, log_of(script.len() - 1), "{script:?}");
+        }
+    }
+
+    #[test]
+    fn the_warm_state_hides_a_failure_if_main_passes_warm_between_two_cold_failures() {
+        let order = [Run::cold, Run::warm, Run::cold_and_alone].map(|run| run(commit(0)));
+        for (endings, may_be_warm, passed, hides_failure) in [
+            (vec![Passes], true, true, false),
+            (vec![Fails, Passes, Fails], true, false, true),
+            (vec![Fails, Passes, Fails], false, false, false),
+            (vec![Fails, Passes, Passes], true, true, false),
+            (vec![Fails, Fails, Passes], true, true, false),
+            (vec![Fails, Fails, Fails], true, false, false),
+        ] {
+            let script = Vec::from_iter(order.into_iter().zip(endings));
+            let result = play(&script, |runs| on_main_cold(commit(0), may_be_warm, runs));
+            assert_eq!(result.outcome.passed, passed, "{script:?}");
+            assert_eq!(result.warm_hides_failure, hides_failure, "{script:?}");
+        }
+    }
+}
