@@ -22,6 +22,9 @@ const HEARTBEAT: Duration = Duration::from_secs(30);
 /// How long a member rests after a failure that no retry fixes.
 const REST: Duration = Duration::from_secs(60);
 
+/// How the event for a refused statement begins. The simulator asserts that there is none.
+pub(super) const NOT_SIGNED: &str = "Nothing was signed";
+
 /// The keys of a panel: in a clone, or in the simulator.
 pub(super) trait Keys {
     type Workspace: Merges;
@@ -217,7 +220,7 @@ impl<K: Keys> Node for MemberNode<'_, K> {
                     self.refused.insert(digest(&statement));
                     if let Some(id) = statement.proposal() {
                         let (tally, kind) = (writer.workspace().tally(), EventKind::Failed);
-                        let why = format!("Nothing was signed: {error}");
+                        let why = format!("{NOT_SIGNED}: {error}");
                         events.push(Event::of_proposal_in(tally, id, kind, why));
                     }
                 }

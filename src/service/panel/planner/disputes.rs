@@ -1,26 +1,45 @@
 //! The hearing of a disputed rejection (`ledger-spec/steps.md`, "Disputes").
 
+use std::time::Duration;
+
 use super::attempts::{Attempts, hearing_key};
 use super::history::{History, rejecters};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
+use super::referral::{Obstacle, Referral};
+use super::review_text::{HearingVerdict, Remarks, retraction};
 use crate::audit::provenance::Provenance;
 use crate::charter::MemberName;
 use crate::client::changes::finding_state::{Mark, TrackedFinding, findings_of};
-use crate::client::changes::findings::{Finding, latest_reviews};
+use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::{is_disputed, needs_person, replies};
 use crate::consensus::Opinion;
 use crate::id::EntryId;
 use crate::ledger::{Comment, Statement, Verdict};
-use crate::service::reviewer::is_cut;
 use crate::service::reviewer::prompt::{Dispute, verdict_key};
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
 
-const DISPUTED: &str = "the author disputes a finding";
-
 /// The most findings of one hearing. So many lines fit into a comment.
 const FINDINGS: usize = 10;
+
+/// A dispute that the panel hears.
+struct Hearing<'a> {
+    change: EntryId,
+    author: &'a MemberName,
+    objection: &'a Opinion,
+    /// The objector's blocking findings.
+    findings: Vec<TrackedFinding>,
+}
+
+/// Where one reviewer stands in a hearing.
+enum Stance {
+    /// It reads, or will start soon.
+    Pending,
+    /// It refutes all findings, with this reading.
+    Refutes(Box<Reading>),
+    Blocks(Obstacle),
+}
 
 /// Takes a dispute a step further. Returns why it needs the owner, if it does.
 pub(super) fn hear(
@@ -28,79 +47,120 @@ pub(super) fn hear(
     attempts: &mut Attempts,
     rejection: &Rejection,
     objection: &Opinion,
-) -> Option<String> {
-    let (tally, change, now) = (planning.tally, rejection.change, planning.situation.now);
-    if needs_person(tally, change).is_some() {
+) -> Option<Referral> {
+    let change = rejection.change;
+    if needs_person(planning.tally, change).is_some() {
         return None;
     }
-    let author = &tally.proposal(change)?.author;
+    let author = &planning.tally.proposal(change)?.author;
     let reviewers = planning.reviewers_for(author);
     let findings = objections_of(planning, change, &objection.member);
     if reviewers.len() < 2 || !may_hear(planning, change, &findings) {
-        return Some(DISPUTED.to_owned());
+        return Some(Referral::Disputed);
     }
     if was_disputed(planning, rejection, &findings) {
-        return Some(format!("{DISPUTED} again"));
+        return Some(Referral::DisputedAgain);
     }
-    let (mut obstacle, mut is_complete, mut own) = (None, true, None);
+    let hearing = Hearing {
+        change,
+        author,
+        objection,
+        findings,
+    };
+    let mut is_complete = true;
+    let mut of_objector = None;
+    let mut referral = None;
     for name in reviewers {
+        match hearing.advance(planning, attempts, name) {
+            Stance::Pending => is_complete = false,
+            Stance::Refutes(reading) if *name == objection.member => of_objector = Some(*reading),
+            Stance::Refutes(_) => {}
+            // The notice names one reviewer, and a judgement tells the owner more than an absence.
+            Stance::Blocks(Obstacle::IsPaused | Obstacle::NoJudgement(_)) if referral.is_some() => {
+            }
+            Stance::Blocks(obstacle) => {
+                referral = Some(Referral::Unsettled(name.clone(), obstacle))
+            }
+        }
+    }
+    if !is_complete {
+        return None;
+    }
+    if referral.is_none()
+        && let Some(reading) = of_objector
+    {
+        retract(planning, attempts, (change, &objection.member), reading);
+    }
+    referral
+}
+
+impl Hearing<'_> {
+    /// Signs a reviewer's judgement, or starts its run if one is due.
+    fn advance(
+        &self,
+        planning: &mut Planning<'_>,
+        attempts: &mut Attempts,
+        name: &MemberName,
+    ) -> Stance {
+        // The ledger remembers this after a restart.
+        let mut marks = self.findings.iter().flat_map(|it| &it.marks);
+        if marks.any(|it| it.member == *name && it.mark == Mark::Upheld) {
+            return Stance::Blocks(Obstacle::Upholds);
+        }
         let id = ReviewId {
-            content: hearing_key(objection),
+            content: hearing_key(self.objection),
             reviewer: name.clone(),
         };
-        let mut marks = findings.iter().flat_map(|it| &it.marks);
         let attempt = attempts.get(&id);
+        if let Some(reading) = attempt.and_then(|it| it.reading.as_ref()) {
+            let comment = Comment {
+                proposal: self.change,
+                text: reading.text.trim_end().to_owned(),
+            };
+            planning.sign(name, Statement::Comment(comment));
+            return match HearingVerdict::parse(reading.verdict, &reading.text) {
+                HearingVerdict::Refutes => Stance::Refutes(Box::new(reading.clone())),
+                HearingVerdict::Upholds => Stance::Blocks(Obstacle::Upholds),
+                HearingVerdict::Reports(finding) => Stance::Blocks(Obstacle::Reports(finding)),
+            };
+        }
+        if attempt.is_some_and(|it| it.is_running) {
+            return Stance::Pending;
+        }
+        if planning.situation.paused.contains(name) {
+            return Stance::Blocks(Obstacle::IsPaused);
+        }
         let failure = attempts.failures(&id).next();
         let retry = failure.filter(|it| it.is_first_of_provider());
-        // The ledger remembers this after a restart.
-        if marks.any(|it| it.member == *name && it.mark == Mark::Upheld) {
-            obstacle = Some(format!("{name} upholds it"));
-        } else if let Some(reading) = attempt.and_then(|it| it.reading.as_ref()) {
-            let (proposal, text) = (change, reading.text.trim_end().to_owned());
-            planning.sign(name, Statement::Comment(Comment { proposal, text }));
-            if let Some(new) = reading.text.lines().find_map(Finding::parse) {
-                obstacle = Some(format!("{name} reports this as {new}"));
-            } else if reading.rejects() {
-                obstacle = Some(format!("{name} upholds it"));
-            } else if *name == objection.member {
-                own = Some(reading.clone());
-            }
-        } else if attempt.is_some_and(|it| it.is_running) {
-            is_complete = false;
-        } else if planning.situation.paused.contains(name) {
-            obstacle.get_or_insert(format!("{name} is paused"));
-        } else if attempt.is_some() && retry.is_none() {
-            let cause = failure.map_or(String::new(), |it| format!(" ({})", it.last.cause));
-            obstacle.get_or_insert(format!("{name} gave no judgement{cause}"));
-        } else if retry.is_some_and(|it| planning.waits_for(it.backoff.left(now))) {
-            is_complete = false;
-        } else {
-            is_complete = false;
-            let mut reply = String::new();
-            if *name == objection.member {
-                reply = replies(tally, change, objection.entry).join("\n");
-            }
-            let findings = findings.clone();
-            let work = Work::Review {
-                id: id.clone(),
-                change,
-                author: author.clone(),
-                earlier: Vec::new(),
-                kind: ReviewKind::Dispute(Dispute { findings, reply }),
-            };
-            if planning.start(work, Priority::Review) {
-                attempts.begin(&id, planning.situation.uptime).is_running = true;
-            }
+        if attempt.is_some() && retry.is_none() {
+            let cause = failure.map(|it| it.last.cause.clone());
+            return Stance::Blocks(Obstacle::NoJudgement(cause));
+        }
+        let pause = retry.map_or(Duration::ZERO, |it| it.backoff.left(planning.situation.now));
+        if !planning.waits_for(pause) {
+            self.start(planning, attempts, &id);
+        }
+        Stance::Pending
+    }
+
+    /// Starts a reviewer's run if there is room. Only the objector gets the author's reply.
+    fn start(&self, planning: &mut Planning<'_>, attempts: &mut Attempts, id: &ReviewId) {
+        let mut reply = String::new();
+        if id.reviewer == self.objection.member {
+            reply = replies(planning.tally, self.change, self.objection.entry).join("\n");
+        }
+        let findings = self.findings.clone();
+        let work = Work::Review {
+            id: id.clone(),
+            change: self.change,
+            author: self.author.clone(),
+            earlier: Vec::new(),
+            kind: ReviewKind::Dispute(Dispute { findings, reply }),
+        };
+        if planning.start(work, Priority::Review) {
+            attempts.begin(id, planning.situation.uptime).is_running = true;
         }
     }
-    match (is_complete, obstacle, own) {
-        (true, Some(obstacle), _) => return Some(format!("{DISPUTED}, and {obstacle}")),
-        (true, None, Some(reading)) => {
-            retract(planning, attempts, (change, &objection.member), reading)
-        }
-        _ => {}
-    }
-    None
 }
 
 /// Returns a member's blocking findings in a change, whatever their state.
@@ -124,7 +184,7 @@ fn may_hear(planning: &Planning<'_>, change: EntryId, findings: &[TrackedFinding
     planning.roster.hears_disputes
         && Provenance::of(&review.evidence).is_some_and(|it| it.stands_in_for.is_none())
         && (1..=FINDINGS).contains(&findings.len())
-        && !is_cut(&review.text)
+        && !Remarks::parse(&review.text).omits_findings
 }
 
 /// Returns whether the author has disputed such a finding in an earlier version.
@@ -166,10 +226,7 @@ fn retract(
     let Some(content) = planning.tally.ref_change(change).map(verdict_key) else {
         return;
     };
-    let marks = reading.text.lines().filter_map(Mark::parse);
-    reading.text = marks
-        .map(|(_, id, why)| Mark::Retracted.line(id, why))
-        .collect();
+    reading.text = retraction(&reading.text);
     planning.sign(objector, Statement::Review(reading.review(change, &[])));
     let reviewer = objector.clone();
     let id = ReviewId { content, reviewer };

@@ -13,7 +13,9 @@ mod load;
 mod main_checks;
 mod order;
 mod plan;
+mod referral;
 mod rejections;
+mod review_text;
 mod reviews;
 mod situation;
 

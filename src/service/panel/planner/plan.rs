@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use super::history::rejecters;
 use super::load::{Load, Priority};
+use super::referral::Referral;
+use super::review_text::Remarks;
 use super::situation::{MainBranch, Roster, Situation};
 use crate::charter::MemberName;
 use crate::client::changes::check::CheckOutcome;
-use crate::client::changes::finding_state::Mark;
 use crate::client::changes::notices::{Notice, needs_person};
 use crate::client::runtime::events::Event;
 use crate::client::runtime::jobs::{CheckId, has_reported};
@@ -183,10 +184,10 @@ impl<'a> Planning<'a> {
     }
 
     /// Says that a change needs the owner, unless she has rejected it. Then it is the author's turn.
-    pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: &str) {
+    pub fn leave_to_owner(&mut self, member: &MemberName, change: EntryId, why: Referral) {
         let charter = self.situation.charter;
         if !rejecters(self.tally, change).any(|it| charter.is_owner(&it.member)) {
-            self.sign(member, Notice::NeedsPerson(why).on(change));
+            self.sign(member, Notice::NeedsPerson(&why.to_string()).on(change));
         }
     }
 
@@ -266,7 +267,7 @@ pub(crate) fn is_due(tally: &Tally, member: &MemberName, statement: &Statement) 
             None => true,
             // A new charter can end an approval.
             Some(Verdict::Approve) => review.verdict == Verdict::Approve,
-            Some(_) => matches!(Mark::parse(&review.text), Some((Mark::Retracted, ..))),
+            Some(_) => Remarks::parse(&review.text).retracts,
         },
         Statement::Check(report) => !has_reported(tally, report.proposal, &report.name, member),
         Statement::Comment(comment) => match Notice::parse(&comment.text) {

@@ -4,20 +4,14 @@ use super::attempts::Attempts;
 use super::disputes;
 use super::history::{is_rejected_by_owner, rejecters};
 use super::plan::{Planning, ReviewId};
+use super::referral::{Referral, VERSIONS};
+use super::review_text::Remarks;
 use super::situation::Situation;
 use crate::client::changes::finding_state::{FindingState, findings_of};
 use crate::client::changes::findings::latest_reviews;
 use crate::client::changes::notices::is_disputed;
-use crate::service::reviewer::conclusion::REPEATS_DISMISSED;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::state::memory::Rejection;
-
-/// After how many rejected versions a change waits for the owner.
-pub(super) const VERSIONS: usize = 3;
-
-pub(super) fn too_many_versions() -> String {
-    format!("{VERSIONS} versions were rejected")
-}
 
 /// Returns the rejections whose changes are not withdrawn, approved after all, or rejected by the owner.
 pub(super) fn unsettled<'a>(situation: &Situation<'a>) -> Vec<&'a Rejection> {
@@ -52,19 +46,15 @@ pub(super) fn advance(planning: &mut Planning<'_>, attempts: &mut Attempts, reje
         }
     }
     if rejection.versions >= VERSIONS {
-        planning.leave_to_owner(&first.member, id, &too_many_versions());
+        planning.leave_to_owner(&first.member, id, Referral::TooManyVersions);
     } else if is_dismissed(planning.situation, rejection) {
-        planning.leave_to_owner(
-            &first.member,
-            id,
-            "the owner has dismissed findings with these words or lines",
-        );
+        planning.leave_to_owner(&first.member, id, Referral::FindingsDismissed);
     } else if let Some(review) = own.iter().find(|it| is_disputed(tally, id, it.entry))
         // A further rejection would make a hearing useless.
         && !(is_reading && planning.roster.hears_disputes)
         && let Some(why) = disputes::hear(planning, attempts, rejection, review)
     {
-        planning.leave_to_owner(&review.member, id, &why);
+        planning.leave_to_owner(&review.member, id, why);
     }
 }
 
@@ -75,7 +65,7 @@ fn is_dismissed(situation: &Situation<'_>, rejection: &Rejection) -> bool {
     let has_any = !findings.is_empty();
     findings.retain(|it| it.state != FindingState::Dismissed);
     for (member, review) in latest_reviews(situation.tally, rejection.change) {
-        if review.text.lines().last() == Some(REPEATS_DISMISSED) {
+        if Remarks::parse(&review.text).repeats_dismissed {
             findings.retain(|it| it.member != member);
         }
     }

@@ -8,7 +8,7 @@ use super::conflicts::Waits;
 use super::history::{History, is_rejected_by_owner};
 use super::load::Priority;
 use super::plan::{Planning, ReviewId, ReviewKind, Work};
-use super::rejections::{VERSIONS, too_many_versions};
+use super::referral::{Referral, VERSIONS};
 use super::situation::OpenChange;
 use crate::charter::MemberName;
 use crate::client::changes::notices::Notice;
@@ -21,7 +21,6 @@ use crate::service::reviewer::no_result::Reaction;
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
-use crate::wording::with_commas;
 
 /// Where the reviewers of a panel stand on one change.
 struct Standing<'a> {
@@ -60,15 +59,14 @@ pub(super) fn advance<'a>(
     }
     if let Some(kind) = change.kind_for_person {
         if change.blocker == Some(Blocker::Reviews) {
-            planning.leave_to_owner(first, change.id, &format!("programs never judge {kind}"));
+            planning.leave_to_owner(first, change.id, Referral::KindForPerson(kind));
         }
         return;
     }
     if let Some(old) = change.repeats
         && !knows_owners_word(planning, change)
     {
-        let why = format!("it repeats {}, which the owner has rejected", old.short());
-        planning.leave_to_owner(first, change.id, &why);
+        planning.leave_to_owner(first, change.id, Referral::RepeatsRejected(old));
         return;
     }
     let Some(standing) = Standing::of(planning, attempts, change, reviewers) else {
@@ -86,21 +84,20 @@ pub(super) fn advance<'a>(
     let absent = standing.absent(planning, attempts);
     if absent.len() == standing.unread.len() {
         if !absent.is_empty() && standing.needs_the_unread() {
-            let why = format!("no quorum without {}", with_commas(&absent));
-            planning.leave_to_owner(speaker, change.id, &why);
+            planning.leave_to_owner(speaker, change.id, Referral::NoQuorumWithout(absent));
         } else if !standing.unsigned.is_empty() {
             for (name, reading) in &standing.unsigned {
                 planning.sign(name, Statement::Review(reading.review(change.id, &absent)));
             }
             return;
         } else if let Some(why) = standing.only_for_owner(planning) {
-            planning.leave_to_owner(speaker, change.id, &why);
+            planning.leave_to_owner(speaker, change.id, why);
         }
     }
     if standing.is_review_due(tests)
         && let Some(why) = standing.start(planning, attempts)
     {
-        planning.leave_to_owner(speaker, change.id, &why);
+        planning.leave_to_owner(speaker, change.id, why);
     }
 }
 
@@ -302,12 +299,13 @@ impl<'a> Standing<'a> {
     }
 
     /// Says what a change waits for, if only owners can give the approvals that it lacks.
-    fn only_for_owner(&self, planning: &Planning<'_>) -> Option<String> {
+    fn only_for_owner(&self, planning: &Planning<'_>) -> Option<Referral> {
         let (awaited, charter) = (self.awaited(), planning.situation.charter);
         if awaited.is_empty() || !awaited.iter().all(|name| charter.is_owner(name)) {
             return None;
         }
-        Some(format!("{} must approve it", with_commas(awaited)))
+        let owners = awaited.into_iter().cloned().collect();
+        Some(Referral::NeedsApprovalOf(owners))
     }
 
     /// Returns whether paying for reviews of the change can take it further.
@@ -323,7 +321,7 @@ impl<'a> Standing<'a> {
 
     /// Starts the reviewers without a verdict that may run now. Returns why the change needs the
     /// owner, if it does.
-    fn start(&self, planning: &mut Planning<'_>, attempts: &mut Attempts) -> Option<String> {
+    fn start(&self, planning: &mut Planning<'_>, attempts: &mut Attempts) -> Option<Referral> {
         let (change, situation) = (self.change, planning.situation);
         let (mut ready, mut is_begun) = (Vec::new(), self.unread.len() < self.reviewers.len());
         for name in &self.unread {
@@ -344,7 +342,7 @@ impl<'a> Standing<'a> {
             }
             let own = attempts.get(&id).and_then(|it| it.failure.as_ref());
             if let Some(own) = own.filter(|it| it.last.reaction == Reaction::LeaveToPerson) {
-                return Some(own.last.cause.clone());
+                return Some(Referral::Unreadable(own.last.cause.clone()));
             }
             let pause = attempts
                 .failures(&id)
@@ -364,12 +362,13 @@ impl<'a> Standing<'a> {
         }
         let history = self.history(planning);
         if history.rejected_versions() >= VERSIONS {
-            return Some(too_many_versions());
+            return Some(Referral::TooManyVersions);
         }
         let (author, limit) = (&change.author, planning.roster.reviews_per_day);
         if change.runs_of_author + planning.reviews_of(author) >= limit {
             if !is_begun {
-                return Some(format!("{author} has had the {limit} reviews of a day"));
+                let author = author.clone();
+                return Some(Referral::DailyLimit { author, limit });
             }
             // Some verdicts alone are worth nothing, so each other reviewer still gets one run.
             ready.retain(|(_, priority)| *priority == Priority::Review);

@@ -11,7 +11,7 @@ use crate::charter::MemberName;
 use crate::client::runtime::events::EventKind;
 use crate::id::EntryId;
 use crate::ledger::{Statement, Verdict};
-use crate::service::panel::members::Keys as _;
+use crate::service::panel::members::{Keys as _, NOT_SIGNED};
 use crate::service::panel::planner::{JobId, Priority, ReviewKind, Roster, Work};
 use crate::service::reviewer::prompt::verdict_key;
 
@@ -101,7 +101,7 @@ pub fn check_safety(world: &World) {
     check_landings(world);
     check_load(world);
     for event in &world.machine.events {
-        let is_refusal = event.reason.starts_with("Nothing was signed");
+        let is_refusal = event.reason.starts_with(NOT_SIGNED);
         assert!(event.kind != EventKind::Failed || !is_refusal, "{event:?}");
     }
 }

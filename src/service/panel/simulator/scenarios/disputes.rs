@@ -146,6 +146,16 @@ fn a_reviewer_without_quota_or_on_pause_leaves_the_dispute_to_the_owner_and_not_
 }
 
 #[test]
+fn the_owner_is_told_of_an_upheld_finding_rather_than_of_a_paused_reviewer() {
+    for (paused, upholder) in [("r2", "r3"), ("r3", "r2")] {
+        let (mut world, id) = rejected(Habit::GivesIn, Quality::Buggy);
+        world.comment(OWNER, id, &Notice::Pause(paused).text());
+        let why = format!("{DISPUTED}, and {upholder} upholds it");
+        assert_eq!(dispute(&mut world, id), owner(&why));
+    }
+}
+
+#[test]
 fn one_reviewer_two_objectors_an_old_panel_and_a_stand_in_get_no_hearing() {
     for (reviewers, objectors, hears_disputes, has_stand_in) in [
         (1, 1, true, false),
