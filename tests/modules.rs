@@ -1,16 +1,22 @@
 //! What the top-level modules of the program may know of each other, and that files import each
-//! other in no circle. Nor do the directories inside `client` and `service`.
+//! other in no circle. Nor do the directories inside `client` and `service`. The planner of a
+//! panel is pure.
 //!
-//! The rules are the table "What each module may know" in `ARCHITECTURE.md`. This test reads the
-//! paths in every file of the modules and compares them with that table. Test code is left out.
+//! The rules are the tables in `docs/internals/layers.md`. This test reads the paths in every file
+//! of the modules and compares them with those tables. Test code is left out.
+
+mod purity;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use proc_macro2::{Delimiter, TokenStream, TokenTree};
 
-/// The heading of the table in `ARCHITECTURE.md`.
-const HEADING: &str = "## What each module may know";
+/// The page with the rules, and the headings of its tables.
+const PAGE: &str = "docs/internals/layers.md";
+const MODULES: &str = "## What each module may know";
+const PURE: &str = "## Pure code in the service";
+const WORDS: &str = "## Groups of words";
 
 /// The directories that hold the top-level modules. The program re-exports the modules of the core.
 const SOURCES: [&str; 2] = ["src", "crates/core/src"];
@@ -24,6 +30,8 @@ type ModulePath = Vec<String>;
 /// A source file, with what this test needs to know of it.
 #[derive(Default)]
 struct SourceFile {
+    /// The code, as [`words`] returns it.
+    words: Vec<String>,
     /// The names that the code uses, alone and in pairs such as `std::fs`.
     names: BTreeSet<String>,
     /// Modules that the file declares in files of their own.
@@ -34,7 +42,7 @@ struct SourceFile {
     paths: BTreeSet<Vec<String>>,
 }
 
-/// One row of the table.
+/// One row of the table of modules.
 struct Rule {
     allowed: BTreeSet<String>,
     /// Words that must not occur in the code.
@@ -56,6 +64,8 @@ fn words(tokens: TokenStream) -> Vec<String> {
         let inner = words(group.stream());
         let start = inner[..inner.len().min(5)].concat();
         if ["cfg(test)", "cfg(all(test", "cfg(any(test"].contains(&start.as_str()) {
+            // The `#` of the attribute goes too.
+            found.pop();
             tokens.find(|token| match token {
                 TokenTree::Group(body) => body.delimiter() == Delimiter::Brace,
                 other => other.to_string() == ";",
@@ -97,6 +107,12 @@ fn take_paths(code: &mut &[&str]) -> Vec<Vec<String>> {
         .collect()
 }
 
+/// Returns the names in a path, alone and in pairs such as `std::fs`.
+fn names_in(path: &[String]) -> impl Iterator<Item = String> {
+    let pairs = path.windows(2).map(|pair| pair.join("::"));
+    path.iter().cloned().chain(pairs)
+}
+
 impl SourceFile {
     fn read(module: &ModulePath, text: &str) -> SourceFile {
         let owned = words(text.parse().unwrap());
@@ -120,9 +136,7 @@ impl SourceFile {
                 _ => {}
             }
             for path in take_paths(&mut code) {
-                file.names.extend(path.iter().cloned());
-                file.names
-                    .extend(path.windows(2).map(|pair| pair.join("::")));
+                file.names.extend(names_in(&path));
                 let Some(absolute) = file.absolute(&scope, &path) else {
                     continue;
                 };
@@ -133,6 +147,7 @@ impl SourceFile {
                 }
             }
         }
+        file.words = owned;
         file
     }
 
@@ -333,40 +348,51 @@ fn list(directory: &Path, found: &mut Vec<PathBuf>) {
 
 // --- The rules ----------------------------------------------------------------------------------
 
-/// Reads the rows of the table: the module, the modules that it may know, and the words that it
+/// Returns the cells of each row in the table under a heading, without the table's header.
+fn table(heading: &str) -> Vec<Vec<String>> {
+    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(PAGE)).unwrap();
+    let (_, rest) = page.split_once(heading).expect(heading);
+    let section = rest.lines().take_while(|line| !line.starts_with("## "));
+    let mut rows = Vec::new();
+    for line in section.filter(|line| line.starts_with('|')).skip(2) {
+        let cells = line.split('|').skip(1);
+        rows.push(cells.map(|cell| cell.trim().to_owned()).collect());
+    }
+    assert!(!rows.is_empty(), "{PAGE} has no table under {heading}");
+    rows
+}
+
+/// Returns the words between backticks.
+fn code_in(cell: &str) -> Vec<String> {
+    let words = cell.split('`').skip(1).step_by(2);
+    words.map(str::to_owned).collect()
+}
+
+/// Returns the words of the groups that a cell names.
+fn words_of_groups(cell: &str) -> Vec<String> {
+    let groups = table(WORDS);
+    let mut words = Vec::new();
+    for name in cell.split_terminator(", ") {
+        let Some(row) = groups.iter().find(|row| row[0] == name) else {
+            panic!("{PAGE} has no group of words named {name}");
+        };
+        words.extend(code_in(&row[1]));
+    }
+    words
+}
+
+/// Reads the table of modules: each module, the modules that it may know, and the words that it
 /// must not use.
 fn rules() -> BTreeMap<String, Rule> {
-    let page =
-        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("ARCHITECTURE.md"))
-            .unwrap();
-    let section = page.split(HEADING).nth(1).expect("the table of modules");
-    let section = section.split("\n## ").next().unwrap();
-    let rows = section.lines().filter(|line| line.starts_with("| `"));
-    let words = |cell: &str| -> Vec<String> {
-        cell.split('`')
-            .skip(1)
-            .step_by(2)
-            .map(str::to_owned)
-            .collect()
-    };
-    let rule = |row: &str| {
-        let cells: Vec<_> = row.split('|').collect();
-        let allowed = words(cells[2]).into_iter().collect();
-        let forbidden = words(cells[3]);
-        words(cells[1])
-            .into_iter()
-            .map(|top_module| {
-                (
-                    top_module,
-                    Rule {
-                        allowed: BTreeSet::clone(&allowed),
-                        forbidden: forbidden.clone(),
-                    },
-                )
-            })
-            .collect::<Vec<_>>()
-    };
-    rows.flat_map(rule).collect()
+    let mut rules = BTreeMap::new();
+    for row in table(MODULES) {
+        for top_module in code_in(&row[0]) {
+            let allowed = code_in(&row[1]).into_iter().collect();
+            let forbidden = words_of_groups(&row[2]);
+            rules.insert(top_module, Rule { allowed, forbidden });
+        }
+    }
+    rules
 }
 
 /// Returns what breaks the rules, a line each.
@@ -377,9 +403,7 @@ fn broken_rules(program: &Crate, rules: &BTreeMap<String, Rule>) -> Vec<String> 
             continue;
         }
         let Some(rule) = rules.get(&top_module) else {
-            broken.push(format!(
-                "{top_module} has no row in the table of ARCHITECTURE.md"
-            ));
+            broken.push(format!("{top_module} has no row in {PAGE}"));
             continue;
         };
         let unknown = uses
@@ -429,6 +453,20 @@ fn top_module_circles(rules: &BTreeMap<String, Rule>) -> Vec<String> {
 fn no_module_knows_what_the_architecture_forbids() {
     let broken = broken_rules(&Crate::read(), &rules());
     assert!(broken.is_empty(), "\n{}\n", broken.join("\n"));
+}
+
+#[test]
+fn pure_code_in_the_service_reaches_nothing_impure() {
+    let program = Crate::read();
+    let mut found = Vec::new();
+    for row in table(PURE) {
+        let forbidden = words_of_groups(&row[2]);
+        for name in code_in(&row[0]) {
+            let module = name.split('/').map(str::to_owned).collect();
+            found.extend(purity::impurities(&program, &module, &forbidden));
+        }
+    }
+    assert!(found.is_empty(), "\n{}\n", found.join("\n"));
 }
 
 #[test]
@@ -538,7 +576,7 @@ fn code_that_judges_says_why_it_discards_a_result() {
 mod proofs_that_the_test_can_fail {
     use super::*;
 
-    fn program(files: &[(&str, &str)]) -> Crate {
+    pub fn program(files: &[(&str, &str)]) -> Crate {
         let split = |name: &str| name.split('/').map(str::to_owned).collect();
         Crate::of(
             files
@@ -594,7 +632,7 @@ mod proofs_that_the_test_can_fail {
     #[test]
     fn a_module_without_a_row_is_found() {
         let found = broken_rules(&program(&[("a", "")]), &rules(&[]));
-        assert_eq!(found, ["a has no row in the table of ARCHITECTURE.md"]);
+        assert_eq!(found, ["a has no row in docs/internals/layers.md"]);
     }
 
     #[test]
