@@ -13,6 +13,8 @@ use crate::world::{Seat, Team, World, id};
 /// The members that can have a clone.
 const MEMBERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 
+const RELEASES_OF_FORMAT_3: [&str; 2] = ["50304846", "2ced8cca"];
+
 /// Unpacks a ledger with its server and its clones, and sets the paths in their settings and hooks.
 pub(super) fn unpack(release: &str, ledger: &str) -> Team {
     let world = World::new();
@@ -209,7 +211,9 @@ fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
 #[test]
 #[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
-    run_check_and_land(&unpack("50304846", "team"), "later");
+    for release in RELEASES_OF_FORMAT_3 {
+        run_check_and_land(&unpack(release, "team"), "later");
+    }
 }
 
 #[test]
@@ -218,10 +222,12 @@ fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
     ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
 )]
 fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
-    let upgraded = unpack("50304846", "upgraded");
-    decide_open_proposal(&upgraded);
-    for team in [upgraded, unpack("50304846", "sha256")] {
-        decide_and_land(&team, &team.seats[1].propose("later"));
+    for release in RELEASES_OF_FORMAT_3 {
+        let upgraded = unpack(release, "upgraded");
+        decide_open_proposal(&upgraded);
+        for team in [upgraded, unpack(release, "sha256")] {
+            decide_and_land(&team, &team.seats[1].propose("later"));
+        }
     }
 }
 

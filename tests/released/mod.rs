@@ -14,7 +14,7 @@ mod schema;
 use std::path::PathBuf;
 
 /// The commits that were released, the oldest first.
-const RELEASES: [&str; 3] = ["64ee9b3", "0efa4c36", "50304846"];
+const RELEASES: [&str; 4] = ["64ee9b3", "0efa4c36", "50304846", "2ced8cca"];
 
 /// Returns the path of a file that a release left.
 fn released(release: &str, name: &str) -> PathBuf {

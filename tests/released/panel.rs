@@ -3,13 +3,14 @@
 //! Its signed settings hold absolute paths, and its clone knows a port. So the test runs in
 //! namespaces of its own, where `/srv` is empty and every port is free.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use super::released;
 use crate::e2e::solo::Solo;
+use crate::server::files_below;
 use crate::world::{Seat, World};
 
 /// Is set for a test that runs in its namespaces.
@@ -25,13 +26,15 @@ fcntl.ioctl(socket.socket(), 0x8914, struct.pack("16sH22x", b"lo", 1))'
 exit
 "#;
 
-/// Runs the calling test again in new namespaces, and there its body. No process outlives it.
+/// Runs the calling test again in new namespaces, and there its body, for at most ten minutes. No
+/// process outlives it.
 fn in_namespaces(body: impl FnOnce()) {
     if std::env::var_os(INSIDE).is_some() {
         return body();
     }
     let test = std::thread::current().name().unwrap().to_owned();
-    let output = Command::new("unshare")
+    let output = Command::new("timeout")
+        .args(["--signal=KILL", "600", "unshare"])
         .args(["--map-root-user", "--mount", "--net", "--pid"])
         .args(["--kill-child", "--mount-proc", "sh", "-ec", PREPARE, "sh"])
         .arg(std::env::current_exe().unwrap())
@@ -42,7 +45,7 @@ fn in_namespaces(body: impl FnOnce()) {
     let out = String::from_utf8_lossy(&output.stdout);
     let err = String::from_utf8_lossy(&output.stderr);
     let has_passed = output.status.success() && out.contains("ok. 1 passed");
-    assert!(has_passed, "{out}{err}");
+    assert!(has_passed, "{}\n{out}{err}", output.status);
 }
 
 /// Unpacks the files of a release where they were written. The service does not run.
@@ -75,6 +78,66 @@ fn readings(solo: &Solo, reviewer: &str, line: &str) -> usize {
     read.lines().filter(|each| *each == line).count()
 }
 
+/// Returns the id of one of the changes that the README of a release lists.
+fn recorded_change(release: &str, name: &str) -> String {
+    let text = fs::read_to_string(released(release, "panel.json")).unwrap();
+    let changes: BTreeMap<String, String> = serde_json::from_str(&text).unwrap();
+    changes[name].clone()
+}
+
+fn signed_settings(solo: &Solo) -> Vec<u8> {
+    fs::read(solo.panel().join("panel.signed")).unwrap()
+}
+
+/// Starts the service without the owner, and lands the open change and a new one.
+fn start_and_land(solo: &Solo, release: &str) {
+    let old_settings = signed_settings(solo);
+    let old_address = solo.address();
+
+    // An agent runs this: it has no terminal, and the owner's key is encrypted.
+    solo.app.ok(&["start"]);
+    assert_eq!(signed_settings(solo), old_settings);
+    for bookmarked in ["port", "token"] {
+        assert_eq!(solo.address()[bookmarked], old_address[bookmarked]);
+    }
+
+    // `a` had approved the open change, and `b` was still reading it.
+    solo.wait(|| solo.has("open"));
+    assert_eq!(readings(solo, "a", "work that is open"), 1);
+    assert_eq!(readings(solo, "b", "work that is open"), 2);
+
+    solo.lands("later");
+    solo.wait_for_forge();
+
+    // What was stopped stays stopped, and nobody reads it again.
+    let state = |name: &str| solo.app.state(&recorded_change(release, name));
+    assert_eq!(
+        ["landed", "rejected", "failing", "for-the-owner"].map(state),
+        ["landed", "rejected", "open", "open"]
+    );
+    for reviewer in ["a", "b"] {
+        assert_eq!(readings(solo, reviewer, "work with a bug again"), 1);
+        assert_eq!(readings(solo, reviewer, "work for the owner"), 1);
+        assert_eq!(readings(solo, reviewer, "work that fails"), 0);
+    }
+}
+
+/// Revises the rejected change on its old branch, and lands it.
+fn revise_rejected_change(solo: &Solo) {
+    solo.app.git(&["switch", "-q", "rejected"]);
+    solo.app.commit("code", "work that is corrected\n");
+    solo.app.ok(&["propose", "--wait"]);
+}
+
+/// Signs new settings with the owner's old key, and lands a change under them.
+fn change_settings_as_owner(solo: &Solo) {
+    let old_settings = signed_settings(solo);
+    let owner = solo.app.with("GIT_QUORUM_PASSPHRASE", "sesame");
+    owner.ok(&["start", "--owner-key", &solo.owner_key, "--notify=true"]);
+    assert_ne!(signed_settings(solo), old_settings);
+    solo.lands("last");
+}
+
 #[test]
 #[cfg_attr(
     not(all(has_released, has_namespaces, has_time)),
@@ -83,48 +146,83 @@ fn readings(solo: &Solo, reviewer: &str, line: &str) -> usize {
 fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
     in_namespaces(|| {
         let solo = unpack("50304846");
-        let text = fs::read_to_string(released("50304846", "panel.json")).unwrap();
-        let changes: BTreeMap<String, String> = serde_json::from_str(&text).unwrap();
-        let signed = || fs::read(solo.panel().join("panel.signed")).unwrap();
-        let (old_settings, old_address) = (signed(), solo.address());
+        start_and_land(&solo, "50304846");
+        revise_rejected_change(&solo);
+        change_settings_as_owner(&solo);
+        solo.assert_sound();
+    });
+}
 
-        // An agent runs this: it has no terminal, and the owner's key is encrypted.
-        solo.app.ok(&["start"]);
-        assert_eq!(signed(), old_settings);
-        for bookmarked in ["port", "token"] {
-            assert_eq!(solo.address()[bookmarked], old_address[bookmarked]);
+/// The files of the panel of 0.3.0 that a running service keeps, besides the verdicts.
+const STATE_FILES: [&str; 11] = [
+    "checks-directory",
+    "clones.json",
+    "health.json",
+    "in-use.json",
+    "mirror.json",
+    "panel.signed",
+    "rejections.json",
+    "report.json",
+    "runs.json",
+    "token.json",
+    "warm/tests/tests.1/warm.json",
+];
+
+/// Returns the texts of the files that a directory has gained since `old` was listed.
+fn new_texts(directory: &Path, old: &BTreeSet<PathBuf>) -> Vec<String> {
+    files_below(directory)
+        .difference(old)
+        .filter(|path| path.is_file())
+        .map(|path| fs::read_to_string(path).unwrap())
+        .collect()
+}
+
+#[test]
+#[cfg_attr(
+    not(all(has_released, has_namespaces, has_time)),
+    ignore = "takes long, and needs the old panel and Landlock: GIT_QUORUM_REQUIRE=long"
+)]
+fn an_old_panel_keeps_its_warm_state_its_findings_and_its_state_files() {
+    in_namespaces(|| {
+        let mut solo = unpack("2ced8cca");
+        // A warm state is valid only for the variables with which it was recorded.
+        solo.app = solo.app.with("PATH", "/usr/local/bin:/usr/bin:/bin");
+        let panel = solo.panel();
+        let read = |file: &str| fs::read_to_string(panel.join(file)).unwrap();
+        let old_files = files_below(&panel);
+        let old_directory = read("checks-directory");
+        let old_build = read("warm/tests/tests.1/saved/0");
+
+        start_and_land(&solo, "2ced8cca");
+
+        // The service replaces an unreadable `warm.json` or `checks-directory` without a report, so
+        // check their effect. The tests print an ignored file, which only a warm run finds.
+        let logs = new_texts(&panel.join("logs"), &old_files);
+        assert!(logs.contains(&old_build), "{logs:?}");
+        assert_eq!(read("checks-directory"), old_directory);
+
+        // The author still sees the findings, and both reviewers get them with the revision.
+        let rejected = recorded_change("2ced8cca", "rejected");
+        let shown = solo.app.run(&["show", &rejected]).out;
+        let earlier_reviews = files_below(&panel.join("reviews"));
+        revise_rejected_change(&solo);
+        let reviews = new_texts(&panel.join("reviews"), &earlier_reviews);
+        for finding in ["It is a bug.", "It is hard to read."] {
+            assert!(shown.contains(finding), "{shown}");
+            let prompts = reviews.iter().filter(|text| text.contains(finding));
+            assert_eq!(prompts.count(), 2, "{reviews:#?}");
         }
 
-        // `a` had approved the open change, and `b` was still reading it.
-        solo.wait(|| solo.has("open"));
-        assert_eq!(readings(&solo, "a", "work that is open"), 1);
-        assert_eq!(readings(&solo, "b", "work that is open"), 2);
-
-        solo.lands("later");
-        solo.wait(|| solo.world.git(&solo.forge, &["rev-parse", "main"]) == solo.main());
-
-        // What was stopped stays stopped, and nobody reads it again.
-        let state = |change: &str| solo.app.state(&changes[change]);
-        assert_eq!(
-            ["landed", "rejected", "failing", "for-the-owner"].map(state),
-            ["landed", "rejected", "open", "open"]
-        );
-        for reviewer in ["a", "b"] {
-            assert_eq!(readings(&solo, reviewer, "work with a bug again"), 1);
-            assert_eq!(readings(&solo, reviewer, "work for the owner"), 1);
-            assert_eq!(readings(&solo, reviewer, "work that fails"), 0);
+        for file in STATE_FILES {
+            assert!(panel.join(file).exists(), "{file} is gone");
+        }
+        let service_log = fs::read_to_string(solo.home().join("service.log")).unwrap();
+        let next = solo.app.run(&["next"]).out;
+        for report in [service_log, read("events.jsonl"), next] {
+            assert!(!report.contains("damaged"), "{report}");
         }
 
-        // The author revises the rejected change on its old branch.
-        solo.app.git(&["switch", "-q", "rejected"]);
-        solo.app.commit("code", "work that is corrected\n");
-        solo.app.ok(&["propose", "--wait"]);
-
-        // The owner's old key still changes the panel.
-        let owner = solo.app.with("GIT_QUORUM_PASSPHRASE", "sesame");
-        owner.ok(&["start", "--owner-key", &solo.owner_key, "--notify=true"]);
-        assert_ne!(signed(), old_settings);
-        solo.lands("last");
+        change_settings_as_owner(&solo);
         solo.assert_sound();
     });
 }

@@ -22,11 +22,22 @@ ENVIRONMENT = {
     "PATH": "/usr/local/bin:/usr/bin:/bin",
     "HOME": str(ROOT / "home"),
     "GIT_CONFIG_NOSYSTEM": "1",
+    # A warm state is valid only for the same variables, and `panel.rs` runs with these.
+    "LC_ALL": "C",
+    "TMPDIR": str(ROOT / "tmp"),
 }
 PASSPHRASE = "sesame"
 
-# Notes each added line that begins with `work` in the file `read` of its home, and objects to
-# `work with a bug`. It does not answer while its home has a file `busy`.
+# Fails beside a file `broken`. Prints when the ignored file `out/built` was made, so the log of a
+# warm run has the time of an earlier run.
+CHECK = (
+    "mkdir -p out; test -e out/built || date '+built at %s.%N' >out/built; cat out/built; "
+    "test ! -e broken"
+)
+
+# Notes each added line that begins with `work` in the file `read` of its home. It answers
+# `work with a bug` with a blocking finding and a note. It does not answer while its home has a file
+# `busy`.
 REVIEWER = r"""#!/bin/sh
 prompt=$(cat)
 printf '%s\n' "$prompt" | sed -n 's/^+work/work/p' >>"$HOME/read"
@@ -34,7 +45,8 @@ while [ -e "$HOME/busy" ]; do sleep 1; done
 words=$(printf '%s\n' "$prompt" | sed -n 's/^check-word: \(.*\)/"\1"/p' | paste -sd, -)
 findings=
 case $prompt in *"+work with a bug"*)
-    findings='{"blocking":true,"file":"code","line":1,"what":"It is a bug.","when":"Always."}'
+    findings='{"blocking":true,"file":"code","line":1,"what":"It is a bug.","when":"Always."},
+              {"blocking":false,"file":"code","line":1,"what":"It is hard to read.","when":""}'
 esac
 printf '{"words":[%s],"summary":"Read it.","findings":[%s]}\n' "$words" "$findings"
 """
@@ -95,6 +107,7 @@ def propose(status, seconds=90):
 
 def create_project():
     (ROOT / "home").mkdir(parents=True)
+    (ROOT / "tmp").mkdir()
     for setting in ["user.name=Test", "user.email=test@example.org", "init.defaultBranch=main"]:
         git("config", "--global", *setting.split("="), directory=ROOT)
     git("init", "--bare", "app.git", directory=ROOT)
@@ -109,7 +122,7 @@ def create_project():
 def record():
     reviewers = ["--reviewer=a=../review.sh", "--reviewer=b=sh review.sh"]
     # The system gives no port below 32768 to a program that asks for any.
-    as_owner("start", *reviewers, "--check=test ! -e broken", "--port=17878")
+    as_owner("start", *reviewers, f"--check={CHECK}", "--port=17878")
     panel = DATA / "panels" / git("config", "quorum.ledger")
     changes = {}
 
@@ -117,6 +130,9 @@ def record():
         return list(panel.glob(f"reviews/*/{reviewer}/verdict.json"))
 
     branch("landed")
+    # This file makes the run cold. After a warm run, the panel would replace the warm state as soon
+    # as the recording is a day old.
+    commit(".gitignore", "out/")
     commit("code", "work with a bug")
     propose(6)
     commit("code", "work that is revised")
