@@ -3,11 +3,14 @@
 //! Each run writes a file of its own under `logs/`. The log of a failure is copied to
 //! `failures/<SHA-256>.log`, where the digest in the report finds it. No report depends on a file.
 
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
+
+use anstyle_parse::{Parser, Perform, Utf8Parser};
 
 use crate::charter::MemberName;
 use crate::client::error::{Error, Result};
@@ -360,20 +363,39 @@ fn last_lines(output: &[u8], secrets: &[String], count: usize, bytes: usize) -> 
 }
 
 /// Removes the escape sequences with which programs color their output, or set a window's title.
+/// Other control characters stay.
 pub(crate) fn without_colors(text: &str) -> String {
-    let mut parts = text.split('\x1b');
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let rest = match part.split_at_checked(1) {
-            Some(("[", rest)) => rest.trim_start_matches(|c| matches!(c, '0'..='?')),
-            // A title without an end must not hide the following lines.
-            Some(("]", rest)) => rest.trim_start_matches(|c| c != '\x07' && c != '\n'),
-            _ => part,
-        };
-        let is_last = |c: char| c.is_ascii_alphabetic() || c == '\x07' || c == '\\';
-        plain.push_str(rest.strip_prefix(is_last).unwrap_or(rest));
+    // Each line gets a new parser, so that a title without an end hides no later line.
+    let lines: Vec<_> = text.split('\n').map(line_without_colors).collect();
+    lines.join("\n")
+}
+
+fn line_without_colors(line: &str) -> Cow<'_, str> {
+    if !line.contains('\x1b') {
+        return line.into();
     }
-    plain
+    let mut parser = Parser::<Utf8Parser>::new();
+    let mut plain = PlainText(String::new());
+    for byte in line.bytes() {
+        parser.advance(&mut plain, byte);
+    }
+    plain.0.into()
+}
+
+/// Collects the characters that are not part of an escape sequence.
+struct PlainText(String);
+
+impl Perform for PlainText {
+    fn print(&mut self, character: char) {
+        self.0.push(character);
+    }
+
+    fn execute(&mut self, control: u8) {
+        // Any other byte is the rest of a character that began inside a sequence.
+        if control.is_ascii() {
+            self.0.push(control.into());
+        }
+    }
 }
 
 #[cfg(test)]
@@ -384,6 +406,12 @@ mod tests {
     fn a_title_and_a_link_go_and_a_broken_sequence_hides_no_later_line() {
         let text = "\x1b]0;title\x07{é}\x1b]8;;address\x1b\\link\r\n\x1b]0;open\nnext\n";
         assert_eq!(without_colors(text), "{é}link\r\n\nnext\n");
+    }
+
+    #[test]
+    fn the_reset_of_tput_splits_no_secret_and_tabs_stay() {
+        let output = "ses\x1b(B\x1b[mame\t\x1b[2 q✓\x1b7\r\n";
+        assert_eq!(masked(output, &["sesame".to_owned()]), "***\t✓\r\n");
     }
 
     #[test]
