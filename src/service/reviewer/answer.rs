@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
@@ -22,42 +23,38 @@ const FINDINGS_BYTES: usize = 12_000;
 /// The longest path, description, situation and summary that a review signs, in bytes.
 const PART_BYTES: usize = 1_000;
 
-/// The answer as a JSON Schema. Strict modes want every field to be required.
-const SCHEMA: &str = r#"{"type":"object","additionalProperties":false,"required":["words","summary","findings"],"properties":{"words":{"type":"array","items":{"type":"string"}},"summary":{"type":"string"},"findings":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["blocking","file","line","what","when"],"properties":{"blocking":{"type":"boolean"},"file":{"type":"string"},"line":{"type":"integer"},"what":{"type":"string"},"when":{"type":"string"}}}}}}"#;
-
-/// The field that [`SCHEMA`] gains if the prompt asks about findings.
-const JUDGEMENTS: &str = r#""judgements"],"properties":{"judgements":{"type":"array","items":{"type":"object","additionalProperties":false,"required":["id","holds","why"],"properties":{"id":{"type":"string"},"holds":{"type":"boolean"},"why":{"type":"string"}}}},"#;
-
 /// How many findings a review calls fixed, and the longest reason in bytes.
 const FIXED: (usize, usize) = (25, 100);
 
-pub(super) fn schema(has_judgements: bool) -> String {
-    if !has_judgements {
-        return SCHEMA.to_owned();
-    }
-    SCHEMA.replacen(r#"],"properties":{"#, &format!(",{JUDGEMENTS}"), 1)
-}
-
 /// A well-formed answer.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+///
+/// The `schemars` attributes describe what a reviewer is asked for, and the `serde` attributes what
+/// is accepted. A model writes the fields in this order, so it judges earlier findings first.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
 pub(super) struct Answer {
+    #[serde(alias = "judgments")]
+    #[schemars(with = "Vec<Judgement>")]
+    judgements: Option<Vec<Judgement>>,
     words: Vec<String>,
     #[serde(default, deserialize_with = "prose")]
     pub summary: String,
     #[serde(deserialize_with = "list")]
     findings: Vec<RawFinding>,
-    #[serde(alias = "judgments")]
-    judgements: Option<Vec<Judgement>>,
     /// The model that answered, if the program says so.
+    #[schemars(skip)]
     pub model: Option<String>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
 struct RawFinding {
     #[serde(deserialize_with = "truth")]
     blocking: bool,
+    #[schemars(with = "String")]
     file: Option<String>,
     /// Models also write `"7"` and `"7-9"`.
+    #[schemars(with = "u64")]
     line: Option<Value>,
     #[serde(deserialize_with = "prose")]
     what: String,
@@ -66,7 +63,8 @@ struct RawFinding {
 }
 
 /// Whether an earlier finding still holds.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
+#[schemars(deny_unknown_fields)]
 struct Judgement {
     #[serde(deserialize_with = "prose")]
     id: String,
@@ -505,19 +503,6 @@ mod tests {
         let (is_blocking, text) = read(output).unwrap();
         assert!(is_blocking && text.contains("When: No input; No file\n"));
         assert!(text.ends_with(r#"checked: {"read":2}"#));
-    }
-
-    #[test]
-    fn the_schema_requires_judgements_only_if_they_are_asked_for() {
-        for is_asked in [false, true] {
-            let schema: Value = serde_json::from_str(&schema(is_asked)).unwrap();
-            let required = schema["required"].as_array().unwrap();
-            assert_eq!(required.contains(&"judgements".into()), is_asked);
-            assert_eq!(
-                required.len(),
-                schema["properties"].as_object().unwrap().len()
-            );
-        }
     }
 
     #[test]

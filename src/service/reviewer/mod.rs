@@ -4,6 +4,7 @@
 //! Our code derives the verdict. Anything but a well-formed answer is no result.
 
 mod answer;
+mod answer_schema;
 mod briefing;
 pub(crate) mod conclusion;
 pub(crate) mod export;

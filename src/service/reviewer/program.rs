@@ -7,7 +7,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use super::answer::{ANSWER_BYTES, Answer, one_line, schema};
+use super::answer::{ANSWER_BYTES, Answer, one_line};
+use super::answer_schema::answer_schema;
 use super::conclusion::conclusion;
 use super::export::{Export, Exports};
 use super::installation::Installation;
@@ -156,7 +157,7 @@ impl Program {
         write(&kept.join("prompt"), &prompt.text)?;
         let input = File::open(kept.join("prompt")).map_err(|error| Error::file(kept, error))?;
 
-        let schema = schema(!assignment.asked.is_empty());
+        let schema = answer_schema(!assignment.asked.is_empty())?;
         let words = workspace
             .installation
             .words(self.args(&workspace, &schema)?);
