@@ -273,6 +273,8 @@ pub fn signed_text_of(output: &[u8], words: &[String]) -> Option<(bool, String)>
 
 #[cfg(test)]
 mod tests {
+    use std::time::{Duration, Instant};
+
     use super::*;
 
     const FINE: &str = r#"{"words":["w1","w2"],"summary":"All of it.","findings":[]}"#;
@@ -503,6 +505,22 @@ mod tests {
         let (is_blocking, text) = read(output).unwrap();
         assert!(is_blocking && text.contains("When: No input; No file\n"));
         assert!(text.ends_with(r#"checked: {"read":2}"#));
+    }
+
+    #[test]
+    fn deep_nesting_and_long_repetitions_are_no_result_and_stall_no_review() {
+        // All inputs together take a few seconds, and minutes if a step is quadratic.
+        let deadline = Instant::now() + Duration::from_secs(60);
+        for piece in [
+            "[", "{\"a\":[", "{\n", "{}", "{\"\n", "\" ", ", ", "\\", "#",
+        ] {
+            let repeated = piece.repeat((ANSWER_BYTES - FINE.len()) / piece.len());
+            let output = FINE.replace("[]}", &format!("[{repeated}"));
+            let (sender, receiver) = std::sync::mpsc::channel();
+            std::thread::spawn(move || sender.send(read(output)));
+            let result = receiver.recv_timeout(deadline.saturating_duration_since(Instant::now()));
+            assert!(result.expect(piece).unwrap_err().contains("no JSON"));
+        }
     }
 
     #[test]
