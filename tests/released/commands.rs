@@ -59,10 +59,6 @@ fn commands(release: &str) -> BTreeMap<String, Vec<Flag>> {
 }
 
 #[test]
-#[cfg_attr(
-    not(has_released),
-    ignore = "the published crate has no old command lines"
-)]
 fn every_old_command_accepts_its_old_options() {
     let world = World::new();
     let mut refused = vec![];

@@ -10,7 +10,6 @@ use git_quorum::store::{ChangedPaths, Train, make_train, meets_later_change};
 use super::ledgers::unpack;
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn old_functions_reproduce_the_renewal_and_the_batch_of_an_old_ledger() {
     let team = unpack("0efa4c36", "team");
     let (repo, loaded) = (team.world.open(&team.server), team.world.load(&team.server));

@@ -123,7 +123,6 @@ fn upgrade_with(team: &Team, options: &[&str]) {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn every_member_can_read_the_old_ledgers() {
     for release in RELEASES {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();
@@ -135,7 +134,6 @@ fn every_member_can_read_the_old_ledgers() {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_goes_on_through_its_old_gate() {
     let team = unpack("64ee9b3", "team");
     check_and_land(&team, "later");
@@ -153,7 +151,6 @@ fn check_and_land(team: &Team, title: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_proposal_is_decided_by_new_votes() {
     let team = unpack("64ee9b3", "questions");
     decide_open_proposal(&team);
@@ -162,11 +159,7 @@ fn an_old_proposal_is_decided_by_new_votes() {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
-#[cfg_attr(
-    all(has_released, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long"]
 fn an_old_team_with_sha256_objects_goes_on() {
     let team = unpack("64ee9b3", "sha256");
     let proposal = team.seats[3].propose("later");
@@ -176,7 +169,6 @@ fn an_old_team_with_sha256_objects_goes_on() {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_of_format_2_runs_its_check_and_goes_on() {
     run_check_and_land(&unpack("0efa4c36", "team"), "later");
 }
@@ -190,11 +182,7 @@ fn run_check_and_land(team: &Team, title: &str) {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
-#[cfg_attr(
-    all(has_released, not(has_time)),
-    ignore = "takes long: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long"]
 fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
     let team = unpack("0efa4c36", "upgraded");
     decide_open_proposal(&team);
@@ -202,14 +190,12 @@ fn an_old_team_that_has_upgraded_decides_its_open_proposal() {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_of_format_2_with_sha256_objects_goes_on() {
     let team = unpack("0efa4c36", "sha256");
     decide_and_land(&team, &team.seats[3].propose("later"));
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old ledgers")]
 fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
     for release in RELEASES_OF_FORMAT_3 {
         run_check_and_land(&unpack(release, "team"), "later");
@@ -217,10 +203,7 @@ fn an_old_team_of_format_3_runs_its_check_and_goes_on() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_released, has_time)),
-    ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
-)]
+#[ignore = "takes long"]
 fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
     for release in RELEASES_OF_FORMAT_3 {
         let upgraded = unpack(release, "upgraded");
@@ -232,10 +215,7 @@ fn old_teams_of_format_3_go_on_after_an_upgrade_and_with_sha256_objects() {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_released, has_time)),
-    ignore = "takes long, and needs the old ledgers: GIT_QUORUM_REQUIRE=long,released"
-)]
+#[ignore = "takes long"]
 fn every_older_ledger_goes_on_in_format_3() {
     for release in ["64ee9b3", "0efa4c36"] {
         let text = std::fs::read_to_string(released(release, "decisions.json")).unwrap();

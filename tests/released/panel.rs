@@ -139,10 +139,7 @@ fn change_settings_as_owner(solo: &Solo) {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_released, has_namespaces, has_time)),
-    ignore = "takes long, and needs the old panel and Landlock: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs Landlock and namespaces"]
 fn an_old_panel_goes_on_with_its_open_change_without_the_owners_passphrase() {
     in_namespaces(|| {
         let solo = unpack("50304846");
@@ -178,10 +175,7 @@ fn new_texts(directory: &Path, old: &BTreeSet<PathBuf>) -> Vec<String> {
 }
 
 #[test]
-#[cfg_attr(
-    not(all(has_released, has_namespaces, has_time)),
-    ignore = "takes long, and needs the old panel and Landlock: GIT_QUORUM_REQUIRE=long"
-)]
+#[ignore = "takes long, and needs Landlock and namespaces"]
 fn an_old_panel_keeps_its_warm_state_its_findings_and_its_state_files() {
     in_namespaces(|| {
         let mut solo = unpack("2ced8cca");

@@ -126,7 +126,6 @@ fn schemas(release: &str) -> BTreeMap<String, Value> {
 }
 
 #[test]
-#[cfg_attr(not(has_released), ignore = "the published crate has no old schemas")]
 fn every_answer_still_has_its_old_fields() {
     let world = World::new();
     let mut lost = vec![];
