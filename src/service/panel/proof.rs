@@ -17,7 +17,7 @@ use crate::client::session::Session;
 use crate::quote;
 use crate::service::mirror::{DryPush, dry_push};
 use crate::service::reviewer::isolation::{Host, Isolation};
-use crate::service::reviewer::no_result::Reaction;
+use crate::service::reviewer::no_result::{Lack, Reaction};
 use crate::service::reviewer::program::Program;
 use crate::service::reviewer::prompt::Assignment;
 use crate::service::state::directory::new_scratch;
@@ -141,7 +141,7 @@ fn review(
         _ => return Trial::Passed,
     };
     let mut words = failure.to_string();
-    if failure.needs_login() && program.has_login() {
+    if failure.lacks(Lack::Login) && program.has_login() {
         return Trial::NeedsLogin { words };
     }
     if kept.join("output").exists() {

@@ -3,8 +3,6 @@
 use crate::client::Error;
 use crate::repo::RepoError;
 
-const NEEDS_LOGIN: &str = "it needs a login or credit";
-
 /// The result of a step of a review.
 pub(crate) type RunResult<T> = Result<T, NoResult>;
 
@@ -18,9 +16,20 @@ pub(crate) enum Reaction {
     /// No run of this reviewer succeeds until its quota is back.
     WaitForQuota,
     /// No run of this reviewer succeeds until somebody logs in or fixes its settings.
-    TellPerson,
+    TellPerson(Lack),
     /// No program can read this change.
     LeaveToPerson,
+}
+
+/// What a reviewer lacks, and only a person can provide.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lack {
+    /// A login, or credit.
+    Login,
+    /// A program that starts.
+    Program,
+    /// A model that its provider and its program know.
+    Model,
 }
 
 /// A run without a verdict.
@@ -50,15 +59,23 @@ impl NoResult {
     }
 
     pub fn login() -> Self {
-        Self::new(Reaction::TellPerson, NEEDS_LOGIN)
+        Self::new(
+            Reaction::TellPerson(Lack::Login),
+            "it needs a login or credit",
+        )
     }
 
     pub fn cannot_start() -> Self {
-        Self::new(Reaction::TellPerson, "it cannot start")
+        Self::new(Reaction::TellPerson(Lack::Program), "it cannot start")
     }
 
-    pub fn needs_login(&self) -> bool {
-        self.cause == NEEDS_LOGIN
+    pub fn unknown_model() -> Self {
+        let cause = "its model is unknown or retired, or needs a newer program";
+        Self::new(Reaction::TellPerson(Lack::Model), cause)
+    }
+
+    pub fn lacks(&self, lack: Lack) -> bool {
+        self.reaction == Reaction::TellPerson(lack)
     }
 
     pub fn too_large(what: impl std::fmt::Display) -> Self {

@@ -179,10 +179,7 @@ impl<'a> Output<'a> {
             _ if ending == Ending::Status(EX_NOPERM) || says(&self.settings.login_errors) => {
                 NoResult::login()
             }
-            _ if says(&self.settings.model_errors) => NoResult::new(
-                Reaction::TellPerson,
-                "its model is unknown or retired, or needs a newer program",
-            ),
+            _ if says(&self.settings.model_errors) => NoResult::unknown_model(),
             _ if says(&self.settings.size_errors) => {
                 NoResult::too_large("it does not fit into the model's context")
             }
@@ -223,6 +220,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::service::reviewer::no_result::Lack;
 
     /// Returns what a real program printed. `tests/presets/README.md` says how it was recorded.
     macro_rules! recorded {
@@ -303,11 +301,11 @@ mod tests {
         use Reaction::{LeaveToPerson, RetryProvider, TellPerson, WaitForQuota};
         for (name, stdout, reaction) in [
             ("claude", recorded!("claude-quota"), WaitForQuota),
-            ("claude", recorded!("claude-login"), TellPerson),
+            ("claude", recorded!("claude-login"), TellPerson(Lack::Login)),
             ("claude", recorded!("claude-overload"), RetryProvider),
             ("codex", recorded!("codex-quota"), WaitForQuota),
-            ("codex", recorded!("codex-login"), TellPerson),
-            ("codex", recorded!("codex-credit"), TellPerson),
+            ("codex", recorded!("codex-login"), TellPerson(Lack::Login)),
+            ("codex", recorded!("codex-credit"), TellPerson(Lack::Login)),
             ("codex", recorded!("codex-overload"), RetryProvider),
             ("codex", recorded!("codex-too-long"), LeaveToPerson),
             (
@@ -335,7 +333,7 @@ mod tests {
             "429 Quota exceeded. Check your plan and billing details.",
             "402 You have no quota",
         ] {
-            let lasting = [Reaction::WaitForQuota, Reaction::TellPerson];
+            let lasting = [Reaction::WaitForQuota, Reaction::TellPerson(Lack::Login)];
             assert!(
                 lasting.contains(&failure("claude", b"", text).reaction),
                 "{text}"
@@ -357,7 +355,7 @@ mod tests {
             ("opencode", of_openai),
         ] {
             let failure = failure(name, b"", text);
-            assert_eq!(failure.reaction, Reaction::TellPerson, "{name}");
+            assert!(failure.lacks(Lack::Model), "{name}: {failure}");
             assert!(failure.cause.contains("model"), "{name}: {failure}");
         }
     }
@@ -365,9 +363,9 @@ mod tests {
     #[test]
     fn a_refused_token_needs_a_login_whatever_else_the_error_says() {
         let advice = "(401): GitHub returned: Bad credentials. Check your network connection";
-        assert!(failure("copilot", b"", advice).needs_login());
+        assert!(failure("copilot", b"", advice).lacks(Lack::Login));
         let event = br#"{"error":{"name":"APIError","data":{"statusCode":401}}}"#;
-        assert!(failure("opencode", event, "").needs_login());
+        assert!(failure("opencode", event, "").lacks(Lack::Login));
     }
 
     #[test]
@@ -394,7 +392,7 @@ mod tests {
                 .detail
                 .starts_with("Selected model is at capacity.")
         );
-        assert_eq!(failure("codex", b"", log).reaction, Reaction::TellPerson);
+        assert!(failure("codex", b"", log).lacks(Lack::Login));
     }
 
     #[test]
@@ -429,7 +427,7 @@ mod tests {
     #[test]
     fn a_log_line_hides_no_error_that_stands_in_place_of_json() {
         let failure = failure("gemini", b"API key expired", "Loaded cached credentials.");
-        assert!(failure.needs_login());
+        assert!(failure.lacks(Lack::Login));
     }
 
     #[test]

@@ -14,7 +14,7 @@ use super::export::{Export, Exports};
 use super::installation::Installation;
 use super::isolation::{Host, Isolation, is_for_login, prepare_home, read_secrets};
 use super::material::Material;
-use super::no_result::{NoResult, RunResult};
+use super::no_result::{Lack, NoResult, RunResult};
 use super::output::Output;
 use super::prompt::{Assignment, Prompt};
 use super::reading::Reading;
@@ -378,7 +378,7 @@ impl Program {
     fn completed(&self, mut failure: NoResult, output: &Output, workspace: &Workspace) -> NoResult {
         failure.usage = output.usage();
         failure.detail = masked(&failure.detail, &secrets(&self.environment));
-        if failure.needs_login()
+        if failure.lacks(Lack::Login)
             && let Some(args) = &self.settings.login_args
         {
             failure.detail += &format!("\nTo log in: HOME={}", quote::shell_path(&self.home));
@@ -399,8 +399,7 @@ impl Program {
 
 /// Returns whether a failure looks like a denied file. A hidden program is just not found.
 fn may_be_denied(failure: &NoResult) -> bool {
-    failure.cause == NoResult::cannot_start().cause
-        || DENIALS.iter().any(|it| failure.detail.contains(it))
+    failure.lacks(Lack::Program) || DENIALS.iter().any(|it| failure.detail.contains(it))
 }
 
 impl Workspace {

@@ -11,7 +11,7 @@ use crate::charter::MemberName;
 use crate::client::changes::successor::replaced_changes;
 use crate::consensus::Opinion;
 use crate::id::Digest;
-use crate::service::reviewer::no_result::{NoResult, Reaction};
+use crate::service::reviewer::no_result::{Lack, NoResult, Reaction};
 use crate::service::reviewer::prompt::verdict_key;
 use crate::service::reviewer::reading::Reading;
 use crate::service::state::memory::Rejection;
@@ -128,7 +128,7 @@ impl Attempts {
         let unit = (planning.roster.wait_for_reviewer / 30).max(Duration::from_secs(1));
         let (earlier, first) = match last.reaction {
             Reaction::WaitForQuota => (self.outages.remove(name), unit * QUOTA_PAUSE),
-            Reaction::TellPerson => (self.outages.remove(name), unit * LOGIN_PAUSE),
+            Reaction::TellPerson(_) => (self.outages.remove(name), unit * LOGIN_PAUSE),
             _ => (attempt.failure.take(), unit),
         };
         let mut backoff = earlier.map(|it| it.backoff).unwrap_or_default();
@@ -137,7 +137,7 @@ impl Attempts {
         if backoff.left(now).is_zero() {
             backoff.fail(now, first, unit.saturating_mul(LONGEST_PAUSE));
         }
-        if let Reaction::WaitForQuota | Reaction::TellPerson = last.reaction {
+        if let Reaction::WaitForQuota | Reaction::TellPerson(_) = last.reaction {
             self.outages.insert(name.clone(), Failure { last, backoff });
         } else {
             attempt.failure = Some(Failure { last, backoff });
@@ -182,7 +182,7 @@ impl Attempts {
             _ if situation.paused.contains(name) => ReviewerState::Paused,
             _ if is_running => ReviewerState::Reviewing,
             Some(last) if last.reaction == Reaction::WaitForQuota => ReviewerState::OutOfQuota,
-            Some(last) if last.needs_login() => ReviewerState::NeedsLogin,
+            Some(last) if last.lacks(Lack::Login) => ReviewerState::NeedsLogin,
             Some(_) => ReviewerState::CannotStart,
             None => ReviewerState::Ready,
         };

@@ -176,7 +176,7 @@ impl Programs {
             Habit::NoQuota => return Err(NoResult::new(Reaction::WaitForQuota, "no quota")),
             Habit::Overloaded => return Err(NoResult::new(Reaction::RetryProvider, "overload")),
             Habit::NoLogin => return Err(NoResult::login()),
-            Habit::NotInstalled => return Err(NoResult::new(Reaction::TellPerson, "no program")),
+            Habit::NotInstalled => return Err(NoResult::cannot_start()),
             Habit::SmallContext => return Err(NoResult::too_large("it")),
             Habit::RejectsAll => Verdict::Reject,
             Habit::ApprovesAll => Verdict::Approve,
